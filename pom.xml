@@ -1287,6 +1287,7 @@
                   </targetClasses>
                   <excludedClasses>
                     <param>io.milena.replication.actor.*</param>
+                    <param>io.milena.replication.session.*</param>
                     <param>io.milena.replication.transport.*</param>
                   </excludedClasses>
                   <targetTests>
@@ -1294,6 +1295,7 @@
                   </targetTests>
                   <excludedTestClasses>
                     <param>io.milena.replication.actor.*</param>
+                    <param>io.milena.replication.session.*</param>
                     <param>io.milena.replication.transport.*</param>
                   </excludedTestClasses>
                   <jvmArgs><arg>-Dmilena.seeds=600</arg></jvmArgs>

@@ -57,7 +57,7 @@ class ArchitectureTest {
   private static final String[] PURE_CORES = {
     "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership|.balance)",
     "io.milena.metadata.raft..",
-    "io.milena.replication",
+    "io.milena.replication(|.stream)",
     "io.milena.broker.[coordinator|transaction]",
     "io.milena.broker.group(|.assignor|.classic|.consumer|.heartbeat|.share|.streams)",
     "io.milena.share(|.partition|.state)",

@@ -8,10 +8,14 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.ReplicaDirectory;
-import io.milena.replication.transport.FollowerLinks;
+import io.milena.replication.session.FollowerSessions;
+import io.milena.replication.session.LeaderSessions;
+import io.milena.replication.session.PeerTraffic;
+import io.milena.replication.session.ReplicaFetchSettings;
+import io.milena.replication.session.ReplicationThrottle;
+import io.milena.replication.session.SessionContext;
+import io.milena.replication.transport.ReplicaFetchClient;
 import io.milena.replication.transport.ReplicaFetchServer;
-import io.milena.replication.transport.ReplicaFetchSettings;
-import io.milena.replication.transport.ReplicationThrottle;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
@@ -20,15 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The leader side and the follower side of a node's replica fetch protocol. */
 final class Replication {
-  private final int nodeId;
-  private final Uuid clusterId;
-  private final MetadataService metadata;
-  private final ReplicaDirectory replicas;
+  /** The heap for records that wait for followers with slow disks. */
+  private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
+
+  private final SessionContext node;
   private final ReplicaFetchSettings settings;
-  private final Clock clock;
-  private final ReplicationThrottle throttle;
-  private final ReplicaFetchServer leading;
-  private final AtomicReference<@Nullable FollowerLinks> following = new AtomicReference<>();
+  private final LeaderSessions leading;
+  private final AtomicReference<@Nullable FollowerSessions> following = new AtomicReference<>();
 
   Replication(
       int nodeId,
@@ -37,14 +39,17 @@ final class Replication {
       ReplicaDirectory replicas,
       ReplicaFetchSettings settings,
       Clock clock) {
-    this.nodeId = nodeId;
-    this.clusterId = clusterId;
-    this.metadata = metadata;
-    this.replicas = replicas;
+    this.node =
+        new SessionContext(
+            nodeId,
+            clusterId,
+            metadata,
+            replicas,
+            new ReplicationThrottle(nodeId),
+            new PeerTraffic(),
+            clock);
     this.settings = settings;
-    this.clock = clock;
-    this.throttle = new ReplicationThrottle(nodeId);
-    this.leading = new ReplicaFetchServer(nodeId, clusterId, metadata, replicas, throttle, clock);
+    this.leading = new LeaderSessions(node);
   }
 
   static ReplicaFetchSettings settings(NodeConfig config) {
@@ -63,13 +68,18 @@ final class Replication {
 
   /** Sets the rate limits for throttled replicas. */
   void limit(NodeSettings.Rates rates) {
-    throttle.limit(rates.leading(), rates.following(), clock.monotonicNanos());
-    throttle.limitRebalancing(rates.rebalancing(), clock.monotonicNanos());
+    long nowNanos = node.clock().monotonicNanos();
+    node.throttle().limit(rates.leading(), rates.following(), nowNanos);
+    node.throttle().limitRebalancing(rates.rebalancing(), nowNanos);
+  }
+
+  PeerTraffic traffic() {
+    return node.traffic();
   }
 
   /** Returns the inter-node APIs that the leader side serves. */
   List<PrivateApi> apis() {
-    return leading.apis();
+    return ReplicaFetchServer.apis(leading);
   }
 
   /**
@@ -80,28 +90,24 @@ final class Replication {
    * @param nodeEpoch supplies the current epoch of this node's registration
    */
   void start(KafkaServer server, LongSupplier nodeEpoch) {
-    FollowerLinks links =
-        new FollowerLinks(
-            nodeId,
-            clusterId,
+    FollowerSessions sessions =
+        new FollowerSessions(
+            node,
             nodeEpoch,
-            metadata,
-            replicas,
-            server.loops(),
             settings,
-            throttle,
-            clock);
-    following.set(links);
-    metadata.subscribe(throttle);
-    metadata.subscribe(leading);
-    metadata.subscribe(links);
+            COPIED_BYTES_MAX,
+            new ReplicaFetchClient(node, settings, server.loops()));
+    following.set(sessions);
+    node.metadata().subscribe(node.throttle());
+    node.metadata().subscribe(leading);
+    node.metadata().subscribe(sessions);
   }
 
   /** Stops fetching from leaders. Must be called before the listeners are stopped. */
   void close() {
-    FollowerLinks links = following.getAndSet(null);
-    if (links != null) {
-      links.close();
+    FollowerSessions sessions = following.getAndSet(null);
+    if (sessions != null) {
+      sessions.close();
     }
   }
 }

@@ -1,6 +1,8 @@
 package io.milena.storage;
 
+import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
@@ -17,6 +19,7 @@ import io.milena.storage.segment.SegmentRegion;
 import io.milena.storage.segment.SegmentSummary;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,8 +100,33 @@ final class PublishedView implements LogView {
   }
 
   @Override
-  public FileRegion readForCatchUp(long startOffset, int maxBytes) throws IOException {
-    return read(startOffset, maxBytes, Long.MAX_VALUE, true, null, true);
+  public WholeBatches readForFollower(long startOffset, int maxBytes, boolean verifiesAll)
+      throws IOException {
+    SegmentRegion region = read(startOffset, maxBytes, Long.MAX_VALUE, true, null, verifiesAll);
+    FileChannel channel = region.channel();
+    if (channel == null) {
+      return new WholeBatches(region, startOffset);
+    }
+    int from = (int) region.positionBytes();
+    int to = from + region.sizeInBytes();
+    if (floor(startOffset) == segments.length - 1 && to == activeSizeBytes) {
+      return new WholeBatches(region, logEndOffset); // A follower that keeps up needs no scan.
+    }
+    long nextOffset = startOffset;
+    int sizeBytes = 0;
+    BatchScanner scanner = BatchScanner.headers(channel, from, to);
+    for (BatchHeader batch = scanner.next();
+        batch != null && batch.nextOffset() > nextOffset;
+        batch = scanner.next()) {
+      nextOffset = batch.nextOffset();
+      sizeBytes += batch.sizeBytes();
+    }
+    if (sizeBytes == 0) {
+      throw new CorruptSegmentException(
+          segments[floor(startOffset)], "the batch at offset " + startOffset + " is incomplete");
+    }
+    return new WholeBatches(
+        new SegmentRegion(channel, from, sizeBytes, region.firstBatchBaseOffset()), nextOffset);
   }
 
   @Override
@@ -112,7 +140,7 @@ final class PublishedView implements LogView {
     return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, budget, false);
   }
 
-  private FileRegion read(
+  private SegmentRegion read(
       long startOffset,
       int maxBytes,
       long upperBoundOffset,

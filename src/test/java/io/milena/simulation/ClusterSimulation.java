@@ -34,8 +34,13 @@ final class ClusterSimulation {
 
   /** The counts that show what a run has exercised. */
   record Counts(
-      long simulatedMs, long acknowledged, long damages, long losses, long operatorActions) {
-    static final Counts NONE = new Counts(0, 0, 0, 0, 0);
+      long simulatedMs,
+      long acknowledged,
+      long damages,
+      long losses,
+      long operatorActions,
+      long pipelinedResponses) {
+    static final Counts NONE = new Counts(0, 0, 0, 0, 0, 0);
 
     Counts plus(Counts other) {
       return new Counts(
@@ -43,7 +48,8 @@ final class ClusterSimulation {
           acknowledged + other.acknowledged,
           damages + other.damages,
           losses + other.losses,
-          operatorActions + other.operatorActions);
+          operatorActions + other.operatorActions,
+          pipelinedResponses + other.pipelinedResponses);
     }
   }
 
@@ -58,6 +64,7 @@ final class ClusterSimulation {
   final List<SimulatedBroker> nodes = new ArrayList<>();
   private final Clients clients;
   private int operatorActions;
+  private int pipelinedResponses;
 
   ClusterSimulation(long seed, PlantedBug bug) {
     this.bug = bug;
@@ -75,6 +82,11 @@ final class ClusterSimulation {
 
   SimulatedBroker node(int id) {
     return nodes.get(id - 1);
+  }
+
+  /** Counts a leader's response that follows others which the follower has not received yet. */
+  void onResponseSent(int inFlight) {
+    pipelinedResponses += inFlight > 0 ? 1 : 0;
   }
 
   ReplicaSetImage setOf(MetadataImage image, TopicPartition partition) {
@@ -105,7 +117,8 @@ final class ClusterSimulation {
           checker.acknowledged,
           faults.damages,
           checker.hasLoss() ? 1 : 0,
-          operatorActions);
+          operatorActions,
+          pipelinedResponses);
     } catch (RuntimeException | AssertionError failure) {
       throw new AssertionError(
           "%s%nDamage: %s%n%s%nLast events:%n%s"
@@ -144,10 +157,13 @@ final class ClusterSimulation {
       time.trace("the operator allows unclean elections, because {}", problem);
       operatorActions++;
       checker.onLossAccepted();
-      quorum.decide(allowUncleanElections());
+      configure(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "true");
       problem = awaitReplication();
       if (problem != null) {
         time.trace("the operator deletes the records, because {}", problem);
+        // Only committed records can be deleted, and no follower can copy the corrupt ones.
+        configure(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1");
+        time.run(5_000);
         settings
             .allPartitions()
             .forEach(partition -> nodes.forEach(node -> clients.deleteAllRecords(node, partition)));
@@ -159,18 +175,17 @@ final class ClusterSimulation {
     }
   }
 
-  private static MetadataCommand<?> allowUncleanElections() {
-    return new MetadataCommand.AlterConfigs(
-        List.of(
-            new MetadataCommand.ConfigChanges(
-                new ConfigResource(ConfigResource.Type.TOPIC, RunSettings.TOPIC),
-                List.of(
-                    new MetadataCommand.ConfigChange(
-                        TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
-                        MetadataCommand.ConfigChange.Operation.SET,
-                        Optional.of("true"))),
-                false)),
-        false);
+  private void configure(String name, String value) {
+    quorum.decide(
+        new MetadataCommand.AlterConfigs(
+            List.of(
+                new MetadataCommand.ConfigChanges(
+                    new ConfigResource(ConfigResource.Type.TOPIC, RunSettings.TOPIC),
+                    List.of(
+                        new MetadataCommand.ConfigChange(
+                            name, MetadataCommand.ConfigChange.Operation.SET, Optional.of(value))),
+                    false)),
+            false));
   }
 
   /** Returns what is still wrong after the time for recovery, or null if nothing is. */

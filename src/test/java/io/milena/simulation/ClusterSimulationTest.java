@@ -60,6 +60,7 @@ class ClusterSimulationTest {
     if (!Seeds.isReplay()) {
       // Guards against a simulation so hostile, or so tame, that nothing happens in it.
       assertThat(counts.acknowledged()).as("%s", counts).isGreaterThan(30L * seeds.size());
+      assertThat(counts.pipelinedResponses()).as("%s", counts).isGreaterThan(30L * seeds.size());
       assertThat(counts.damages()).as("%s", counts).isGreaterThan(seeds.size());
       assertThat(counts.losses()).as("%s", counts).isLessThan(seeds.size() / 4);
     }

@@ -87,14 +87,19 @@ record RunSettings(
                 "3000",
                 TopicConfig.FILE_DELETE_DELAY_MS_CONFIG,
                 "2000")),
-        minInSyncReplicas,
+        Integer.parseInt(
+            overrides(image)
+                .getOrDefault(
+                    TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, Integer.toString(minInSyncReplicas))),
         allowsUncleanElection(image));
   }
 
   static boolean allowsUncleanElection(MetadataImage image) {
     return Boolean.parseBoolean(
-        image
-            .overrides(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC))
-            .get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
+        overrides(image).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
+  }
+
+  private static Map<String, String> overrides(MetadataImage image) {
+    return image.overrides(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC));
   }
 }

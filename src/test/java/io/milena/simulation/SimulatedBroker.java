@@ -5,6 +5,7 @@ import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.membership.Rejoin;
 import io.milena.node.disks.DataDirectory;
@@ -18,6 +19,13 @@ import io.milena.replication.actor.LogDirectories;
 import io.milena.replication.actor.election.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.ScrubSettings;
+import io.milena.replication.session.FollowerSession;
+import io.milena.replication.session.FollowerSessions;
+import io.milena.replication.session.LeaderSessions;
+import io.milena.replication.session.PeerTraffic;
+import io.milena.replication.session.ReplicaFetchSettings;
+import io.milena.replication.session.ReplicationThrottle;
+import io.milena.replication.session.SessionContext;
 import io.milena.storage.scrub.VerifiedBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -94,6 +102,8 @@ final class SimulatedBroker {
     final SimulatedProcess process;
     final SimulatedQuorum.Member metadata;
     final LocalReplicas replicas;
+    final LeaderSessions leading;
+    private final SessionContext sessions;
     private final Uuid incarnation = new Uuid(id, starts);
     private final Rejoin rejoin = new Rejoin(id, incarnation);
     private final Uuid directoryId = new Uuid(3, id);
@@ -139,7 +149,18 @@ final class SimulatedBroker {
               (nodeId, epoch, partitions) ->
                   call(nodeId, peer -> peer.summarize(epoch, partitions)),
               ABSENT_REPLICA_WAIT));
+      sessions =
+          new SessionContext(
+              id,
+              CLUSTER_ID,
+              metadata,
+              new OrderedListeners(replicas),
+              new ReplicationThrottle(id),
+              new PeerTraffic(),
+              process);
+      leading = new LeaderSessions(sessions);
       metadata.subscribe(replicas);
+      metadata.subscribe(leading);
       metadata.subscribe((_, _) -> cluster.checker.watch(id, this));
     }
 
@@ -179,9 +200,34 @@ final class SimulatedBroker {
 
     private void serve() {
       isServing = true;
-      new SimulatedFetcher(cluster, id, this).start();
+      follow();
       process.every(500, this::rejoinIfFenced);
       process.every(3_000, this::compact);
+    }
+
+    /** Starts the follower sessions, with limits that a few batches reach. */
+    private void follow() {
+      int parallelism = 1 + time.random.nextInt(2);
+      FollowerSessions following =
+          new FollowerSessions(
+              sessions,
+              () -> nodeEpoch,
+              new ReplicaFetchSettings(
+                  2_000, 1 + time.random.nextInt(1_000), 1 + time.random.nextInt(4_000), 200),
+              1 + time.random.nextInt(2_000),
+              new FollowerSessions.Connector() {
+                @Override
+                public int parallelism() {
+                  return parallelism;
+                }
+
+                @Override
+                public FollowerSession.Connection connectionTo(int leaderId, int index) {
+                  return new SimulatedConnection(cluster, id, process, leaderId);
+                }
+              });
+      following.onImage(MetadataReplay.everything(metadata.image()), metadata.image());
+      metadata.subscribe(following);
     }
 
     private void rejoinIfFenced() {

@@ -38,9 +38,14 @@ final class SimulatedNetwork {
   void send(int from, int to, Runnable arrival) {
     if (connects(from, to) && !time.chance(lossThousandths)) {
       for (int copies = time.chance(20) ? 2 : 1; copies > 0; copies--) {
-        int lateMs = time.chance(20) ? time.random.nextInt(1_500) : 0;
-        time.after(1 + time.random.nextInt(delayMsMax) + lateMs, arrival);
+        time.after(delayMs(), arrival);
       }
     }
+  }
+
+  /** Returns the time that one message takes. */
+  int delayMs() {
+    int lateMs = time.chance(20) ? time.random.nextInt(1_500) : 0;
+    return 1 + time.random.nextInt(delayMsMax) + lateMs;
   }
 }

@@ -35,14 +35,24 @@ public interface LogView {
       throws IOException;
 
   /**
-   * Like {@link #read} with a whole first batch, but verifies every batch, even if this process has
-   * written or verified it before. A follower that catches up is served this way, because it cannot
-   * detect a wrong leader epoch, and would store it.
+   * Batches without a partial one at their end.
    *
+   * @param nextOffset the offset after the last batch, or the requested one if the region is empty
+   */
+  record WholeBatches(FileRegion region, long nextOffset) {}
+
+  /**
+   * Like {@link #read} with a whole first batch and no upper bound, but returns no partial batch.
+   *
+   * @param verifiesAll whether to verify every batch, even if this process has written or verified
+   *     it before. A follower that catches up is served this way, because it cannot detect a wrong
+   *     leader epoch, and would store it.
    * @throws CorruptSegmentException if the first batch has wrong offsets or a wrong leader epoch
    */
-  default FileRegion readForCatchUp(long startOffset, int maxBytes) throws IOException {
-    return read(startOffset, maxBytes, Long.MAX_VALUE, true);
+  default WholeBatches readForFollower(long startOffset, int maxBytes, boolean verifiesAll)
+      throws IOException {
+    return new WholeBatches(
+        read(startOffset, Integer.MAX_VALUE, Long.MAX_VALUE, true), logEndOffset());
   }
 
   /**

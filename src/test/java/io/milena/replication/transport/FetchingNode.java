@@ -22,6 +22,12 @@ import io.milena.network.settings.NetworkConfig;
 import io.milena.node.Await;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.session.FollowerSessions;
+import io.milena.replication.session.LeaderSessions;
+import io.milena.replication.session.PeerTraffic;
+import io.milena.replication.session.ReplicaFetchSettings;
+import io.milena.replication.session.ReplicationThrottle;
+import io.milena.replication.session.SessionContext;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -49,15 +55,19 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
+  /** The memory for slow replicas, which is less than the window of one partition can grow to. */
+  static final int COPIED_BYTES_MAX = 500_000;
+
   final int id;
+  final PeerTraffic traffic = new PeerTraffic();
   private final Path directory;
   private final Map<TopicPartition, TestReplica> replicas = new ConcurrentHashMap<>();
   private final List<MetadataListener> listeners = new ArrayList<>();
   private final KafkaServer server;
   private final Relay relay;
   private final ReplicationThrottle throttle;
-  private final ReplicaFetchServer leading;
-  private final FollowerLinks following;
+  private final LeaderSessions leading;
+  private final FollowerSessions following;
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
   /** The epoch that this node believes its registration has. */
@@ -67,31 +77,42 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
   volatile short newestVersion = ReplicaFetchFormat.VERSION;
 
   FetchingNode(int id, Path directory) throws IOException {
+    this(id, directory, 1);
+  }
+
+  FetchingNode(int id, Path directory, int loops) throws IOException {
+    NetworkConfig defaults = NetworkConfig.defaults();
     this.id = id;
     this.directory = directory.resolve("node-" + id);
     this.nodeEpoch = id;
     this.throttle = new ReplicationThrottle(id);
-    this.leading = new ReplicaFetchServer(id, CLUSTER, this, this, throttle, Clock.system());
+    SessionContext context =
+        new SessionContext(id, CLUSTER, this, this, throttle, traffic, Clock.system());
+    this.leading = new LeaderSessions(context);
     this.server =
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
             List.of(),
-            leading.apis().stream().map(this::withNewestVersion).toList(),
+            ReplicaFetchServer.apis(leading).stream().map(this::withNewestVersion).toList(),
             WireServer.GUARD,
             PeerSecurity.NONE,
-            NetworkConfig.defaults(),
+            new NetworkConfig(
+                loops,
+                defaults.sendBufferBytes(),
+                defaults.receiveBufferBytes(),
+                defaults.backlog(),
+                defaults.requestMaxBytes(),
+                defaults.queuedRequestMaxBytes(),
+                defaults.idleMaxMs(),
+                defaults.connections()),
             Clock.system());
     this.following =
-        new FollowerLinks(
-            id,
-            CLUSTER,
+        new FollowerSessions(
+            context,
             () -> nodeEpoch,
-            this,
-            this,
-            server.loops(),
             SETTINGS,
-            throttle,
-            Clock.system());
+            COPIED_BYTES_MAX,
+            new ReplicaFetchClient(context, SETTINGS, server.loops()));
     listeners.add(this::updateReplicas);
     listeners.add(throttle);
     listeners.add(leading);
@@ -125,7 +146,7 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
     return throttle;
   }
 
-  ReplicaFetchServer leading() {
+  LeaderSessions leading() {
     return leading;
   }
 

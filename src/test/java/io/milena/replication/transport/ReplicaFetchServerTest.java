@@ -9,16 +9,24 @@ import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
+import io.milena.replication.stream.LogEnd;
+import io.milena.replication.stream.ReplicaFetchRequest;
+import io.milena.replication.stream.ReplicaFetchRequest.Add;
+import io.milena.replication.stream.ReplicaFetchRequest.Entry;
+import io.milena.replication.stream.ReplicaFetchRequest.Flushed;
+import io.milena.replication.stream.ReplicaFetchRequest.Hello;
+import io.milena.replication.stream.ReplicaFetchRequest.Open;
+import io.milena.replication.stream.ReplicaFetchRequest.Poll;
+import io.milena.replication.stream.ReplicaFetchRequest.Position;
+import io.milena.replication.stream.ReplicaFetchRequest.Remove;
+import io.milena.replication.stream.ReplicaFetchResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
-import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -33,6 +41,12 @@ class ReplicaFetchServerTest {
   private static final Uuid TOPIC = new Uuid(5, 5);
   private static final long FOLLOWER_EPOCH = 22;
   private static final int TIMEOUT_MS = 60_000;
+
+  private static final Hello HELLO = new Hello(FetchingNode.CLUSTER, 1, 2);
+  private static final Add ADD = new Add(0, TOPIC, 0);
+
+  /** A blocking client can read only one response to each request. */
+  private static final short VERSION = ReplicaFetchFormat.POLLED_VERSION;
 
   private FetchingNode leader;
 
@@ -52,153 +66,116 @@ class ReplicaFetchServerTest {
     leader.close();
   }
 
-  private ByteBuffer roundTrip(
-      Consumer<ReplicaFetchRequestWriter> hello, Consumer<ReplicaFetchRequestWriter> more)
-      throws IOException {
-    ReplicaFetchRequestWriter request = new ReplicaFetchRequestWriter();
-    hello.accept(request);
-    request.poll(0, 1_000, 1_000);
-    more.accept(request);
-    return roundTrip(request.body());
+  private static Open open(int handle, int leaderEpoch, long end) {
+    return new Open(handle, 1, new Position(leaderEpoch, 0, new LogEnd(end, -1), end), 0);
   }
 
-  private ByteBuffer roundTrip(ByteBuffer body) throws IOException {
+  private static ByteBuffer poll(Hello hello, long nodeEpoch, int maxWaitMs, Entry... entries) {
+    return new RequestCodec(VERSION)
+        .encode(
+            new ReplicaFetchRequest(
+                hello, nodeEpoch, new Poll(maxWaitMs, 1_000, 1_000), 0, List.of(entries)));
+  }
+
+  private BlockingPeerConnection connect() throws IOException {
     return PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
-        .call(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()),
-            PrivateApiKeys.REPLICA_FETCH,
-            ReplicaFetchFormat.VERSION,
-            body,
-            TIMEOUT_MS);
+        .connect(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()), TIMEOUT_MS);
   }
 
-  private static Consumer<ReplicaFetchRequestWriter> hello(
-      Uuid cluster, int requested, int by, long epoch) {
-    return request -> request.beginWithHello(cluster, requested, by, epoch);
+  private static ReplicaFetchResponse call(BlockingPeerConnection session, ByteBuffer body)
+      throws Exception {
+    return new ResponseCodec(VERSION)
+        .decode(
+            session.call(
+                PrivateApiKeys.REPLICA_FETCH,
+                VERSION,
+                body,
+                BlockingPeerConnection.deadlineIn(TIMEOUT_MS)));
   }
 
-  private static Consumer<ReplicaFetchRequestWriter> hello() {
-    return hello(FetchingNode.CLUSTER, 1, 2, FOLLOWER_EPOCH);
+  private Errors roundTrip(ByteBuffer body) throws Exception {
+    try (BlockingPeerConnection session = connect()) {
+      return call(session, body).error();
+    }
   }
 
-  private Errors responseTo(Consumer<ReplicaFetchRequestWriter> hello) throws Exception {
-    ByteBuffer response = roundTrip(hello, _ -> {});
-    return ReplicaFetchResponseReader.read(response, (_, _, _, _, _, _, _, _, _) -> {});
+  private Errors responseTo(Hello hello, Entry... entries) throws Exception {
+    return roundTrip(poll(hello, FOLLOWER_EPOCH, 0, entries));
   }
 
   @Test
   void servesOnlyCurrentIncarnationsOfClusterNodes() throws Exception {
-    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
-    assertThat(responseTo(hello(new Uuid(8, 8), 1, 2, FOLLOWER_EPOCH)))
+    assertThat(responseTo(HELLO)).isEqualTo(Errors.NONE);
+    assertThat(responseTo(new Hello(new Uuid(8, 8), 1, 2)))
         .isEqualTo(Errors.INCONSISTENT_CLUSTER_ID);
-    assertThat(responseTo(hello(FetchingNode.CLUSTER, 3, 2, FOLLOWER_EPOCH)))
+    assertThat(responseTo(new Hello(FetchingNode.CLUSTER, 3, 2)))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(responseTo(hello(FetchingNode.CLUSTER, 1, 9, FOLLOWER_EPOCH)))
+    assertThat(responseTo(new Hello(FetchingNode.CLUSTER, 1, 9)))
         .isEqualTo(Errors.BROKER_ID_NOT_REGISTERED);
     for (long epoch : new long[] {FOLLOWER_EPOCH - 1, FOLLOWER_EPOCH + 1}) {
-      assertThat(responseTo(hello(FetchingNode.CLUSTER, 1, 2, epoch)))
-          .isEqualTo(Errors.STALE_BROKER_EPOCH);
+      assertThat(roundTrip(poll(HELLO, epoch, 0))).isEqualTo(Errors.STALE_BROKER_EPOCH);
     }
   }
 
   @Test
   void ignoresPositionsOfRejectedNodes() throws Exception {
-    int before = leader.replica("t", 0).positions.get();
-    Consumer<ReplicaFetchRequestWriter> position =
-        request -> {
-          request.added(0, TOPIC, 0);
-          request.position(0, (byte) 1, 1, 0, 0, -1, 0);
-        };
-    roundTrip(hello(FetchingNode.CLUSTER, 1, 2, FOLLOWER_EPOCH - 1), position);
-    assertThat(leader.replica("t", 0).positions.get()).isEqualTo(before);
-    roundTrip(hello(), position);
-    assertThat(leader.replica("t", 0).positions.get()).isEqualTo(before + 1);
+    roundTrip(poll(HELLO, FOLLOWER_EPOCH - 1, 0, ADD, open(0, 1, 0)));
+    assertThat(leader.replica("t", 0).positions).hasValue(0);
+    responseTo(HELLO, ADD, open(0, 1, 0));
+    assertThat(leader.replica("t", 0).positions).hasValue(1);
   }
 
   @Test
   void malformedFramesCloseConnection() throws Exception {
-    List<Consumer<ReplicaFetchRequestWriter>> wrong =
-        List.of(
-            request -> request.removed(0),
-            request -> request.durable(0, 5),
-            request -> request.position(3, (byte) 1, 1, 0, 0, -1, 0),
-            request -> request.added(1, TOPIC, 0),
-            request -> {
-              request.added(0, TOPIC, 0);
-              request.added(0, TOPIC, 0);
-            },
-            request -> {
-              request.added(0, TOPIC, 0);
-              request.position(0, (byte) 1, 1, 0, 4, -1, 4);
-              request.durable(0, 5);
-            });
-    for (Consumer<ReplicaFetchRequestWriter> entries : wrong) {
-      assertThatThrownBy(() -> roundTrip(hello(), entries))
+    Entry[][] wrong = {
+      {new Remove(0)},
+      {new Flushed(0, 5)},
+      {open(3, 1, 0)},
+      {new Add(1, TOPIC, 0)},
+      {ADD, ADD},
+      {ADD, new Flushed(0, 0)},
+      {ADD, open(0, 1, 4), new Flushed(0, 5)}
+    };
+    for (Entry[] entries : wrong) {
+      assertThatThrownBy(() -> responseTo(HELLO, entries))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("closed the connection");
     }
-    assertThatThrownBy(() -> roundTrip(request -> request.begin(FOLLOWER_EPOCH), _ -> {}))
-        .isInstanceOf(IOException.class);
-    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
+    assertThatThrownBy(() -> responseTo(null)).isInstanceOf(IOException.class);
+    assertThat(responseTo(HELLO)).isEqualTo(Errors.NONE);
   }
 
   @Test
   void waitsForPartitionsThatAreNotLocalYet() throws Exception {
     Uuid later = new Uuid(9, 9);
-    ReplicaFetchRequestWriter request = new ReplicaFetchRequestWriter();
-    hello().accept(request);
-    request.poll(0, 1_000, 1_000);
-    request.added(0, later, 0);
-    request.position(0, (byte) 1, 1, 0, 0, -1, 0);
-    request.added(1, TOPIC, 77);
-    request.position(1, (byte) 1, 1, 0, 0, -1, 0);
-    request.added(2, TOPIC, 0);
-    request.position(2, (byte) 1, 7, 0, 0, -1, 0);
-    try (BlockingPeerConnection session =
-        PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
-            .connect(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()),
-                TIMEOUT_MS)) {
-      assertThat(errors(session, request)).as("an unknown topic, partition or epoch").isEmpty();
+    ByteBuffer first =
+        poll(
+            HELLO,
+            FOLLOWER_EPOCH,
+            0,
+            new Add(0, later, 0),
+            open(0, 1, 0),
+            new Add(1, TOPIC, 77),
+            open(1, 1, 0),
+            new Add(2, TOPIC, 0),
+            open(2, 7, 0));
+    try (BlockingPeerConnection session = connect()) {
+      assertThat(call(session, first).entries()).as("unknown topic, partition or epoch").isEmpty();
 
       leader.apply(new MetadataRecord.TopicCreated("later", later, false, List.of(0)));
-      ReplicaFetchRequestWriter next = new ReplicaFetchRequestWriter();
-      next.begin(FOLLOWER_EPOCH);
-      next.poll(TIMEOUT_MS / 2, 1_000, 1_000);
-      assertThat(errors(session, next)).isEqualTo(Map.of(0, Errors.NONE));
+      assertThat(call(session, poll(null, FOLLOWER_EPOCH, TIMEOUT_MS / 2)).entries())
+          .singleElement()
+          .matches(entry -> entry.handle() == 0 && entry.error() == Errors.NONE);
       assertThat(leader.replica("later", 0).positions).hasValue(1);
     }
-  }
-
-  /**
-   * Sends a request in a session, and returns the error of each entry of the response, by handle.
-   */
-  private static Map<Integer, Errors> errors(
-      BlockingPeerConnection session, ReplicaFetchRequestWriter request) throws Exception {
-    ByteBuffer response =
-        session.call(
-            PrivateApiKeys.REPLICA_FETCH,
-            ReplicaFetchFormat.VERSION,
-            request.body(),
-            BlockingPeerConnection.deadlineIn(TIMEOUT_MS));
-    Map<Integer, Errors> errors = new HashMap<>();
-    assertThat(
-            ReplicaFetchResponseReader.read(
-                response, (handle, _, _, _, _, error, _, _, _) -> errors.put(handle, error)))
-        .isEqualTo(Errors.NONE);
-    return errors;
   }
 
   @Test
   void survivesRandomBytes() throws Exception {
     for (long seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
-      ReplicaFetchRequestWriter request = new ReplicaFetchRequestWriter();
-      hello().accept(request);
-      request.poll(0, 1_000, 1_000);
-      request.added(0, TOPIC, 0);
-      request.position(0, (byte) 1, 1, 0, 0, -1, 0);
-      ByteBuffer valid = request.body();
+      ByteBuffer valid = poll(HELLO, FOLLOWER_EPOCH, 0, ADD, open(0, 1, 0));
       byte[] bytes = new byte[valid.remaining()];
       valid.get(bytes);
       // Corrupt a byte after the hello, so that parsing gets past it.
@@ -211,7 +188,7 @@ class ReplicaFetchServerTest {
         assertThat(e).as("seed %d", seed).hasMessageContaining("closed the connection");
       }
     }
-    assertThat(responseTo(hello())).isEqualTo(Errors.NONE);
+    assertThat(responseTo(HELLO)).isEqualTo(Errors.NONE);
     FetchingNode.await("no session is left over", () -> leader.leading().sessionCount() == 0);
   }
 }

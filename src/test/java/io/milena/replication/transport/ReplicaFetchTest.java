@@ -20,6 +20,9 @@ import io.milena.network.settings.ListenAddress;
 import io.milena.network.settings.NetworkConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ReplicationQuota;
+import io.milena.replication.session.LeaderSession;
+import io.milena.replication.session.PeerTraffic;
+import io.milena.replication.session.ReplicaFetchSettings;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.segment.CompactionState;
@@ -138,7 +141,7 @@ class ReplicaFetchTest {
 
     @Override
     public String name() {
-      return "EXCHANGE";
+      return "REPLICA_FETCH";
     }
 
     @Override
@@ -175,7 +178,7 @@ class ReplicaFetchTest {
           .apply(registered(4, 4, newer.ports().get("PLAINTEXT")), led(SET, List.of(4, 2), 4, 2));
       await(
           "refusal",
-          () -> logged.contains("replication versions 3 to 4, but the request has version 2"));
+          () -> logged.contains("replication versions 4 to 5, but the request has version 3"));
     } finally {
       newer.stop(0).join();
     }
@@ -183,16 +186,105 @@ class ReplicaFetchTest {
 
   @Test
   void followerUsesThePreviousVersionUntilItsLeaderIsUpgraded() {
-    node(1).newestVersion = ReplicaFetchFormat.OLDEST_VERSION;
+    node(1).newestVersion = ReplicaFetchFormat.POLLED_VERSION;
     node(1).relay().cut();
     append(1, 0, 10).outcome();
     catchUpWithCompactedLeader(2);
-    assertThat(replica(2, 0).view().log().compaction()).isEqualTo(CompactionState.NONE);
+    assertThat(replica(2, 0).view().log().compaction().compactedOffset()).isEqualTo(2);
+    assertAcknowledged(appendMany(1, 100));
+    replica(1, 0).advanceLogStartOffset(1);
+    await("node 2 follows", () -> replica(2, 0).view().log().logStartOffset() == 1);
 
     node(1).newestVersion = ReplicaFetchFormat.VERSION;
     node(1).relay().cut();
-    catchUpWithCompactedLeader(3);
-    assertThat(replica(2, 0).view().log().compaction().compactedOffset()).isEqualTo(3);
+    leaderSendsWithoutAcknowledgementsUntilTheWindowIsFull();
+  }
+
+  @Test
+  void leaderSendsWithoutAcknowledgementsUntilTheWindowIsFull() {
+    awaitEqual(1, 2, 3);
+    LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
+    assertAcknowledged(List.of(append(1, 0, 10)));
+    replica(2, 0).taking = stuck::add;
+    PeerTraffic.Peer traffic = node(2).traffic.peers().get(1);
+    long before = traffic.receivedBytes();
+    List<Sent> appended = new ArrayList<>();
+    for (int i = 1; i <= 3; i++) {
+      long expected = before + i * 10_000L;
+      appended.add(append(1, 0, 10_000));
+      await("the batch arrives", () -> traffic.receivedBytes() >= expected);
+    }
+    assertThat(appended).as("sent is not stored").noneMatch(sent -> sent.reply().isDone());
+
+    for (int i = 0; i < 100; i++) {
+      appended.add(append(1, 0, 10_000));
+    }
+    await("node 3 has everything", () -> isAtEnd(3, 0));
+    assertAcknowledged(List.of(append(1, 1, 10)));
+    assertThat(traffic.receivedBytes() - before)
+        .isLessThan(2L * FetchingNode.SETTINGS.partitionMaxBytes());
+
+    unblock(replica(2, 0), stuck);
+    assertAcknowledged(appended);
+    awaitEqual(1, 2, 3);
+  }
+
+  @Test
+  void blockedReplicaWithLargeWindowLeavesMemoryForOthers() {
+    for (int i = 0; i < 40; i++) {
+      assertAcknowledged(List.of(append(1, 0, 50_000)));
+    }
+    LinkedBlockingQueue<Runnable> stuck = new LinkedBlockingQueue<>();
+    replica(2, 0).taking = stuck::add;
+    List<Sent> appended = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      appended.add(append(1, 0, 50_000));
+      assertAcknowledged(List.of(append(1, 1, 1_000)));
+    }
+    assertThat(stuck).hasSizeLessThan(FetchingNode.COPIED_BYTES_MAX / 50_000);
+
+    unblock(replica(2, 0), stuck);
+    assertAcknowledged(appended);
+    awaitEqual(1, 2, 3);
+  }
+
+  private static void unblock(TestReplica replica, LinkedBlockingQueue<Runnable> stuck) {
+    replica.taking = Runnable::run;
+    stuck.forEach(Runnable::run);
+  }
+
+  @Test
+  void followerUsesEachLoopAndSeparatesReplicasThatCatchUp() throws IOException {
+    FetchingNode large = new FetchingNode(4, directory, 4);
+    nodes.add(large);
+    registerAll(large);
+    node(1).apply(registered(4, 4, large.port()));
+    for (FetchingNode node : List.of(node(1), large)) {
+      node.apply(
+          led(1, List.of(1, 4), 1, 1),
+          new MetadataRecord.ReplicaSetChanged(
+              new ReplicaSetImage(
+                  2,
+                  List.of(4, 1),
+                  List.of(),
+                  List.of(),
+                  1,
+                  1,
+                  List.of(1),
+                  List.of(),
+                  List.of(),
+                  1,
+                  false)),
+          new MetadataRecord.TopicCreated("u", new Uuid(6, 6), false, List.of(1, 1, 1, 1, 1, 2)));
+    }
+    await("four sessions and one that catches up", () -> node(1).leading().sessionCount() == 2 + 5);
+
+    List.of(node(1), large).forEach(node -> node.apply(led(2, List.of(4, 1), 1, 1)));
+    await("the replica has changed sessions", () -> node(1).leading().sessionCount() == 2 + 4);
+    for (int p = 0; p < 6; p++) {
+      assertAcknowledged(
+          List.of(new Sent(p, new byte[9], append(node(1).replica("u", p), new byte[9]))));
+    }
   }
 
   /** Makes node 2 copy one record of partition 0 that its leader counts as compacted. */
@@ -283,14 +375,14 @@ class ReplicaFetchTest {
   @Test
   void throttledLeaderLimitsDataSentToOutOfSyncReplicas() {
     node(1).throttle().limit(0, ReplicationQuota.UNLIMITED, System.nanoTime());
-    throttle(ReplicationThrottle.LEADING, "2:1,3:2");
+    throttle("leader.replication.throttled.replicas", "2:1,3:2");
     assertThrottled(node(1));
   }
 
   @Test
   void throttledFollowerLimitsItsFetches() {
     node(3).throttle().limit(ReplicationQuota.UNLIMITED, 0, System.nanoTime());
-    throttle(ReplicationThrottle.FOLLOWING, "2:3,1:2");
+    throttle("follower.replication.throttled.replicas", "2:3,1:2");
     assertThrottled(node(3));
   }
 
@@ -431,7 +523,7 @@ class ReplicaFetchTest {
       replica(2, 0).follow(1, 1);
       await("the error", () -> logged.contains("Failed to read t-0 at offset 2 for node 2"));
     }
-    assertThat(replica(2, 0).view().log().logEndOffset()).isEqualTo(2);
+    await("the readable batches arrive", () -> replica(2, 0).view().log().logEndOffset() == 2);
     assertAcknowledged(List.of(append(1, 1, 20_000)));
   }
 

@@ -50,12 +50,13 @@ class ActiveSegmentCorruptionTest {
   @Test
   void followerThatCatchesUpReceivesNoWrongLeaderEpoch() throws IOException {
     LogView log = replica.log.view();
-    assertThat(log.readForCatchUp(0, 1 << 20).sizeInBytes()).isEqualTo(8 * BATCH_BYTES);
+    assertThat(log.readForFollower(0, 1 << 20, true).region().sizeInBytes())
+        .isEqualTo(8 * BATCH_BYTES);
 
     flipInSecondBatch(BatchLayout.MAGIC - 1, 8);
 
-    assertThat(log.readForCatchUp(0, 1 << 20).sizeInBytes()).isEqualTo(BATCH_BYTES);
-    assertThatThrownBy(() -> log.readForCatchUp(2, 1 << 20))
+    assertThat(log.readForFollower(0, 1 << 20, true).region().sizeInBytes()).isEqualTo(BATCH_BYTES);
+    assertThatThrownBy(() -> log.readForFollower(2, 1 << 20, true))
         .isInstanceOf(CorruptSegmentException.class);
   }
 
@@ -66,7 +67,7 @@ class ActiveSegmentCorruptionTest {
 
     flipInSecondBatch(BatchLayout.LENGTH - 1, 4);
 
-    assertThat(log.readForCatchUp(0, 1 << 20).sizeInBytes()).isEqualTo(BATCH_BYTES);
+    assertThat(log.readForFollower(0, 1 << 20, true).region().sizeInBytes()).isEqualTo(BATCH_BYTES);
     assertThatThrownBy(() -> log.readVerified(2, 1 << 20, 16, true, new CheckBudget()))
         .isInstanceOfSatisfying(
             CorruptSegmentException.class, corrupt -> assertThat(corrupt.offset()).isEqualTo(2));

@@ -1,4 +1,4 @@
-package io.milena.replication.transport;
+package io.milena.replication.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

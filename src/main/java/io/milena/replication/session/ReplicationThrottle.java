@@ -1,4 +1,4 @@
-package io.milena.replication.transport;
+package io.milena.replication.session;
 
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.ClusterFeatures;
@@ -137,6 +137,11 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
     if (quota != null) {
       quota.record(bytes, nowNanos);
     }
+  }
+
+  /** Returns whether a quota applies to a local follower. */
+  boolean limitsFollowing(Replica follower) {
+    return quota(following, follower, nodeId) != null;
   }
 
   /** Returns how long a local follower must wait before fetching, or 0. */

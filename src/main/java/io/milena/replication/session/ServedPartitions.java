@@ -1,9 +1,9 @@
-package io.milena.replication.transport;
+package io.milena.replication.session;
 
-import io.milena.network.handler.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /** The partitions of one session, indexed by the handles that the follower chose. */
@@ -15,19 +15,19 @@ final class ServedPartitions {
     return byHandle.stream().filter(Objects::nonNull).toList();
   }
 
-  ServedPartition get(int handle) throws MalformedFrameException {
+  ServedPartition get(int handle) {
     ServedPartition partition = handle < byHandle.size() ? byHandle.get(handle) : null;
     if (partition == null) {
-      throw new MalformedFrameException("unknown handle " + handle);
+      throw new InvalidRequestException("unknown handle " + handle);
     }
     return partition;
   }
 
-  void add(ServedPartition added) throws MalformedFrameException {
+  void add(ServedPartition added) {
     int handle = added.handle;
     // Handles must be dense, or a tiny frame could force a large allocation.
     if (handle > byHandle.size()) {
-      throw new MalformedFrameException(
+      throw new InvalidRequestException(
           "handle " + handle + " was added, but the next free handle is " + byHandle.size());
     }
     if (handle == byHandle.size()) {
@@ -35,11 +35,11 @@ final class ServedPartitions {
     } else if (byHandle.get(handle) == null) {
       byHandle.set(handle, added);
     } else {
-      throw new MalformedFrameException("handle " + handle + " was added a second time");
+      throw new InvalidRequestException("handle " + handle + " was added a second time");
     }
   }
 
-  ServedPartition remove(int handle) throws MalformedFrameException {
+  ServedPartition remove(int handle) {
     ServedPartition removed = get(handle);
     byHandle.set(handle, null);
     return removed;

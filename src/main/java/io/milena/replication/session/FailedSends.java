@@ -1,4 +1,4 @@
-package io.milena.replication.transport;
+package io.milena.replication.session;
 
 import io.milena.storage.segment.FileRegion;
 import java.io.IOException;

@@ -1,0 +1,170 @@
+package io.milena.replication.stream;
+
+import io.milena.replication.LeaderResponse;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import io.milena.replication.stream.ReplicaFetchRequest.Position;
+import io.milena.replication.stream.ReplicaFetchResponse.Entry;
+import java.util.Objects;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The follower's end of the stream of one partition. It matches each response with the position
+ * that it was made for, notices when the replica has left the stream, and grants the leader a
+ * window of bytes. This class is not thread-safe.
+ *
+ * <p>The window grows by the size of each response after which the replica is idle. It therefore
+ * doubles in each round trip if the network is the limit, and stays small if the disk is.
+ */
+public final class FollowerStream {
+
+  /** The window grows to at most this multiple of its initial size. */
+  static final int WINDOW_GROWTH_MAX = 16;
+
+  /** How a replication throttle (KIP-73) affects the window. */
+  public enum Throttling {
+    NONE,
+    /** The quota has capacity. The window keeps its initial size, which limits the overshoot. */
+    WITHIN_QUOTA,
+    /** The quota is used up, so the window is closed. */
+    OVER_QUOTA
+  }
+
+  private final ReplicaFetchRequest.Open open;
+  private final boolean isPolled;
+
+  /** The position that the next response has been made for. */
+  private LogEnd expected;
+
+  private Position reported;
+  private long grantedBytes;
+  private long windowBytes;
+  private long receivedBytes;
+  private long appliedBytes;
+  private boolean isEnded;
+
+  /**
+   * Starts a stream at the end of a follower's log.
+   *
+   * @param windowBytes the initial window, at least 1
+   * @param isPolled whether the leader runs release 0.2, where any records end the stream
+   */
+  public FollowerStream(
+      int handle, int streamId, ReplicaView view, int windowBytes, boolean isPolled) {
+    this.reported = Position.of(view);
+    this.open = new ReplicaFetchRequest.Open(handle, streamId, reported, windowBytes);
+    this.isPolled = isPolled;
+    this.expected = reported.end();
+    this.windowBytes = windowBytes;
+    this.grantedBytes = windowBytes;
+  }
+
+  /** Returns the entry that opens this stream at the leader. */
+  public ReplicaFetchRequest.Open open() {
+    return open;
+  }
+
+  /** Returns whether a response belongs to this stream, and the stream still needs it. */
+  public boolean accepts(Entry entry) {
+    return !isEnded
+        && entry.streamId() == open.streamId()
+        && entry.leaderEpoch() == reported.leaderEpoch();
+  }
+
+  /** Converts a response that this stream {@linkplain #accepts accepts} for the replica. */
+  public LeaderResponse onReceived(Entry entry) {
+    LogEnd position = expected;
+    expected = Objects.requireNonNullElse(entry.next(), position);
+    receivedBytes += entry.chargedBytes();
+    isEnded = entry.endsStream();
+    return new LeaderResponse(
+        entry.leaderEpoch(),
+        position.offset(),
+        position.epoch(),
+        entry.error(),
+        entry.highWatermark(),
+        entry.logStartOffset(),
+        entry.diverging(),
+        entry.compaction(),
+        (MemoryRecords) entry.records());
+  }
+
+  /**
+   * Records that the replica has processed a response, and ends the stream if that had no effect.
+   *
+   * @param view a view from after the response, and possibly after later ones
+   */
+  public void onApplied(Entry entry, ReplicaView view) {
+    appliedBytes += entry.chargedBytes();
+    LogEnd next = entry.next();
+    isEnded |= next != null && view.log().logEndOffset() < next.offset();
+    if (isIdle()) {
+      // Another connection may have delivered the same records, but with older offsets.
+      isEnded |=
+          view.highWatermark() < Math.min(entry.highWatermark(), expected.offset())
+              || view.log().logStartOffset()
+                  < Math.min(entry.logStartOffset(), view.highWatermark());
+      windowBytes =
+          Math.min(windowBytes + entry.chargedBytes(), WINDOW_GROWTH_MAX * open.grantedBytes());
+    }
+  }
+
+  /** Ends the stream, because a response was discarded or could not be applied. */
+  public void end() {
+    isEnded = true;
+  }
+
+  /** Returns whether the replica needs another stream. */
+  public boolean isEnded() {
+    return isEnded;
+  }
+
+  /** Returns whether the stream has ended without progress, so that another would probably too. */
+  public boolean isStuck(ReplicaView view) {
+    return isEnded
+        && view.role() == ReplicaRole.FOLLOWER
+        && view.leaderEpoch() == reported.leaderEpoch()
+        && view.log().logStartOffset() == open.position().logStartOffset()
+        && LogEnd.of(view.log()).equals(open.position().end());
+  }
+
+  /**
+   * Compares the replica with the stream, and ends the stream if the replica has left it.
+   *
+   * @return the entry that reports the progress, or null if there is none or the stream has ended
+   */
+  public ReplicaFetchRequest.@Nullable Entry report(ReplicaView view, Throttling throttling) {
+    Position position = Position.of(view);
+    isEnded |=
+        position.leaderEpoch() != reported.leaderEpoch()
+            || ((isIdle() || isPolled) && !position.end().equals(expected))
+            || (isPolled && position.logStartOffset() != reported.logStartOffset());
+    if (isEnded) {
+      return null;
+    }
+    boolean hasMoved = !position.equals(reported);
+    reported = position;
+    if (isPolled) {
+      return hasMoved
+          ? new ReplicaFetchRequest.Flushed(open.handle(), position.durableEndOffset())
+          : null;
+    }
+    long window =
+        switch (throttling) {
+          case NONE -> windowBytes;
+          case WITHIN_QUOTA -> open.grantedBytes();
+          case OVER_QUOTA -> 0;
+        };
+    long increase = appliedBytes + window - grantedBytes;
+    if (!hasMoved && increase >= 0 && increase <= window / 2) {
+      return null;
+    }
+    grantedBytes += increase;
+    return new ReplicaFetchRequest.Acknowledge(open.handle(), position, grantedBytes);
+  }
+
+  private boolean isIdle() {
+    return appliedBytes == receivedBytes;
+  }
+}

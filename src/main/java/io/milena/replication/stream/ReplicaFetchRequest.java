@@ -1,0 +1,87 @@
+package io.milena.replication.stream;
+
+import io.milena.replication.ReplicaView;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message from a follower's node to a leader's node. It contains only what has changed.
+ *
+ * @param hello identifies the nodes in the first request of a connection, and is null afterwards
+ * @param nodeEpoch the epoch of the follower's registration
+ * @param poll requests all responses of the connection, or only the next one from a node of release
+ *     0.2. It is null in a one-way <em>update</em>.
+ * @param receivedResponses the number of responses that have arrived on this connection
+ * @param entries the changes, which are processed in order
+ */
+public record ReplicaFetchRequest(
+    @Nullable Hello hello,
+    long nodeEpoch,
+    @Nullable Poll poll,
+    long receivedResponses,
+    List<Entry> entries) {
+
+  /** The cluster and the nodes between which the follower intends to connect. */
+  public record Hello(Uuid clusterId, int leaderId, int followerId) {}
+
+  /**
+   * The limits of each response. A single batch may exceed both sizes.
+   *
+   * @param maxWaitMs the time after which the leader responds although it has nothing to send
+   * @param maxBytes the maximum size of all records
+   * @param partitionMaxBytes the maximum size of the records of one partition
+   */
+  public record Poll(int maxWaitMs, int maxBytes, int partitionMaxBytes) {}
+
+  /**
+   * The state of a follower's log, which acknowledges all records below its end.
+   *
+   * @param leaderEpoch the epoch in which the replica follows
+   * @param logStartOffset from 0 to the log end offset
+   * @param durableEndOffset from 0 to the log end offset
+   */
+  public record Position(int leaderEpoch, long logStartOffset, LogEnd end, long durableEndOffset) {
+
+    static Position of(ReplicaView view) {
+      LogEnd end = LogEnd.of(view.log());
+      return new Position(
+          view.leaderEpoch(),
+          view.log().logStartOffset(),
+          end,
+          Math.min(view.durableEndOffset(), end.offset()));
+    }
+  }
+
+  /** A change of one partition. */
+  public sealed interface Entry {
+
+    /** Returns the small number that the follower has given the partition on this connection. */
+    int handle();
+  }
+
+  /** Assigns a free handle, or the next new one, to a partition. */
+  public record Add(int handle, Uuid topicId, int partition) implements Entry {}
+
+  /** Ends the stream of a partition, and frees its handle. */
+  public record Remove(int handle) implements Entry {}
+
+  /**
+   * Starts a stream at a position, in place of the partition's previous stream.
+   *
+   * @param streamId distinguishes its responses from those of earlier streams with this handle
+   * @param grantedBytes the leader may respond while it has sent less than this in the stream
+   */
+  public record Open(int handle, int streamId, Position position, long grantedBytes)
+      implements Entry {}
+
+  /**
+   * Reports progress without interrupting the stream.
+   *
+   * @param grantedBytes replaces the previous grant, and may be lower
+   */
+  public record Acknowledge(int handle, Position position, long grantedBytes) implements Entry {}
+
+  /** Advances the durable end offset. It takes the place of {@link Acknowledge} in release 0.2. */
+  public record Flushed(int handle, long durableEndOffset) implements Entry {}
+}

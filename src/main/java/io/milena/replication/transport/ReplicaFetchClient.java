@@ -1,0 +1,194 @@
+package io.milena.replication.transport;
+
+import io.milena.metadata.image.NodeImage;
+import io.milena.network.AsyncPeerConnection;
+import io.milena.network.NetworkLoop;
+import io.milena.network.handler.MalformedFrameException;
+import io.milena.network.handler.PrivateApiKeys;
+import io.milena.network.peer.PeerConnection;
+import io.milena.network.peer.ServedVersions;
+import io.milena.replication.session.FollowerSession;
+import io.milena.replication.session.FollowerSessions;
+import io.milena.replication.session.ReplicaFetchSettings;
+import io.milena.replication.session.SessionContext;
+import io.milena.replication.stream.ReplicaFetchRequest;
+import io.milena.replication.stream.ReplicaFetchResponse;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/** Connects follower sessions to their leaders, on each network loop in turn. */
+public final class ReplicaFetchClient implements FollowerSessions.Connector {
+
+  /** More connections to one node would add little throughput, and would combine fewer batches. */
+  private static final int PARALLELISM_MAX = 8;
+
+  /** The distance between the first loops of two nodes. A prime suits most numbers of loops. */
+  private static final int LOOP_STRIDE = 11;
+
+  /**
+   * A connection is closed if the leader sends nothing for this long beyond the maximum wait. It
+   * exceeds the default session timeout, so that a pause that fences no node closes no connection.
+   */
+  private static final long RESPONSE_GRACE_MS = 4_000;
+
+  /** The allowance in a response for the entries and one oversized batch. */
+  private static final long RESPONSE_OVERHEAD_BYTES = 128L * 1024 * 1024;
+
+  private final SessionContext node;
+  private final ReplicaFetchSettings settings;
+  private final List<NetworkLoop> loops;
+
+  public ReplicaFetchClient(
+      SessionContext node, ReplicaFetchSettings settings, List<NetworkLoop> loops) {
+    this.node = node;
+    this.settings = settings;
+    this.loops = List.copyOf(loops);
+  }
+
+  @Override
+  public int parallelism() {
+    return Math.min(loops.size(), PARALLELISM_MAX);
+  }
+
+  @Override
+  public FollowerSession.Connection connectionTo(int leaderId, int index) {
+    return new LeaderConnection(
+        leaderId, loops.get(Math.floorMod(leaderId * LOOP_STRIDE + index, loops.size())));
+  }
+
+  /** Returns a node's inter-node address, or null if the node is not registered. */
+  private @Nullable InetSocketAddress address(int nodeId) {
+    NodeImage image = node.metadata().image().nodes().get(nodeId);
+    if (image == null) {
+      return null;
+    }
+    NodeImage.Endpoint endpoint = image.endpointForNodes();
+    return InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
+  }
+
+  private final class LeaderConnection
+      implements FollowerSession.Connection, ReconnectingConnection.Owner {
+
+    private final NetworkLoop loop;
+    private final ReconnectingConnection reconnecting;
+    private @Nullable FollowerSession session;
+    private @Nullable AsyncPeerConnection socket;
+    private short version = ReplicaFetchFormat.VERSION;
+    private RequestCodec requests = new RequestCodec(version);
+    private ResponseCodec responses = new ResponseCodec(version);
+
+    LeaderConnection(int leaderId, NetworkLoop loop) {
+      this.loop = loop;
+      this.reconnecting =
+          new ReconnectingConnection(
+              leaderId,
+              loop,
+              node.clock(),
+              () -> address(leaderId),
+              (int) Math.min(Integer.MAX_VALUE, settings.maxBytes() + RESPONSE_OVERHEAD_BYTES),
+              settings.maxWaitMs() + RESPONSE_GRACE_MS,
+              this);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      loop.execute(task);
+    }
+
+    @Override
+    public void schedule(long delayMs, Runnable task) {
+      var _ = loop.schedule(delayMs, task);
+    }
+
+    @Override
+    public void open(FollowerSession owner) {
+      session = owner;
+      reconnecting.open();
+    }
+
+    @Override
+    public void close(String reason) {
+      reconnecting.close(reason);
+    }
+
+    @Override
+    public void retryNow() {
+      reconnecting.retryNow();
+    }
+
+    @Override
+    public boolean isWritable() {
+      return socket != null && !socket.hasUnsent();
+    }
+
+    @Override
+    public void send(ReplicaFetchRequest request) {
+      AsyncPeerConnection open = Objects.requireNonNull(socket);
+      ByteBuffer body = requests.encode(request);
+      if (request.poll() == null) {
+        open.send(PrivateApiKeys.REPLICA_FETCH_UPDATE, version, body, false);
+      } else {
+        open.send(PrivateApiKeys.REPLICA_FETCH, version, body, true);
+        if (version != ReplicaFetchFormat.POLLED_VERSION) {
+          open.expectStream();
+        }
+      }
+    }
+
+    @Override
+    public void connected(AsyncPeerConnection open) {
+      socket = open;
+      // Every connection tries the newest version, because the leader may have been upgraded.
+      begin(ReplicaFetchFormat.VERSION);
+    }
+
+    private void begin(short newVersion) {
+      version = newVersion;
+      requests = new RequestCodec(version);
+      responses = new ResponseCodec(version);
+      session().onConnected(version == ReplicaFetchFormat.POLLED_VERSION);
+    }
+
+    @Override
+    public void onResponse(PeerConnection.Response frame) {
+      if (frame.isVersionRejected()) {
+        if (version == ReplicaFetchFormat.VERSION) {
+          begin(ReplicaFetchFormat.POLLED_VERSION);
+        } else {
+          reconnecting.disconnect(
+              ServedVersions.describe(frame.body(), "replication", ReplicaFetchFormat.VERSION));
+        }
+        return;
+      }
+      try {
+        ReplicaFetchResponse response = responses.decode(frame.body());
+        if (response.error() == Errors.NONE) {
+          session().onResponse(response, () -> frame.memory().retain()::release);
+          reconnecting.resetBackoff();
+        } else {
+          reconnecting.disconnect("it rejected this node with " + response.error());
+        }
+      } catch (MalformedFrameException e) {
+        reconnecting.disconnect("it sent a malformed response: " + e.getMessage());
+      }
+    }
+
+    @Override
+    public void drained() {
+      session().onWritable();
+    }
+
+    @Override
+    public void disconnected() {
+      socket = null;
+    }
+
+    private FollowerSession session() {
+      return Objects.requireNonNull(session);
+    }
+  }
+}
