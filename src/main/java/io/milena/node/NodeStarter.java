@@ -325,6 +325,7 @@ final class NodeStarter {
             services.directories(),
             server,
             services.lookup().traffic().topics(),
+            services.replication().traffic(),
             services.fetchSessions(),
             config.security()::expiries),
         threads.io());

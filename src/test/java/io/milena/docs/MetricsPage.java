@@ -65,6 +65,7 @@ final class MetricsPage {
   static Markdown generate(Path directory) throws Exception {
     Set<String> missing = declaredNames();
     SortedMap<String, List<String>> rows = new TreeMap<>();
+    rows.putAll(replicationMetrics(directory));
     Map<String, String> settings =
         new HashMap<>(new TestCertificates(directory, "metrics").pem("CN=localhost"));
     settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");
@@ -103,6 +104,25 @@ final class MetricsPage {
     return new Markdown()
         .block(INTRODUCTION)
         .table(List.copyOf(rows.values()), "Metric", "Type", "Labels", "Description");
+  }
+
+  /** Scrapes a cluster, because a single node has no samples of these metrics. */
+  private static Map<String, List<String>> replicationMetrics(Path directory) throws Exception {
+    try (TestNode first =
+            TestNode.start(directory.resolve("first"), Map.of("milena.http", "127.0.0.1:0"));
+        TestNode second =
+            TestNode.start(
+                directory.resolve("second"), Map.of("milena.cluster.join", first.bootstrap()));
+        Admin admin = first.admin();
+        HttpClient http = HttpClient.newHttpClient()) {
+      TestNode.createTopics(
+          admin, List.of(first, second), List.of(new NewTopic("orders", 1, (short) 2)));
+      HttpRequest scrape = HttpRequest.newBuilder(URI.create(first.http() + "/metrics")).build();
+      return Await.await("the round-trip time is known")
+          .until(
+              () -> parse(http.send(scrape, BodyHandlers.ofString()).body()),
+              rows -> rows.containsKey("milena_replication_round_trip_seconds"));
+    }
   }
 
   private static void createResources(Admin admin) throws Exception {

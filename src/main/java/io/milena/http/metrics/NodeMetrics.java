@@ -79,6 +79,7 @@ public final class NodeMetrics implements RequestMeter {
 
     registry.getPrometheusRegistry().register(new BrokerCollector(broker));
     registry.getPrometheusRegistry().register(new ClientCollector(node.clientMetrics()));
+    registry.getPrometheusRegistry().register(new ReplicationCollector(broker.sources()));
     registry.getPrometheusRegistry().register(lags);
 
     registry.getPrometheusRegistry().register(quorum);

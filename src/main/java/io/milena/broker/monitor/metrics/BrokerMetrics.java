@@ -16,6 +16,7 @@ import io.milena.network.LoopReport;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.session.PeerTraffic;
 import io.milena.storage.PartitionLog;
 import java.time.Instant;
 import java.util.HashMap;
@@ -54,6 +55,7 @@ public final class BrokerMetrics {
       LogDirectories directories,
       KafkaServer server,
       TopicTraffic traffic,
+      PeerTraffic replication,
       FetchSessions fetchSessions,
       Supplier<Map<String, Instant>> certificates) {}
 
