@@ -24,6 +24,7 @@ import operations
 import report
 import sql
 import wire
+import zones
 from machine import progress
 from sides import Kafka, Milena, Monitored, PreviousRelease, RabbitMq, SideFailed, Unmonitored
 from tools import HOME, ToolFailed, Tools
@@ -32,11 +33,11 @@ from workloads import http_workloads, secured_workloads, workloads
 QUICK_SCALE, QUICK_RECOVERY_GIB = 0.1, 0.5
 SELF_COMPARISON_WORKLOADS = '^(1k|100b|read-100b)-6p-all$|^requests-100b-1p-all$'
 DEBIAN_RABBITMQ = '/usr/lib/rabbitmq/bin/rabbitmq-server'  # the script in /usr/sbin would switch to the user of the service
-WARM_PASS = 3  # results count as warm from this pass on, because all workloads have run twice
+PASSES_MAX = 12
 
 
-def partition_counts(text):
-    return [int(count) for count in text.split(',')]
+def numbers(text):
+    return [int(number) for number in text.split(',')]
 
 
 def arguments():
@@ -44,12 +45,13 @@ def arguments():
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
     parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "operations", "sql" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
-    parser.add_argument('--partitions', type=partition_counts, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
+    parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
+    parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires --nodes 3 and root')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
-    parser.add_argument('--passes', type=int, default=WARM_PASS, help='number of passes over the workloads: the first is cold, the third and later are warm (default 3)')
+    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, and the others run 3 times')
     parser.add_argument('--sides', default='milena,kafka,rabbitmq', help='systems to measure (default milena,kafka,rabbitmq; only %s uses RabbitMQ)' % groups.SINGLE_JOBS)
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
@@ -67,7 +69,13 @@ def arguments():
     options.starts = with_default(options.starts, 1, 3)
     options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
     options.fill_gib = with_default(options.fill_gib, 2.0, min(8.0, free_gib() / 2))
+    options.passes_max = with_default(options.passes, report.WARM_PASS, PASSES_MAX)
+    options.passes = options.passes or report.WARM_PASS
     options.sides = options.sides.split(',')
+    if options.rtt:
+        options.only = options.only or 'zones'
+        if options.nodes != 3 or options.secure or not any(re.search(options.only, name) for name in zones.NAMES):
+            parser.error('--rtt requires --nodes 3, and runs only the zones workloads, without --secure')
     if options.monitored and (options.previous or options.secure or options.nodes > 1):
         parser.error('--monitored cannot be combined with --previous, --secure or --nodes 3')
     if options.previous or options.monitored:
@@ -149,6 +157,9 @@ class Bench:
             if self.options.fill_gib > 0:
                 progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
                 machine.fill_page_cache(self.directory, self.options.fill_gib)
+            if self.options.rtt:
+                self._zones()
+                return 0
             if self._is_selected('start'):
                 for run in range(1, self.options.starts + 1):
                     for side in self.sides if run % 2 else self.sides[::-1]:
@@ -174,7 +185,6 @@ class Bench:
                     self._lifecycle(lifecycle.recovery, side, self.options.recovery_gib, 1)
         finally:
             self._stop_all()
-        progress('bench: results are in %s' % self.path)
         return 1 if self.failures else 0
 
     def _is_selected(self, name):
@@ -232,7 +242,7 @@ class Bench:
                 side.start('first')
                 machine.await_idle(side.pids, 20)
                 side.pause()
-        for number in range(1, self.options.passes + 1):
+        for number in range(1, self.options.passes_max + 1):
             for index, workload in enumerate(selected):
                 # Alternate which system goes first.
                 order = sides if (number + index) % 2 else sides[::-1]
@@ -241,8 +251,19 @@ class Bench:
                         if ('milena' if isinstance(side, Milena) else side.name) in workload.sides:
                             self._run_workload(side, workload, number, {later.reads for later in selected[index + 1:]})
             self._idle(sides, number)
+            if number >= self.options.passes and not report.Results([self.path]).improving() & {side.name for side in sides}:
+                break
         for side in sides:
             side.stop()
+
+    def _zones(self):
+        network = zones.Network(self.directory, self.options.nodes)
+        for side in self.sides:
+            side.network = network
+            with self._locked():
+                for rtt_ms, name, figures in zones.measure(side, self.options.rtt, list(filter(self._is_selected, zones.NAMES)), self.options.scale):
+                    self._write({'kind': 'zones', 'rtt_ms': rtt_ms, 'side': side.name, 'workload': name, **figures})
+                    progress('bench: %3d ms  %-8s %-20s %s' % (rtt_ms, side.name, name, ', '.join('%s %s' % pair for pair in figures.items())))
 
     def _failovers(self):
         """Runs each selected fault once per pass, on one cluster for each system."""
@@ -373,7 +394,7 @@ class Bench:
     @staticmethod
     def _create(side, topic, workload):
         # By default, a deleted topic's files are retained for a minute, which would fill the disk.
-        settings = {'file.delete.delay.ms': '1000', **workload.settings}
+        settings = {'file.delete.delay.ms': '1000', **(workload.kafka_settings if isinstance(side, Kafka) else workload.settings)}
         wire.create_topic(side.endpoint, topic, workload.partitions, settings)
 
     def _keep_or_delete(self, side, workload, topic, read_later):
@@ -434,7 +455,7 @@ def main():
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
         print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *operations.NAMES, *sql.NAMES]))
+                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *operations.NAMES, *sql.NAMES, *zones.NAMES]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)
@@ -443,12 +464,13 @@ def main():
     bench = Bench(options)
     try:
         failed = bench.run()
-    except (SideFailed, ToolFailed) as failure:
+    except (SideFailed, ToolFailed, wire.WireError) as failure:
         progress('bench: %s' % failure)
         return 1
     except KeyboardInterrupt:
         progress('bench: interrupted; the results so far are in %s' % bench.path)
         return 130
+    progress('bench: results are in %s' % bench.path)
     report.summarise([bench.path])
     return failed
 

@@ -22,11 +22,11 @@ def measure(side, passes):
     with side.tools.intervals(side.endpoint, TOPIC, RECORD_BYTES, RECORDS_PER_S) as load:
         time.sleep(INTERVAL_S)
         for number in range(1, passes + 1):
-            yield UNDISTURBED, number, _interval(load, lambda: time.sleep(INTERVAL_S))
+            yield UNDISTURBED, number, interval(load, lambda: time.sleep(INTERVAL_S))
             yield REBALANCE, number, _rebalance(side, load)
         side.run_command('scrub', '--start')  # a scrub cannot be cancelled, so it comes last
         for number in range(1, passes + 1):
-            yield SCRUB, number, _interval(load, lambda: time.sleep(INTERVAL_S))
+            yield SCRUB, number, interval(load, lambda: time.sleep(INTERVAL_S))
         if not all(node['running'] for node in json.loads(side.run_command('scrub', '--output', 'json'))):
             raise ToolFailed('the scrub ended before the last interval: use fewer passes')
 
@@ -37,13 +37,14 @@ def _rebalance(side, load):
     side.run_command('cluster', 'decommission', NODES, '--cancel')
     with side.start_command('cluster', 'rebalance') as rebalance:
         time.sleep(COMMAND_START_S)
-        figures = _interval(load, rebalance.communicate)
+        figures = interval(load, rebalance.communicate)
     if rebalance.returncode or figures['took_s'] < INTERVAL_S / 2:
         raise ToolFailed('the rebalance exited with code %d after %.0f s' % (rebalance.returncode, figures['took_s']))
     return figures
 
 
-def _interval(load, wait):
+def interval(load, wait):
+    """Returns the latencies of a load from Tools.intervals while a function runs."""
     _end_interval(load)
     started_at = time.monotonic()
     wait()

@@ -7,8 +7,10 @@ from dataclasses import dataclass
 import groups
 import operations
 import sql
+import zones
 
-WARM_PASS = 3
+WARM_PASS = 3  # the earliest pass that can count as warm
+STABLE_PASSES, STABLE_GAIN = 2, 0.05  # a system is warm when this many passes have not lowered its best CPU cost by this share
 
 
 @dataclass(frozen=True)
@@ -30,8 +32,8 @@ class Target:
 
 
 TARGETS = [
-    Target(r'^(1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.4),
-    Target(r'^(1k|100b)-(?!.*fsync)', 'records_per_s', 'throughput', 'records/s', 1.3, at_least=True),
+    Target(r'^(1k|100b)-', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.4),
+    Target(r'^(1k|100b)-', 'records_per_s', 'throughput', 'records/s', 1.3, at_least=True),
     Target(r'^requests-', 'cpu_s_per_million', 'broker CPU', 's/million', 0.4),
     Target(r'^requests-', 'ack_p50_us', 'ack p50', 'µs', 0.7),
     Target(r'^requests-', 'ack_p99_us', 'ack p99', 'µs', 0.7),
@@ -54,7 +56,7 @@ TARGETS = [
 ]
 
 SECURED_TARGETS = [
-    Target(r'^(read|1k|100b)-(?!.*fsync)', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.5),
+    Target(r'^(read|1k|100b)-', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.5),
     Target(r'^connect-', 'all_served_s', 'until all are served', 's', 0.5),
     Target(r'^connect-', 'broker_cpu_s', 'broker CPU', 's', 0.6),
 ]
@@ -64,7 +66,7 @@ SECURED_CLUSTER_TARGETS = [
     Target(r'^paced-5k', 'ack_p99_us', 'ack p99', 'µs', 0.6),
 ]
 SECURED_START_LATER_S = 0.3
-FSYNC_RATIO = 0.7
+
 
 # The limits leave room for the noise between two passes.
 PREVIOUS_RELEASE_TARGETS = [
@@ -108,12 +110,17 @@ class Results:
         self.figures, self.failures, self.header = {}, [], {}
         self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups, operations and SQL workloads
+        self.lines = []  # the lines of the groups, operations, SQL and zones workloads
         self._peaks = {}
+        self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
             with open(path) as file:
                 for line in file:
                     self._add(json.loads(line))
+        for passes in self._passes.values():
+            for number, lines in passes.items():
+                if number == 1 or number >= max(WARM_PASS, max(passes) - STABLE_PASSES + 1):
+                    self._add_pass('cold' if number == 1 else 'warm', lines)
         for (phase, side), peak in self._peaks.items():
             self._put(phase, 'memory', side, 'load_mib', peak)
 
@@ -138,7 +145,7 @@ class Results:
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'failover':
                 self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
-            case 'groups' | 'operations' | 'sql':
+            case 'groups' | 'operations' | 'sql' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -149,13 +156,25 @@ class Results:
             case 'idle' if line['pass'] >= WARM_PASS:
                 self._put('warm', 'memory', line['side'], 'idle_mib', line['rss_mib'])
                 self._put('warm', 'idle', line['side'], 'cpu_ms_per_s', line['idle_cpu_ms_per_s'])
-            case 'workload' if line['pass'] == 1 or line['pass'] >= WARM_PASS:
-                phase = 'cold' if line['pass'] == 1 else 'warm'
-                for figure, value in line.items():
-                    if isinstance(value, (int, float)):
-                        self._put(phase, line['workload'], line['side'], figure, value)
-                key = phase, line['side']
-                self._peaks[key] = max(self._peaks.get(key, 0), line['rss_peak_mib'])
+            case 'workload':
+                self._passes.setdefault(line['side'], {}).setdefault(line['pass'], []).append(line)
+
+    def _add_pass(self, phase, lines):
+        for line in lines:
+            for figure, value in line.items():
+                if isinstance(value, (int, float)):
+                    self._put(phase, line['workload'], line['side'], figure, value)
+            key = phase, line['side']
+            self._peaks[key] = max(self._peaks.get(key, 0), line['rss_peak_mib'])
+
+    def improving(self):
+        """Returns the systems whose CPU cost may still be falling. Every workload has the same weight in the cost of a pass."""
+        found = set()
+        for side, passes in self._passes.items():
+            costs = [statistics.geometric_mean(max(line['broker_cpu_s'], 0.01) / line['records'] for line in lines) for _, lines in sorted(passes.items())]
+            if len(costs) <= STABLE_PASSES or min(costs[-STABLE_PASSES:]) < (1 - STABLE_GAIN) * min(costs[:-STABLE_PASSES]):
+                found.add(side)
+        return found
 
     def median(self, phase, workload, side, figure):
         values = self.figures.get(phase, {}).get(workload, {}).get(side, {}).get(figure)
@@ -195,20 +214,6 @@ def _row(results, workload, target):
         verdict = 'missed ' + ('warm' if verdicts[0] else 'cold')
     return '| %s | %s, %s | %s | %s | %s | %s | %s |' % (
         workload, target.title, target.unit, ' | '.join(cells[:3]), ' | '.join(cells[3:]), target.text(), verdict, '; '.join(other))
-
-
-def _fsync_rows(results):
-    """Compares Milena's fsync mode with its replicated mode, for 6 partitions. Kafka is not involved."""
-    cells, verdicts = [], []
-    for phase in ('cold', 'warm'):
-        replicated = results.median(phase, '1k-6p-all', 'milena', 'records_per_s')
-        fsync = results.median(phase, '1k-6p-all-fsync', 'milena', 'records_per_s')
-        if not fsync or not replicated:
-            return []
-        cells += [_text(fsync), _text(replicated), '**%.2f**' % (fsync / replicated)]
-        verdicts.append(fsync / replicated >= FSYNC_RATIO)
-    return ['', '| durability | cold: fsync | replicated | ratio | warm: fsync | replicated | ratio | target | |', '|---|---|---|---|---|---|---|---|---|',
-            '| 1k-6p-all, records/s | %s | ≥ %g | %s |' % (' | '.join(cells), FSYNC_RATIO, 'met' if all(verdicts) else 'missed')]
 
 
 def _http_rows(results):
@@ -311,6 +316,26 @@ def _operations_rows(results):
     return ['', '| workload | ack p50, ms | p99 | max | ratio of p99 | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
 
 
+def _zones_rows(results):
+    """Reports each round-trip time in one row, with Milena's figure before the peer's."""
+    columns = [
+        ('ack p50 at %d records/s, ms' % zones.RECORDS_PER_S, zones.LATENCY, lambda line: line['ack_p50_us'] / 1000),
+        ('one partition, MB/s', zones.ONE_PARTITION, lambda line: line['records_per_s'] * zones.RECORD_BYTES / 1e6),
+        ("share of the producer's limit", zones.ONE_PARTITION, lambda line: line['records_per_s'] * line['rtt_ms'] / 1000 / zones.DEFAULT_PRODUCER_RECORDS),
+        ('12 partitions with large batches, MB/s', zones.LARGE_BATCHES, lambda line: line['records_per_s'] * zones.RECORD_BYTES / 1e6),
+        ('one transaction, ms', zones.TRANSACTIONS, lambda line: 1000 / line['records_per_s']),
+        ('ack p99 during a catch-up, ratio', zones.CATCH_UP, lambda line: line['ack_p99_us'] / line['undisturbed_p99_us'])]
+    lines = [line for line in results.lines if line['kind'] == 'zones']
+
+    def cell(rtt_ms, workload, figure, side):
+        values = [figure(line) for line in lines if (line['rtt_ms'], line['workload'], line['side']) == (rtt_ms, workload, side)]
+        return _text(statistics.median(values) if any(values) else None)
+
+    rows = ['| %d ms | %s |' % (rtt_ms, ' | '.join('; '.join(cell(rtt_ms, workload, figure, side) for side in results.sides) for _, workload, figure in columns))
+            for rtt_ms in sorted({line['rtt_ms'] for line in lines})]
+    return ['', '| round-trip time | %s |' % ' | '.join(title for title, _, _ in columns), '|---' * (len(columns) + 1) + '|', *rows] if rows else []
+
+
 def _targets(results, name):
     """Returns the targets of a workload, from the most specific list that has any."""
     lists = [TARGETS]
@@ -335,8 +360,10 @@ def summarise(paths):
         print('| workload | figure | cold: Milena | {0} | ratio | warm: Milena | {0} | ratio | target | | other CPU s, Milena / {0}: cold; warm |'
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
-    print('\n'.join(rows + _fsync_rows(results) + _http_rows(results) + _secured_start_rows(results)
+    print('\n'.join(rows + _zones_rows(results) + _http_rows(results) + _secured_start_rows(results)
                     + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results)))
+    for side in sorted(results.improving()):
+        print('\nThe CPU cost of %s had not stopped falling, so its warm figures may be too high.' % side)
     for failure in results.failures:
         print('\nFAILED: pass %d, %s, %s: %s' % (failure['pass'], failure['side'], failure['workload'], failure['error'].splitlines()[0][:300]))
     return 0

@@ -1,4 +1,4 @@
-"""Starts, pauses, kills and stops the systems. All listen on the loopback interface, with default or equally secured settings."""
+"""Starts, pauses, kills and stops the systems. All have default or equally secured settings."""
 import base64
 import contextlib
 import os
@@ -34,6 +34,7 @@ class Side:
         self.nodes = range(1, nodes + 1)  # their IDs
         self.running = {}  # node ID -> process ID
         self.paused = False
+        self.network = None  # a zones.Network, or None for the loopback interface
 
     @property
     def is_cluster(self):
@@ -56,8 +57,11 @@ class Side:
     def bootstrap_servers(self):
         return ','.join(str(self._endpoint(node)) for node in self.nodes)
 
+    def _host(self, node):
+        return self.network.host(node) if self.network else '127.0.0.1'
+
     def _endpoint(self, node):
-        return wire.Endpoint(('127.0.0.1', self._ports(node)[0]), os.path.join(self._node_directory(1), 'client.properties') if self.secure else None)
+        return wire.Endpoint((self._host(node), self._ports(node)[0]), os.path.join(self._node_directory(1), 'client.properties') if self.secure else None)
 
     def _node_directory(self, node):
         return os.path.join(self.directory, 'node-%d' % node) if self.is_cluster else self.directory
@@ -151,7 +155,7 @@ class Milena(Side):
     def __init__(self, *arguments):
         super().__init__(*arguments)
         self._command = os.path.join(HOME, 'bin', 'milena')
-        self._start_process = None
+        self._start_processes = []
         self._environment = {}
         self.http = None
 
@@ -189,27 +193,35 @@ class Milena(Side):
         options += ['--http', '%s:%d' % self.http] if self.http else []
         return options + (['--secure'] if self.secure else [])
 
+    def _start_commands(self, nodes):
+        start = [self._command, 'start', '--daemon']
+        if not self.network:
+            return [start + self._start_options(nodes)]
+        return [[*self.network.enter(node), *start, '--data', self._node_directory(node), '--kafka', str(self._endpoint(node)), '--http', 'off',
+                 '--join', self.bootstrap_servers, '-o', 'node.id=%d' % node, '-o', 'default.replication.factor=3', '-o', 'min.insync.replicas=2']
+                for node in nodes]
+
     def _launch(self, nodes):
         pid_files = {node: Path(self._node_directory(node), 'milena.pid') for node in nodes}
         for pid_file in pid_files.values():
             pid_file.unlink(missing_ok=True)  # remove the stale file, so that the pid read below is the new one
         with open(os.path.join(self.directory, 'start.log'), 'ab') as log:
-            self._start_process = subprocess.Popen([self._command, 'start', '--daemon', *self._start_options(nodes)],
-                                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
-                                                   env={**os.environ, **self._environment})
+            self._start_processes = [subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
+                                                      env={**os.environ, **self._environment}) for command in self._start_commands(nodes)]
         deadline = time.monotonic() + 30
         for node, pid_file in pid_files.items():
             while node not in self.running:
                 try:
                     self.running[node] = int(pid_file.read_text())
                 except (OSError, ValueError):
-                    if self._start_process.poll() not in (None, 0) or time.monotonic() > deadline:
+                    if any(process.poll() for process in self._start_processes) or time.monotonic() > deadline:
                         raise SideFailed('milena failed to start: see %s/start.log' % self.directory) from None
                     time.sleep(0.01)
 
     def _finish_start(self):
-        if self._start_process.wait(60):
-            raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (self._start_process.returncode, self.directory))
+        for process in self._start_processes:
+            if process.wait(60):
+                raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (process.returncode, self.directory))
 
 
 class Unmonitored(Milena):
@@ -295,9 +307,9 @@ class Kafka(Side):
     def _configure(self, node, security):
         directory = self._node_directory(node)
         os.makedirs(directory, exist_ok=True)
-        broker, controller = ('127.0.0.1:%d' % port for port in self._ports(node))
+        broker, controller = ('%s:%d' % (self._host(node), port) for port in self._ports(node))
         if self.is_cluster:  # the replication settings are those of bin/milena start --nodes 3
-            topology = ['controller.quorum.voters=' + ','.join('%d@127.0.0.1:%d' % (voter, self._ports(voter)[1]) for voter in self.nodes),
+            topology = ['controller.quorum.voters=' + ','.join('%d@%s:%d' % (voter, self._host(voter), self._ports(voter)[1]) for voter in self.nodes),
                         'default.replication.factor=3', 'min.insync.replicas=2']
         else:
             topology = ['controller.quorum.bootstrap.servers=' + controller, 'offsets.topic.replication.factor=1',
@@ -350,8 +362,9 @@ class Kafka(Side):
         for node in nodes:
             directory = self._node_directory(node)
             gc_log = '-Xlog:gc*:file=%s/gc.log:time,tags:filecount=10,filesize=100M' % directory
+            namespace = self.network.enter(node) if self.network else []
             with open(os.path.join(directory, 'out.log'), 'ab') as log:
-                process = subprocess.Popen(self._java(node, '-Xmx1G', '-Xms1G', gc_log) + ['kafka.Kafka', self._properties(node)],
+                process = subprocess.Popen(namespace + self._java(node, '-Xmx1G', '-Xms1G', gc_log) + ['kafka.Kafka', self._properties(node)],
                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
             self._processes[node], self.running[node] = process, process.pid
 

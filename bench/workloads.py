@@ -17,6 +17,7 @@ class Workload:
     run: Callable  # (tools, endpoint, topic) -> figures, CPU seconds of the tool, records, bytes of their values
     reads: Optional[str] = None
     settings: dict = field(default_factory=dict)  # topic settings
+    kafka_settings: dict = field(default_factory=dict)  # their equivalent in Kafka
     sides: tuple = ('milena', 'kafka')
     quick: bool = False
 
@@ -82,7 +83,7 @@ def workloads(scale):
     produce('1k-6p-acks1', KIB, 6, '1', quick=True, read=True)
     produce('1k-1p-all', KIB, 1, 'all', read=True)
     produce('1k-6p-all', KIB, 6, 'all', quick=True)
-    produce('1k-6p-all-fsync', KIB, 6, 'all', settings={'durability': 'fsync'}, sides=('milena',), quick=True)
+    produce('1k-6p-all-fsync', KIB, 6, 'all', settings={'durability': 'fsync'}, kafka_settings={'flush.messages': '1'}, quick=True)
     produce('1k-1p-all-lz4', KIB, 1, 'all', 'lz4')
     produce('1k-6p-acks1-lz4', KIB, 6, '1', 'lz4')
     produce('1k-6p-all-lz4', KIB, 6, 'all', 'lz4', read=True)

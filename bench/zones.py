@@ -1,0 +1,113 @@
+"""Measures replication between nodes that are a given round-trip time apart. See bench/README.md."""
+import ctypes
+import os
+import shutil
+import subprocess
+import time
+
+import operations
+import wire
+from tools import HERE
+
+LATENCY, ONE_PARTITION, LARGE_BATCHES, TRANSACTIONS, CATCH_UP = NAMES = (
+    'zones-latency', 'zones-1p', 'zones-12p-bulk', 'zones-transactions', 'zones-catch-up')
+RECORD_BYTES, RECORDS_PER_S, PARTITIONS = 1024, 500, 12
+DEFAULT_PRODUCER_RECORDS = 5 * 15  # in flight: five batches of 16 KiB
+BULK = {'acks': 'all', 'batch.size': 262_144, 'linger.ms': 10}
+CATCH_UP_RECORDS = 700_000  # which take 14 s at the default of replica.rebalance.throttled.rate
+CLIENT_HOST, MTU, CLONE_NEWNET = 254, 16_000, 0x40000000
+
+
+class Network:
+    """Moves this process into a new network namespace, and connects it to one for each node. All of it ends with this process."""
+
+    def __init__(self, directory, nodes):
+        if not all(map(shutil.which, ('gcc', 'ip', 'nsenter'))) or ctypes.CDLL(None).unshare(CLONE_NEWNET):
+            raise SystemExit('bench: --rtt requires gcc, iproute2 and the permission to create network namespaces: run it as root')
+        program = os.path.join(directory, 'router')
+        subprocess.run(['gcc', '-O2', '-o', program, os.path.join(HERE, 'router.c')], check=True)
+        self._router = self._start('nice', '-n', '-10', program, 'zone', str(nodes))
+        self._holders = {node: self._start('unshare', '--net', 'sh', '-c', 'echo ready; exec cat') for node in range(1, nodes + 1)}
+        self._configure([], 0, CLIENT_HOST)
+        for node, holder in self._holders.items():
+            subprocess.run(['ip', 'link', 'set', 'zone%d' % node, 'netns', str(holder.pid)], check=True)
+            self._configure(self.enter(node), node, node)
+
+    @staticmethod
+    def _start(*command):
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1, start_new_session=True)
+        if not process.stdout.readline():
+            raise SystemExit('bench: %s failed: see its output above' % ' '.join(command))
+        return process
+
+    def _configure(self, prefix, device, host):
+        steps = 'link set lo up\naddress add {0}/24 dev zone{1}\nlink set zone{1} mtu {2} txqueuelen 2000 up\n'.format(self.host(host), device, MTU)
+        subprocess.run([*prefix, 'ip', '-batch', '-'], input=steps, text=True, check=True)
+
+    @staticmethod
+    def host(node):
+        return '10.9.0.%d' % node
+
+    def enter(self, node):
+        """Returns the prefix of a command that runs in a node's namespace."""
+        return ['nsenter', '--net', '--target', str(self._holders[node].pid)]
+
+    def set_round_trip(self, milliseconds):
+        self._router.stdin.write('%d\n' % (milliseconds * 1000))
+
+
+def measure(side, round_trips_ms, selected, scale):
+    """Yields the round-trip time, the workload and its figures. The nodes first warm up without a delay."""
+    side.network.set_round_trip(0)
+    side.wipe()
+    side.start('first')
+    for name in LARGE_BATCHES, ONE_PARTITION, ONE_PARTITION:
+        _run(side, name, 0, scale)
+    for rtt_ms in round_trips_ms:
+        side.network.set_round_trip(rtt_ms)
+        time.sleep(12)  # TCP's BBR keeps its estimate of the round-trip time for 10 s
+        for name in selected:
+            if name != CATCH_UP or side.name != 'kafka':
+                yield rtt_ms, name, _run(side, name, rtt_ms, scale)
+    side.kill()
+
+
+def _run(side, name, rtt_ms, scale):
+    tools, endpoint, topic = side.tools, side.endpoint, _create(side, 1 if name == ONE_PARTITION else PARTITIONS)
+    timed = {'acks': 'all', 'seconds': max(3, round(8 * scale)), 'warmup': 3}
+    if name == LATENCY:
+        figures = tools.latency('paced', endpoint, topic, RECORD_BYTES, linger=0, rate=RECORDS_PER_S, producers=1, read='false', **timed)[0]
+    elif name == TRANSACTIONS:
+        figures = tools.latency('transactions', endpoint, topic, 100, records=1, linger=0, **timed, **{'transactional-id': 'bench'})[0]
+    elif name == ONE_PARTITION:
+        figures = tools.produce(endpoint, topic, int(120_000 * scale / (1 + rtt_ms / 4)), RECORD_BYTES, {'acks': 'all'})[0]
+    elif name == LARGE_BATCHES:
+        slowdown = 1 if side.name == 'milena' else 1 + rtt_ms / 6  # keeps the run about equally long
+        figures = tools.produce(endpoint, topic, int(600_000 * scale / slowdown), RECORD_BYTES, BULK)[0]
+    else:
+        figures = _catch_up(side, topic, rtt_ms)
+    wire.delete_topic(endpoint, topic)
+    return figures
+
+
+def _create(side, partitions, **layout):
+    topic = 'zones-%d' % time.monotonic_ns()
+    wire.create_topic(side.endpoint, topic, partitions, {'file.delete.delay.ms': '1000'}, **layout)
+    return topic
+
+
+def _catch_up(side, topic, rtt_ms):
+    """Measures a producer while another topic gains a replica."""
+    side.network.set_round_trip(0)
+    stored = _create(side, PARTITIONS, replicas=[1, 2])
+    side.tools.produce(side.endpoint, stored, CATCH_UP_RECORDS, RECORD_BYTES, BULK)
+    side.network.set_round_trip(rtt_ms)
+    with side.tools.intervals(side.endpoint, topic, RECORD_BYTES, RECORDS_PER_S) as load:
+        time.sleep(12)
+        undisturbed = operations.interval(load, lambda: time.sleep(10))
+        with side.start_command('topics', 'alter', stored, '--replication-factor', 3) as command:
+            time.sleep(operations.COMMAND_START_S)
+            figures = operations.interval(load, lambda: wire.await_in_sync(side.endpoint, stored, PARTITIONS, time.monotonic() + 600, 3))
+            command.communicate()
+    wire.delete_topic(side.endpoint, stored)
+    return {**figures, 'undisturbed_p99_us': undisturbed['ack_p99_us']}
