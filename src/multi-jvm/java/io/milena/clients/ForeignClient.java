@@ -15,7 +15,7 @@ import java.util.Map;
  * Runs an external client command and captures its output. The test is skipped if the client is not
  * installed.
  */
-final class ForeignClient {
+public final class ForeignClient {
 
   /** The directory of the client scripts. Tests run in the project directory. */
   static final Path SCRIPTS = Path.of("src/multi-jvm/clients").toAbsolutePath();
@@ -30,7 +30,7 @@ final class ForeignClient {
   private ForeignClient() {}
 
   /** Skips the test if the command does not exist or exits with a nonzero status. */
-  static void assumeInstalled(String whatToInstall, String... command) throws Exception {
+  public static void assumeInstalled(String whatToInstall, String... command) throws Exception {
     boolean installed;
     try {
       installed = start(List.of(command), Map.of(), "").waitFor() == 0;
@@ -76,7 +76,7 @@ final class ForeignClient {
     }
   }
 
-  static String run(String... command) throws Exception {
+  public static String run(String... command) throws Exception {
     return run(Map.of(), "", command);
   }
 

@@ -9,6 +9,8 @@ import io.milena.node.Await;
 import io.milena.testing.process.FreePorts;
 import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +28,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -638,6 +642,19 @@ final class FaultCluster implements AutoCloseable {
     return partition.leader() != null
         && !partition.leader().isEmpty()
         && partition.isr().size() == partition.replicas().size();
+  }
+
+  /** Returns the samples of a node's metric whose name and labels match a regular expression. */
+  DoubleStream metric(int id, String series) throws Exception {
+    String url = node(id).http() + "/metrics";
+    try (HttpClient http = access.httpClient()) {
+      String scrape =
+          http.send(access.request(url).build(), HttpResponse.BodyHandlers.ofString()).body();
+      return Pattern.compile("(?m)^" + series + " (\\S+)$")
+          .matcher(scrape)
+          .results()
+          .mapToDouble(sample -> Double.parseDouble(sample.group(1)));
+    }
   }
 
   /** Returns the files of a node's replica. */

@@ -10,6 +10,7 @@ import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.function.Consumer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -36,6 +37,7 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
   private Path directory;
   private FaultCluster cluster;
   private int clusters;
+  private Duration roundTrip = Duration.ZERO;
   private Consumer<NodeProcess> preparation = _ -> {};
 
   FaultExtension(int size, Disks disks) {
@@ -85,6 +87,12 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
     return this;
   }
 
+  /** Delays the packets between the nodes. The tests are skipped where that is not possible. */
+  FaultExtension withRoundTrip(Duration time) {
+    roundTrip = time;
+    return this;
+  }
+
   FaultCluster cluster() {
     return cluster;
   }
@@ -121,8 +129,11 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
 
   private ClusterNetwork network() {
     try {
-      return NamespaceNetwork.create(kind.machines());
+      return roundTrip.isZero()
+          ? NamespaceNetwork.create(kind.machines())
+          : new ZoneNetwork(kind.machines(), roundTrip);
     } catch (IOException failure) {
+      assumeTrue(roundTrip.isZero(), "A delay requires root, gcc and iproute2: " + failure);
       return new LoopbackNetwork(
           "Network partitions require network namespaces (see docs/internals/faults.md): "
               + failure.getMessage());

@@ -138,7 +138,7 @@ public final class NamespaceNetwork implements ClusterNetwork {
     run(command.toArray(String[]::new));
   }
 
-  private static void run(String... command) throws IOException {
+  static void run(String... command) throws IOException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output =
         new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
