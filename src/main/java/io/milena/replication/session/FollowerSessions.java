@@ -47,7 +47,7 @@ public final class FollowerSessions implements MetadataService.MetadataListener 
     FollowerSession.Connection connectionTo(int leaderId, int index);
   }
 
-  /** What the partitions of a session have in common. */
+  /** The properties that the partitions of a session have in common. */
   record Source(int leaderId, boolean isInSync) {}
 
   final SessionContext node;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderStream {
 
-  /** What the follower must be sent next. */
+  /** The kind of response that the follower must be sent next. */
   public enum Due {
     NOTHING,
     /** A new high watermark or log start offset, which is not urgent. */

@@ -130,7 +130,7 @@ public final class EpochScan {
     unconfirmedOffset = expected < 0 && !isReported ? offset : -1;
   }
 
-  /** Adds all epochs of a placeholder's offsets, because it can stand for many batches. */
+  /** Adds all epochs of a placeholder's offsets, because it can replace many batches. */
   private LeaderEpochHistory withRecordedEpochs(LeaderEpochHistory history, BatchHeader batch) {
     LeaderEpochHistory extended = history;
     for (LeaderEpochHistory.Entry entry : recorded.entries()) {
