@@ -79,6 +79,9 @@ public final class FollowerSession {
   /** The number of deliveries that have outlasted {@link #settle} and retain a response. */
   private int slowDeliveries;
 
+  /** The number of partitions that use this session whenever they are in the ISR. */
+  private int reservations;
+
   private boolean isSettling;
   private boolean isClosed;
 
@@ -126,10 +129,25 @@ public final class FollowerSession {
     connection.execute(() -> {
       if (partitions.remove(partition)) {
         marked.add(partition);
-        if (partitions.isEmpty()) {
-          disconnect("no partitions are fetched from it any more");
-        }
+        disconnectIfUnused();
       }
+    });
+  }
+
+  /** Connects in advance for a partition, until {@link #cancelReservation}. */
+  void reserve() {
+    connection.execute(() -> {
+      reservations++;
+      if (!isClosed) {
+        connection.open(this);
+      }
+    });
+  }
+
+  void cancelReservation() {
+    connection.execute(() -> {
+      reservations--;
+      disconnectIfUnused();
     });
   }
 
@@ -167,6 +185,12 @@ public final class FollowerSession {
     acknowledgedResponses = 0;
     partitions.forEach(marked::add);
     onWritable();
+  }
+
+  private void disconnectIfUnused() {
+    if (partitions.isEmpty() && reservations == 0) {
+      disconnect("no partitions are fetched from it any more");
+    }
   }
 
   private void disconnect(String reason) {

@@ -17,6 +17,12 @@ final class ReplicaViewListener implements Runnable {
   // Guarded by this.
   private @Nullable FollowerSession session;
   private @Nullable FollowedPartition partition;
+
+  /**
+   * The session for the time in the ISR. It connects early, so that producers never wait for that.
+   */
+  private @Nullable FollowerSession reserved;
+
   private boolean isActive;
   private boolean isInSync;
 
@@ -46,10 +52,24 @@ final class ReplicaViewListener implements Runnable {
       session.remove(partition);
     }
     partition = null;
-    session = follows ? sessions.nextSession(source) : null;
+    reserveFor(follows ? view.leaderId() : ReplicaView.NO_LEADER);
+    session = follows && !isInSync ? sessions.nextSession(source) : reserved;
     if (session != null) {
       partition = new FollowedPartition(replica);
       session.add(partition);
+    }
+  }
+
+  private void reserveFor(int leaderId) {
+    if (reserved != null && reserved.source().leaderId() != leaderId) {
+      reserved.cancelReservation();
+      reserved = null;
+    }
+    if (reserved == null && leaderId != ReplicaView.NO_LEADER) {
+      reserved = sessions.nextSession(new FollowerSessions.Source(leaderId, true));
+      if (reserved != null) {
+        reserved.reserve();
+      }
     }
   }
 
