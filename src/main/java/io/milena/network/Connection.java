@@ -163,8 +163,7 @@ final class Connection {
 
   private void onReadable() throws IOException {
     boolean exhausted = pool.isExhausted();
-    // The acknowledgements of a stream may be what the requests that hold the memory wait for.
-    if (exhausted && !pipeline.isEmpty() && !pipeline.isStreaming()) {
+    if (exhausted && !pipeline.isEmpty() && !isReplicating()) {
       awaitMemory();
       return;
     }
@@ -220,9 +219,17 @@ final class Connection {
       reject(String.valueOf(e.getMessage()));
       return;
     }
+    if (isReplicating()) {
+      frames.exemptFromBudget();
+    }
     if (!frames.keep()) {
       awaitMemory();
     }
+  }
+
+  /** The requests that hold the memory may be waiting for the acknowledgements of such a peer. */
+  private boolean isReplicating() {
+    return attachment != null && attachment.isSharedByPartitions();
   }
 
   /**

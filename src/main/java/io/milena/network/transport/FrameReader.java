@@ -25,7 +25,7 @@ public final class FrameReader {
    */
   private static final int JOIN_BYTES_MAX = 1024;
 
-  private final boolean isBudgeted;
+  private boolean isBudgeted;
 
   private BufferPool pool;
   private int frameBytesMax;
@@ -98,6 +98,11 @@ public final class FrameReader {
     this.pool = pool;
     this.frameBytesMax = largest(frameBytesMax);
     this.limitName = "socket.request.max.bytes";
+  }
+
+  /** Lets further frames exceed the request memory budget instead of waiting for it. */
+  public void exemptFromBudget() {
+    isBudgeted = false;
   }
 
   /** Returns whether no unprocessed bytes remain. */
