@@ -5,6 +5,8 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.stream.ReplicaFetchRequest.Position;
 import io.milena.replication.stream.ReplicaFetchResponse.Entry;
+import io.milena.storage.batch.BatchLayout;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +89,34 @@ public final class FollowerStream {
         entry.logStartOffset(),
         entry.diverging(),
         entry.compaction(),
-        (MemoryRecords) entry.records());
+        authenticBatches(entry, position.epoch()));
+  }
+
+  /**
+   * Returns the batches before the first whose epoch contradicts the response. A leader sends a
+   * file region some time after it has described it. If it is deposed meanwhile, it can truncate
+   * the file and fill it with valid batches of another history (KAFKA-18723).
+   */
+  private static MemoryRecords authenticBatches(Entry entry, int precedingEpoch) {
+    MemoryRecords records = (MemoryRecords) entry.records();
+    LogEnd next = entry.next();
+    ByteBuffer bytes = records.buffer();
+    int previous = precedingEpoch;
+    for (int at = 0; next != null && bytes.limit() - at >= BatchLayout.HEADER_BYTES; ) {
+      int epoch = bytes.getInt(at + BatchLayout.LEADER_EPOCH);
+      // Epochs can decrease among old records; see LeaderEpochHistory.regressions.
+      boolean mustBeLeaders =
+          previous == entry.leaderEpoch()
+              && BatchLayout.baseOffset(bytes, at) >= entry.highWatermark();
+      if (epoch > next.epoch() || (mustBeLeaders && epoch < previous)) {
+        return MemoryRecords.readableRecords(bytes.slice(0, at));
+      }
+      previous = epoch;
+      at +=
+          Math.clamp(
+              BatchLayout.sizeBytes(bytes, at), BatchLayout.HEADER_BYTES, bytes.limit() - at);
+    }
+    return records;
   }
 
   /**
@@ -132,7 +161,7 @@ public final class FollowerStream {
   /**
    * Compares the replica with the stream, and ends the stream if the replica has left it.
    *
-   * @return the entry that reports the progress, or null if there is none or the stream has ended
+   * @return the entry that reports the progress, or null if there is nothing to report
    */
   public ReplicaFetchRequest.@Nullable Entry report(ReplicaView view, Throttling throttling) {
     Position position = Position.of(view);
@@ -140,7 +169,8 @@ public final class FollowerStream {
         position.leaderEpoch() != reported.leaderEpoch()
             || ((isIdle() || isPolled) && !position.end().equals(expected))
             || (isPolled && position.logStartOffset() != reported.logStartOffset());
-    if (isEnded) {
+    // A replica that works off its backlog cannot open another stream yet, but makes progress.
+    if (isEnded && (isPolled || isIdle() || position.leaderEpoch() != reported.leaderEpoch())) {
       return null;
     }
     boolean hasMoved = !position.equals(reported);
@@ -151,7 +181,7 @@ public final class FollowerStream {
           : null;
     }
     long window =
-        switch (throttling) {
+        switch (isEnded ? Throttling.OVER_QUOTA : throttling) {
           case NONE -> windowBytes;
           case WITHIN_QUOTA -> open.grantedBytes();
           case OVER_QUOTA -> 0;

@@ -15,8 +15,10 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -130,6 +132,41 @@ class StreamsTest {
                 .filter(end ->
                     leader.hasSentRecordsAt(ReplicaFetchRequest.Position.of(following(end)))))
         .containsExactly(10L, 11L);
+  }
+
+  @Test
+  void endedStreamAcknowledgesItsBacklogButGrantsNothing() {
+    open(following(10), false);
+    Entry first = sendBatch();
+    sendBatch();
+    follower.end();
+    follower.onApplied(first, following(11));
+    acknowledge(11, Throttling.NONE);
+
+    assertThat(leader.takeAcknowledged(leading(99)).end().offset()).isEqualTo(11);
+    assertThat(leader.due(leading(99))).isEqualTo(Due.NOTHING);
+  }
+
+  /** KAFKA-18723. */
+  @ParameterizedTest
+  @CsvSource({"2, 1", "3, 2", "4, 1"})
+  void batchesThatReplacedThoseOfADeposedLeaderAreNotAppended(int secondEpoch, int appended) {
+    open(following(10), false);
+    ByteBuffer sent = ByteBuffer.allocate(1_000);
+    sent.put(
+        MemoryRecords.withRecords(10, Compression.NONE, EPOCH, new SimpleRecord(new byte[1]))
+            .buffer());
+    sent.put(
+        MemoryRecords.withRecords(11, Compression.NONE, secondEpoch, new SimpleRecord(new byte[1]))
+            .buffer());
+    Entry entry =
+        leader.respond(
+            leading(12),
+            MemoryRecords.readableRecords(sent.flip()),
+            new LogEnd(12, EPOCH),
+            CompactionState.NONE);
+
+    assertThat(follower.onReceived(entry).records().batches()).hasSize(appended);
   }
 
   @Test
