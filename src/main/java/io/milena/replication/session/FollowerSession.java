@@ -226,7 +226,9 @@ public final class FollowerSession {
                 ? new ReplicaFetchRequest.Hello(node.clusterId(), source.leaderId(), node.nodeId())
                 : null,
             sessions.nodeEpoch.getAsLong(),
-            isPollDue ? settings.poll(isPolled, source.isInSync()) : null,
+            isPollDue
+                ? settings.poll(isPolled, source.isInSync(), sessions.connector.parallelism())
+                : null,
             receivedResponses,
             entries);
     isPollDue = false;

@@ -53,7 +53,7 @@ public final class FollowerSessions implements MetadataService.MetadataListener 
   final SessionContext node;
   final LongSupplier nodeEpoch;
   final ReplicaFetchSettings settings;
-  private final Connector connector;
+  final Connector connector;
   private final long copiedBytesMax;
   private final AtomicLong copiedBytes = new AtomicLong();
 

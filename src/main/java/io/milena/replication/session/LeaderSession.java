@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  * loop; other threads that publish views only mark the partition.
  *
  * <p>A response is built only when the previous one has been written, so a session's memory is
- * bounded by its partitions and by one response. Partitions are served in the order in which they
- * became ready. Each has its own {@link PartitionRead}, and a response contains the reads that have
- * finished, so a read that blocks delays only its own partition.
+ * bounded by its partitions, its reads and one response. Partitions are served in the order in
+ * which they became ready. Each has its own {@link PartitionRead}, and a response contains the
+ * reads that have finished, so a read that blocks delays only its own partition.
  */
 public final class LeaderSession {
 
@@ -57,6 +57,9 @@ public final class LeaderSession {
   /** The upper bound for the requested response size. Only a single larger batch can exceed it. */
   private static final int RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
+  /** The most that the reads of a session may copy to the heap before their records are sent. */
+  private static final long READING_BYTES_MAX = 32 * 1024 * 1024;
+
   private static final int WAIT_MS_MAX = 30_000;
   private static final int UNKNOWN_NODE = -1;
 
@@ -80,6 +83,7 @@ public final class LeaderSession {
   private long nodeEpoch;
   private Errors sessionError = Errors.NONE;
   private ReplicaFetchRequest.Poll limits = new ReplicaFetchRequest.Poll(WAIT_MS_MAX, 1, 1);
+  private long readingBytes;
   private boolean isWritable;
   private boolean isClosed;
 
@@ -254,6 +258,9 @@ public final class LeaderSession {
 
   /** Reports the follower's position to the replica, and queues what the follower must be sent. */
   private void check(ServedPartition partition) {
+    if (partition.read != null && partition.read.isDone()) {
+      awaitingSend.add(partition);
+    }
     Replica replica = partition.replica;
     LeaderStream stream = partition.stream;
     if (replica == null || stream == null) {
@@ -272,9 +279,6 @@ public final class LeaderSession {
               nowNanos()));
     }
     if (partition.read != null) {
-      if (partition.read.isDone()) {
-        awaitingSend.add(partition);
-      }
       return;
     }
     switch (stream.due(replica.view())) {
@@ -288,7 +292,7 @@ public final class LeaderSession {
   /** Starts to read about as much as fits into one response. Returns whether any read started. */
   private boolean startReads() {
     long bytesLeft = limits.maxBytes();
-    while (bytesLeft > 0 && !awaitingRead.isEmpty()) {
+    while (bytesLeft > 0 && readingBytes < READING_BYTES_MAX && !awaitingRead.isEmpty()) {
       ServedPartition partition = awaitingRead.removeFirst();
       Replica replica = partition.replica;
       LeaderStream stream = partition.stream;
@@ -310,6 +314,7 @@ public final class LeaderSession {
                 sessions.failedSends,
                 new FailedSends.Key(follower, partition.topicId, partition.partition),
                 partition);
+        readingBytes += partition.read.heapBytes;
         connection.read(partition.read);
       }
     }
@@ -349,6 +354,7 @@ public final class LeaderSession {
   /** Adds what is ready for a partition to a response, and returns the size of its records. */
   private int serve(ServedPartition partition, List<ReplicaFetchResponse.Entry> entries) {
     PartitionRead read = partition.takeFinishedRead();
+    readingBytes -= read == null ? 0 : read.heapBytes;
     Replica replica = partition.replica;
     LeaderStream stream = partition.stream;
     if (replica == null || stream == null) {

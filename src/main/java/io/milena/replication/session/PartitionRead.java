@@ -39,6 +39,10 @@ final class PartitionRead implements Runnable {
 
   final ReplicaView view;
   final long offset;
+
+  /** The estimated size of the records if they are copied to memory. */
+  final long heapBytes;
+
   private final int maxBytes;
   private final boolean isDiskSlow;
   private final FailedSends failedSends;
@@ -64,6 +68,10 @@ final class PartitionRead implements Runnable {
 
     this.offset = offset;
     this.maxBytes = isDiskSlow ? Math.min(maxBytes, SLOW_DISK_BYTES_MAX) : maxBytes;
+    this.heapBytes =
+        isDiskSlow
+            ? Math.min(this.maxBytes, view.log().availableBytes(offset, Long.MAX_VALUE))
+            : COPIED_BYTES_MAX;
     this.isDiskSlow = isDiskSlow;
     this.failedSends = failedSends;
     this.key = key;

@@ -35,10 +35,12 @@ public record ReplicaFetchSettings(
     }
   }
 
-  /** Returns the limits for the responses of a session. */
-  ReplicaFetchRequest.Poll poll(boolean isPolled, boolean isInSync) {
+  /** Returns the limits for the responses of one of several parallel sessions. */
+  ReplicaFetchRequest.Poll poll(boolean isPolled, boolean isInSync, int parallelism) {
     int streamedBytes = Math.min(maxBytes, isInSync ? STREAMED_BYTES_MAX : CATCH_UP_BYTES_MAX);
     return new ReplicaFetchRequest.Poll(
-        maxWaitMs, isPolled ? maxBytes : streamedBytes, partitionMaxBytes);
+        maxWaitMs,
+        isPolled ? Math.ceilDiv(maxBytes, parallelism) : streamedBytes,
+        partitionMaxBytes);
   }
 }

@@ -1,6 +1,5 @@
 package io.milena.replication.actor.scrub;
 
-import akka.stream.javadsl.Source;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
