@@ -193,14 +193,15 @@ class ShareGroupMembershipTest {
   @Test
   void groupIsListedAndDescribed() throws Exception {
     join("a+/", 2);
-    join("b", 1);
-    join("a+/", 1);
+    join("b", 2);
+    join("a+/", 2);
 
     ShareGroupDescription group = admin.describeShareGroups(List.of(name)).all().get().get(name);
     assertThat(group.groupState()).isEqualTo(GroupState.STABLE);
     assertThat(group.members())
-        .flatMap(member -> member.assignment().topicPartitions())
-        .containsExactlyInAnyOrder(new TopicPartition(name, 0), new TopicPartition(name, 1));
+        .map(member -> member.assignment().topicPartitions())
+        .hasSize(2)
+        .containsOnly(Set.of(new TopicPartition(name, 0), new TopicPartition(name, 1)));
     assertThat(admin.listGroups(ListGroupsOptions.forShareGroups()).all().get())
         .contains(
             new GroupListing(

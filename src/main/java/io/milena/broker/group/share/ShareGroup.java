@@ -83,6 +83,9 @@ public final class ShareGroup implements GroupProtocol {
   /** The longest time that a heartbeat waits for share state and an assignment. */
   static final int HOLD_MS_MAX = 5_000;
 
+  /** How long the members keep their partitions if the group is too large for each to have all. */
+  static final int ROTATION_MS = 30_000;
+
   private record Held(long requestId, Heartbeat request, long deadlineMs) {}
 
   private final GroupContext context;
@@ -99,6 +102,9 @@ public final class ShareGroup implements GroupProtocol {
 
   /** The earliest monotonic time of the next assignment. */
   private long nextAssignmentMs = Long.MIN_VALUE;
+
+  /** The monotonic time at which the members move on to other partitions. */
+  private long rotateAtMs = Long.MAX_VALUE;
 
   private long sinceMs = -1;
 
@@ -439,7 +445,8 @@ public final class ShareGroup implements GroupProtocol {
             members.stream().filter(id -> !id.startsWith(ShareRequest.HTTP_MEMBER_PREFIX)).toList();
         assignable.add(new SimpleAssignor.Topic(entry.id(), entry.initialized(), assignees));
         // The set of a topic's initialized partitions only grows, so its size identifies it.
-        hash = (hash + entry.id().getLeastSignificantBits()) * 31 + entry.initialized().size();
+        // Release 0.2.0 used another factor, so its narrower assignments are replaced.
+        hash = (hash + entry.id().getLeastSignificantBits()) * 37 + entry.initialized().size();
       }
     }
     if (cause != null || hash != roster.epoch().metadataHash()) {
@@ -449,6 +456,7 @@ public final class ShareGroup implements GroupProtocol {
       }
       sinceMs = isEmpty() ? now.wallClockMs() : sinceMs;
     }
+    rotate(assignable, now);
     states.advance(subscribers.keySet(), now);
     if (!roster.isAssignmentCurrent() && (isEmpty() || now.monotonicMs() >= nextAssignmentMs)) {
       assign(assignable, now);
@@ -456,8 +464,19 @@ public final class ShareGroup implements GroupProtocol {
     release(now);
   }
 
+  private void rotate(List<SimpleAssignor.Topic> topics, Moment now) {
+    if (SimpleAssignor.assignsAll(topics)) {
+      rotateAtMs = Long.MAX_VALUE;
+    } else if (now.monotonicMs() >= rotateAtMs) {
+      roster.raiseEpochAbove(0);
+      rotateAtMs = now.monotonicMs() + ROTATION_MS;
+    } else {
+      rotateAtMs = Math.min(rotateAtMs, now.monotonicMs() + ROTATION_MS);
+    }
+  }
+
   private void assign(List<SimpleAssignor.Topic> topics, Moment now) {
-    Map<String, Assignment> targets = SimpleAssignor.assign(topics, roster.targets());
+    Map<String, Assignment> targets = SimpleAssignor.assign(topics, epoch());
     for (String memberId : roster.members().keySet()) {
       Assignment target = targets.getOrDefault(memberId, Assignment.EMPTY);
       if (!target.equals(roster.targets().get(memberId))) {
@@ -484,7 +503,7 @@ public final class ShareGroup implements GroupProtocol {
 
   @Override
   public long wakeAtMs() {
-    long wakeAtMs = Math.min(states.wakeAtMs(), sessions.wakeAtMs());
+    long wakeAtMs = Math.min(rotateAtMs, Math.min(states.wakeAtMs(), sessions.wakeAtMs()));
     if (!isEmpty() && !roster.isAssignmentCurrent()) {
       wakeAtMs = Math.min(wakeAtMs, nextAssignmentMs);
     }

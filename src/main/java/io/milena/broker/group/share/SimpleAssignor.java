@@ -1,119 +1,81 @@
 package io.milena.broker.group.share;
 
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The {@code simple} assignor (KIP-932). Within each topic, every subscriber gets a partition, all
- * partitions have the same number of members, and the members' partition counts differ by at most
- * one. Members keep their previous partitions as far as these rules allow.
+ * The {@code simple} assignor (KIP-932). Every member gets all partitions of its topics, because a
+ * client fetches only from its assignment: a partition whose members are all busy would keep its
+ * records from the idle ones.
+ *
+ * <p>If that would exceed {@link #PAIRS_MAX} or {@link #MEMBER_PARTITIONS_MAX}, the members get
+ * overlapping windows of each topic's partitions, which are as wide as those limits allow. The
+ * windows move on with each epoch, so every member reaches every partition.
  */
 final class SimpleAssignor {
 
   static final String NAME = "simple";
 
+  /**
+   * Limits the pairs of a member and a partition, each of which takes memory in a share session.
+   */
+  static final int PAIRS_MAX = 20_000;
+
+  /** Limits the partitions of a member to half of what its share session can have. */
+  private static final int MEMBER_PARTITIONS_MAX = 5_000;
+
   /** A topic with its assignable partitions and the IDs of the members that subscribe to it. */
   record Topic(Uuid id, Set<Integer> partitions, List<String> subscribers) {}
-
-  /** The assignment of one member while it is being computed. */
-  private static final class Draft {
-    final Assignment previous;
-    final Map<Uuid, List<Integer>> partitions = new HashMap<>();
-    List<Integer> ofTopic = new ArrayList<>();
-    int inEarlierTopics;
-
-    Draft(Assignment previous) {
-      this.previous = previous;
-    }
-  }
 
   private SimpleAssignor() {}
 
   /** Returns the assignment of each member that subscribes to one of the topics. */
-  static Map<String, Assignment> assign(
-      Collection<Topic> topics, Map<String, Assignment> previous) {
-    Map<String, Draft> drafts = new TreeMap<>();
+  static Map<String, Assignment> assign(Collection<Topic> topics, int epoch) {
+    double fraction = affordableFraction(topics);
+    Map<String, Map<Uuid, List<Integer>>> byMember = new HashMap<>();
+
     for (Topic topic : topics) {
-      List<Draft> members = new ArrayList<>();
-      for (String id : topic.subscribers()) {
-        members.add(
-            drafts.computeIfAbsent(
-                id, _ -> new Draft(previous.getOrDefault(id, Assignment.EMPTY))));
-      }
-      if (!members.isEmpty() && !topic.partitions().isEmpty()) {
-        assign(topic, members);
+      List<Integer> partitions = topic.partitions().stream().sorted().toList();
+      int count = partitions.size();
+      int members = topic.subscribers().size();
+      for (int member = 0; member < members; member++) {
+        int width = Math.max(Math.ceilDiv(count, members), (int) (count * fraction));
+        int first = (int) (((long) member * count / members + (long) epoch * width) % count);
+        byMember
+            .computeIfAbsent(topic.subscribers().get(member), _ -> new HashMap<>())
+            .put(
+                topic.id(),
+                IntStream.range(first, first + width)
+                    .mapToObj(i -> partitions.get(i % count))
+                    .toList());
       }
     }
     Map<String, Assignment> result = new TreeMap<>();
-    drafts.forEach((id, draft) -> result.put(id, new Assignment(draft.partitions)));
+    byMember.forEach((id, partitions) -> result.put(id, new Assignment(partitions)));
     return result;
   }
 
-  private static void assign(Topic topic, List<Draft> members) {
-    int membersPerPartition = Math.ceilDiv(members.size(), topic.partitions().size());
-    int slots = membersPerPartition * topic.partitions().size();
-    Map<Integer, Integer> vacancies = new LinkedHashMap<>();
-    topic.partitions().forEach(partition -> vacancies.put(partition, membersPerPartition));
-
-    int quota = slots / members.size();
-    members.forEach(member -> retain(member, topic.id(), quota, vacancies));
-    int remainder = slots % members.size();
-    for (Draft member : members) {
-      if (remainder > 0 && retain(member, topic.id(), quota + 1, vacancies)) {
-        remainder--;
-      }
-    }
-    fill(members, vacancies);
-
-    for (Draft member : members) {
-      member.partitions.put(topic.id(), member.ofTopic);
-      member.inEarlierTopics += member.ofTopic.size();
-      member.ofTopic = new ArrayList<>();
-    }
+  /** Returns whether every member gets all partitions of its topics. */
+  static boolean assignsAll(Collection<Topic> topics) {
+    return affordableFraction(topics) >= 1;
   }
 
-  /** Lets a member keep previous partitions up to a total, and returns whether it reached it. */
-  private static boolean retain(
-      Draft member, Uuid topicId, int total, Map<Integer, Integer> vacancies) {
-    Set<Integer> retained = Set.copyOf(member.ofTopic);
-    for (int partition : member.previous.of(topicId)) {
-      if (member.ofTopic.size() < total
-          && vacancies.getOrDefault(partition, 0) > 0
-          && !retained.contains(partition)) {
-        member.ofTopic.add(partition);
-        vacancies.merge(partition, -1, Integer::sum);
-      }
+  /**
+   * Returns the fraction of its topics' partitions that each member can get, which is at most 1.
+   */
+  private static double affordableFraction(Collection<Topic> topics) {
+    double pairs = 0;
+    double partitions = 0;
+    for (Topic topic : topics) {
+      partitions += topic.partitions().size();
+      pairs += (double) topic.partitions().size() * topic.subscribers().size();
     }
-    return member.ofTopic.size() == total;
-  }
-
-  /** Gives each vacancy to the least loaded member that does not have the partition yet. */
-  private static void fill(List<Draft> members, Map<Integer, Integer> vacancies) {
-    PriorityQueue<Draft> byLoad =
-        new PriorityQueue<>(
-            Comparator.<Draft>comparingInt(member -> member.ofTopic.size())
-                .thenComparingInt(member -> member.inEarlierTopics));
-    byLoad.addAll(members);
-    vacancies.forEach((partition, count) -> {
-      List<Draft> visited = new ArrayList<>();
-      for (int open = count; open > 0; ) {
-        Draft member = byLoad.remove();
-        visited.add(member);
-        if (!member.ofTopic.contains(partition)) {
-          member.ofTopic.add(partition);
-          open--;
-        }
-      }
-      byLoad.addAll(visited);
-    });
+    return Math.min(1, Math.min(PAIRS_MAX / pairs, MEMBER_PARTITIONS_MAX / partitions));
   }
 }

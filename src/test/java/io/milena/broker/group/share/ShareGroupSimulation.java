@@ -181,15 +181,13 @@ final class ShareGroupSimulation {
 
   private void checkConvergence() {
     for (TopicImage topic : cluster.image().topicsById().values()) {
-      Set<Integer> assigned = new HashSet<>();
+
       for (Consumer consumer : consumers) {
         List<Integer> partitions = consumer.assignment.getOrDefault(topic.id(), List.of());
-        assertThat(!partitions.isEmpty())
-            .as("whether %s has a partition of %s", consumer.id, topic.name())
-            .isEqualTo(consumer.topics.contains(topic.name()));
-        assigned.addAll(partitions);
+        assertThat(partitions)
+            .as("the partitions of %s in %s", consumer.id, topic.name())
+            .hasSize(consumer.topics.contains(topic.name()) ? topic.partitions().size() : 0);
       }
-      assertThat(assigned.size()).as("assigned partitions").isIn(0, topic.partitions().size());
     }
     cluster.submit(
         new ShareRequest.Describe(GROUP),

@@ -3,11 +3,11 @@ package io.milena.broker.group.share;
 import static io.milena.broker.group.share.SimulatedCoordinator.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.Seeds;
 import io.milena.broker.group.GroupRequest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +21,8 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests individual rules of share groups without faults. */
 class ShareGroupTest {
@@ -139,30 +141,50 @@ class ShareGroupTest {
     assertThat(deletion).containsExactly(Errors.NONE.code());
   }
 
-  @Test
-  void assignorIsBalancedAndSticky() {
-    Random random = new Random(Seeds.single());
+  @ParameterizedTest
+  @CsvSource({
+    "1, 2, 2",
+    "2, 2, 2",
+    "3, 4, 4",
+    "6, 3, 3",
+    "100, 200, 200",
+    "1000, 200, 20",
+    "997, 31, 20",
+    "30000, 7, 1"
+  })
+  void partitionsAreSharedByAllMembersWithinTheLimit(
+      int partitionCount, int memberCount, int sharedBy) {
     Uuid id = new Uuid(1, 2);
-    Map<String, Assignment> previous = Map.of();
-    for (int round = 0; round < 2_000; round++) {
-      Set<Integer> partitions =
-          IntStream.range(0, 1 + random.nextInt(12)).boxed().collect(Collectors.toSet());
-      List<String> members =
-          random.ints(1 + random.nextInt(20), 0, 20).distinct().mapToObj(i -> "m" + i).toList();
-      var topics = List.of(new SimpleAssignor.Topic(id, partitions, members));
-      Map<String, Assignment> result = SimpleAssignor.assign(topics, previous);
+    Set<Integer> partitions =
+        IntStream.range(0, partitionCount).boxed().collect(Collectors.toSet());
+    List<String> members = IntStream.range(0, memberCount).mapToObj(i -> "m" + i).toList();
 
-      Map<Integer, Integer> sharing = new HashMap<>();
-      result.values().forEach(it -> it.of(id).forEach(p -> sharing.merge(p, 1, Integer::sum)));
-      List<Integer> loads = result.values().stream().map(it -> it.of(id).size()).toList();
-      assertThat(sharing.keySet()).isEqualTo(partitions);
-      assertThat(sharing.values()).containsOnly(Math.ceilDiv(members.size(), partitions.size()));
-      assertThat(Collections.min(loads))
-          .as("seed %d", Seeds.single())
-          .isPositive()
-          .isGreaterThanOrEqualTo(Collections.max(loads) - 1);
-      assertThat(SimpleAssignor.assign(topics, result)).isEqualTo(result);
-      previous = result;
+    Map<String, Assignment> result =
+        SimpleAssignor.assign(List.of(new SimpleAssignor.Topic(id, partitions, members)), 3);
+
+    Map<Integer, Integer> sharing = new HashMap<>();
+    result
+        .values()
+        .forEach(it -> Set.copyOf(it.of(id)).forEach(p -> sharing.merge(p, 1, Integer::sum)));
+    assertThat(sharing.keySet()).isEqualTo(partitions);
+    assertThat(Collections.min(sharing.values())).isEqualTo(sharedBy);
+    assertThat(Collections.max(sharing.values())).isLessThanOrEqualTo(sharedBy + 1);
+  }
+
+  @Test
+  void memberOfALargeGroupReachesAllPartitionsInTurn() {
+    cluster.setTopic("jobs", 5_001);
+    Set<Integer> reached = new HashSet<>();
+    heartbeat("busy", 0, JOBS);
+    for (int round = 0; round < 2; round++) {
+      heartbeat("busy", 0, JOBS);
+      List<Integer> window =
+          heartbeat("idle", 0, JOBS).assignment().topicPartitions().getFirst().partitions();
+      assertThat(window.size()).isLessThan(5_001);
+      reached.addAll(window);
+      cluster.runFor(ShareGroup.ROTATION_MS);
     }
+
+    assertThat(reached.size()).isEqualTo(5_001);
   }
 }
