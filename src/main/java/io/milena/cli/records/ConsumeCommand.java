@@ -140,7 +140,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       paramLabel = "GROUP",
       description =
           "Take jobs as a member of this share group. A new group starts at the end of the topic,"
-              + " unless you set its share.auto.offset.reset.")
+              + " unless you declare it as a queue with 'groups config'.")
   private @Nullable String shareGroup;
 
   @Option(
@@ -275,7 +275,7 @@ public final class ConsumeCommand implements Callable<Integer> {
               idleTimeout);
       if (loop.read(topic, id) == 0 && !output.isJson()) {
         output.note(
-            "no ready jobs in '%s' for group '%s'. A new group starts at the end of the topic: 'bin/milena groups reset-offsets' moves it"
+            "no ready jobs in '%s' for group '%s'. A new group without queue settings starts at the end of the topic: 'bin/milena groups reset-offsets' moves it"
                 .formatted(topic, id));
       }
     }

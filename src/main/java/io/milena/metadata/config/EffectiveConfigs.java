@@ -244,7 +244,9 @@ public final class EffectiveConfigs {
       String override = image.overrides(resource).get(key.name);
       String value = override != null ? override : firstValue(nodeName, sources);
       if (value == null) {
-        value = ConfigDef.convertToString(key.defaultValue, key.type);
+        value =
+            ConfigDef.convertToString(
+                GroupConfigDefinitions.defaultOf(key, image.overrides(resource)), key.type);
       }
       described.add(describe(key, value, synonyms, false));
     }

@@ -5,6 +5,7 @@ import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigDef.Importance;
@@ -24,6 +25,13 @@ import org.jspecify.annotations.Nullable;
  * provide the bounds.
  */
 public final class GroupConfigDefinitions {
+
+  private static final String SHARE_OFFSET_RESET = "share.auto.offset.reset";
+
+  /** Matches the settings that describe how jobs are processed, and thereby declare a queue. */
+  private static final Pattern QUEUE_SETTING =
+      Pattern.compile(
+          "share\\.(?!session|heartbeat|assignment|isolation).*|errors\\.deadletterqueue\\.topic\\.name");
 
   public static final String SHARE_ORDER = "share.order";
   public static final String SHARE_FILTER = "share.filter";
@@ -72,12 +80,14 @@ public final class GroupConfigDefinitions {
         "share.partition.max.record.locks",
         "The maximum number of records of one partition that are locked at the same time.");
     define(
-        "share.auto.offset.reset",
+        SHARE_OFFSET_RESET,
         ConfigDef.Type.STRING,
         "latest",
         ConfigDef.LambdaValidator.with(
             (_, value) -> OffsetReset.parse(String.valueOf(value)), () -> OffsetReset.SYNTAX),
-        "Where the group starts in a topic that it has not consumed before.");
+        "Where the group starts in a topic that it has not consumed before. The default is earliest"
+            + " for a declared queue, which is a group with any setting for its locks, retries,"
+            + " delays, expiry, order, filter or dead letters.");
     define(
         "share.isolation.level",
         ConfigDef.Type.STRING,
@@ -238,7 +248,7 @@ public final class GroupConfigDefinitions {
       String override = overrides.get(key.name);
       Object value =
           override == null
-              ? values.getOrDefault(nodeSynonym(key.name), key.defaultValue)
+              ? values.getOrDefault(nodeSynonym(key.name), defaultOf(key, overrides))
               : ConfigDef.parseType(key.name, override, key.type);
       if (override != null && value instanceof Integer number) {
         value =
@@ -359,5 +369,16 @@ public final class GroupConfigDefinitions {
     }
     String value = nodeConfig.get(name);
     return value == null ? key.defaultValue : ConfigDef.parseType(name, value, key.type);
+  }
+
+  /**
+   * Returns the default of a setting for a group. A declared queue starts at the beginning of its
+   * topics, so that it receives the jobs that were sent before its first worker started.
+   */
+  static @Nullable Object defaultOf(ConfigKey key, Map<String, String> overrides) {
+    return key.name.equals(SHARE_OFFSET_RESET)
+            && overrides.keySet().stream().anyMatch(QUEUE_SETTING.asMatchPredicate())
+        ? "earliest"
+        : key.defaultValue;
   }
 }
