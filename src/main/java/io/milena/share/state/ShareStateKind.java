@@ -5,7 +5,9 @@ import io.milena.broker.coordinator.CoordinatorRecord;
 import io.milena.broker.coordinator.CoordinatorSettings;
 import io.milena.broker.coordinator.CoordinatorStateMachine;
 import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecordCodec;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.function.Function;
@@ -63,7 +65,16 @@ public record ShareStateKind(CoordinatorSettings settings, Supplier<MetadataImag
 
   @Override
   public CoordinatorStateMachine create(String key) {
-    return new StoredSharePartition(SharePartitionKey.parse(key), this::isDeleted);
+    return new StoredSharePartition(
+        SharePartitionKey.parse(key), this::isDeleted, () -> packsRanges(metadata.get()));
+  }
+
+  /**
+   * Returns whether the cluster's format level allows large states to be stored as {@link
+   * PackedRanges}.
+   */
+  public static boolean packsRanges(MetadataImage image) {
+    return ClusterFeatures.formats(image) >= MetadataRecordCodec.RELEASE_0_3;
   }
 
   /** A topic that is missing from an older image than the given one may just not be known yet. */

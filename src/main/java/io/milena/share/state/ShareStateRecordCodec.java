@@ -3,6 +3,8 @@ package io.milena.share.state;
 import io.milena.broker.coordinator.RecordWriter;
 import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.broker.group.share.SkipCounts;
+import io.milena.common.BytesReader;
+import io.milena.common.BytesWriter;
 import io.milena.share.state.ShareStateRecord.Header;
 import io.milena.share.state.ShareStateRecord.Snapshot;
 import io.milena.share.state.ShareStateRecord.Tombstone;
@@ -31,6 +33,9 @@ final class ShareStateRecordCodec {
   /** An empty field of a snapshot that is present if {@link Header#isInLog} is true. */
   private static final int IN_LOG_TAG = 10_001;
 
+  /** The field of a snapshot that has {@link PackedRanges} instead of Kafka's list of ranges. */
+  private static final int PACKED_TAG = 10_002;
+
   private static final int SNAPSHOT_TAG_BYTES = Long.BYTES + Integer.BYTES + Long.BYTES;
 
   private ShareStateRecordCodec() {}
@@ -55,12 +60,16 @@ final class ShareStateRecordCodec {
         Header header = snapshot.header();
         out.int32(snapshot.snapshotEpoch()).int32(header.stateEpoch()).int32(header.leaderEpoch());
         out.int64(snapshot.startOffset()).int64(header.createdAtMs()).int64(snapshot.writtenAtMs());
-        writeRanges(out, snapshot.ranges());
-        out.varint(header.isInLog() ? 2 : 1).varint(TAG);
+        boolean isPacked = snapshot.ranges() instanceof PackedRanges;
+        writeRanges(out, isPacked ? List.of() : snapshot.ranges());
+        out.varint(1 + (header.isInLog() ? 1 : 0) + (isPacked ? 1 : 0)).varint(TAG);
         out.varint(SNAPSHOT_TAG_BYTES + sizeOf(snapshot.skipped())).int64(snapshot.sequence());
         out.int32(header.writerEpoch()).int64(header.metadataIndex());
         write(out, snapshot.skipped());
-        yield (header.isInLog() ? out.varint(IN_LOG_TAG).varint(0) : out).toBuffer();
+        if (header.isInLog()) {
+          out.varint(IN_LOG_TAG).varint(0);
+        }
+        yield isPacked ? endWithPacked(out, PackedRanges.of(snapshot.ranges())) : out.toBuffer();
       }
       case Update update -> {
         out.int32(update.snapshotEpoch()).int32(update.leaderEpoch()).int64(update.startOffset());
@@ -70,6 +79,14 @@ final class ShareStateRecordCodec {
       }
       case Tombstone _ -> null;
     };
+  }
+
+  private static ByteBuffer endWithPacked(RecordWriter out, PackedRanges ranges) {
+    BytesWriter field = new BytesWriter();
+    ranges.write(field);
+    byte[] bytes = field.toByteArray();
+    ByteBuffer start = out.varint(PACKED_TAG).varint(bytes.length).toBuffer();
+    return ByteBuffer.allocate(start.remaining() + bytes.length).put(start).put(bytes).flip();
   }
 
   private static void writeRanges(RecordWriter out, List<StateRange> ranges) {
@@ -145,6 +162,10 @@ final class ShareStateRecordCodec {
     long writtenAtMs = in.readLong();
     List<StateRange> ranges = readRanges(in);
     Map<Integer, byte[]> tags = readTags(in);
+    byte[] packed = tags.get(PACKED_TAG);
+    if (packed != null) {
+      ranges = PackedRanges.read(new BytesReader(packed, "The share snapshot"));
+    }
     ByteBuffer tag = ownTag(tags, SNAPSHOT_TAG_BYTES);
     long sequence = tag.getLong();
     Header header =

@@ -1,5 +1,7 @@
 package io.milena.share.state;
 
+import java.util.List;
+
 /**
  * Consecutive offsets of a share-partition that have the same state.
  *
@@ -32,5 +34,14 @@ public record StateRange(
         && state == next.state
         && deliveryCount == next.deliveryCount
         && dueAtMs == next.dueAtMs;
+  }
+
+  /** Returns the number of completed offsets in disjoint ranges. */
+  static long completeCount(List<StateRange> ranges) {
+    long count = 0;
+    for (StateRange range : ranges) {
+      count += range.state.isComplete() ? range.lastOffset - range.firstOffset + 1 : 0;
+    }
+    return count;
   }
 }

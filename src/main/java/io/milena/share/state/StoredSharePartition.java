@@ -19,6 +19,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +40,6 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   /** The approximate size of a batch with one record, without its ranges and group ID. */
   private static final int RECORD_BYTES = 130;
 
-  private static final int RANGE_BYTES = 20;
-
   /** Tells whether the deletion of a topic is a recorded fact. */
   @FunctionalInterface
   interface DeletedTopics {
@@ -56,6 +55,10 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   private final SharePartitionKey partition;
   private final String key;
   private final DeletedTopics deletedTopics;
+
+  /** Whether all nodes can read {@link PackedRanges}. */
+  private final BooleanSupplier mayPack;
+
   private final Deque<Waiting> waiting = new ArrayDeque<>(0);
   private @Nullable InFlight inFlight;
 
@@ -82,7 +85,9 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   /** The number of slots that may have a record in the log, from any snapshot epoch. */
   private int usedSlots;
 
-  StoredSharePartition(SharePartitionKey partition, DeletedTopics deletedTopics) {
+  StoredSharePartition(
+      SharePartitionKey partition, DeletedTopics deletedTopics, BooleanSupplier mayPack) {
+    this.mayPack = mayPack;
     this.partition = partition;
     this.key = partition.coordinatorKey();
     this.deletedTopics = deletedTopics;
@@ -96,8 +101,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         snapshotEpoch = snapshot.snapshotEpoch();
         sequence = snapshot.sequence();
         skipped = snapshot.skipped();
-        ranges = new StateRanges(snapshot.startOffset());
-        ranges.apply(snapshot.startOffset(), snapshot.ranges());
+        ranges = StateRanges.of(snapshot.startOffset(), snapshot.ranges());
         bytesSinceSnapshot = 0;
         nextSlot = 0;
       }
@@ -291,12 +295,12 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     long startOffset = isDuplicate ? ranges.startOffset() : write.startOffset();
     List<StateRange> changes = isDuplicate ? List.of() : write.ranges();
     SkipCounts newSkipped = skipped.max(write.skipped());
-    boolean isSnapshotDue = bytesSinceSnapshot + bytesOf(changes.size()) >= bytesOf(ranges.size());
+    boolean isSnapshotDue = bytesSinceSnapshot + bytesOf(changes.size()) >= snapshotBytes();
     // Each change adds at most two ranges: itself, and the end of a range that it splits.
-    if (isSnapshotDue || ranges.size() + 2L * changes.size() > ShareState.RANGES_MAX) {
+    if (isSnapshotDue || exceedsLimit(ranges, 2L * changes.size())) {
       StateRanges changed = ranges.copy();
       changed.apply(startOffset, changes);
-      if (changed.size() > ShareState.RANGES_MAX) {
+      if (exceedsLimit(changed, 0)) {
         out.reply(cause.requestId(), ShareStateResponse.of(Errors.POLICY_VIOLATION));
         return;
       }
@@ -331,12 +335,32 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         newSequence,
         now.wallClockMs(),
         state.startOffset(),
-        state.toList(),
+        isPacked(state) ? state.toList() : List.copyOf(state.toList()),
         newSkipped);
   }
 
+  /**
+   * A state beyond the limit of plain ranges proves the format level, even if the metadata lags.
+   */
+  private boolean isPacked(StateRanges state) {
+    return state.hasBlocks() && (mayPack.getAsBoolean() || ranges.size() > ShareState.RANGES_MAX);
+  }
+
+  private boolean exceedsLimit(StateRanges state, long addedRanges) {
+    return isPacked(state)
+        ? state.sizeBytes() + addedRanges * StateRanges.PLAIN_RANGE_BYTES
+            > ShareState.PACKED_BYTES_MAX
+        : state.size() + addedRanges > ShareState.RANGES_MAX;
+  }
+
+  private long snapshotBytes() {
+    return isPacked(ranges) ? bytesOf(0) + ranges.sizeBytes() : bytesOf(ranges.size());
+  }
+
   private long bytesOf(int rangeCount) {
-    return RECORD_BYTES + partition.groupId().length() + (long) RANGE_BYTES * rangeCount;
+    return RECORD_BYTES
+        + partition.groupId().length()
+        + (long) StateRanges.PLAIN_RANGE_BYTES * rangeCount;
   }
 
   private void append(ShareStateRecord record, boolean requiresSync, Waiting cause, Effects out) {

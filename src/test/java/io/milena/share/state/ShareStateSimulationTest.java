@@ -93,7 +93,8 @@ class ShareStateSimulationTest {
     private final TreeMap<Long, StateRange> model = new TreeMap<>();
     private boolean isTopicDeleted;
     private boolean isFaulty = true;
-    private StoredSharePartition machine = new StoredSharePartition(KEY, (_, _) -> isTopicDeleted);
+    private StoredSharePartition machine =
+        new StoredSharePartition(KEY, (_, _) -> isTopicDeleted, () -> true);
     private Moment now = new Moment(0, 0);
 
     /** The end of the latest lease of each leader epoch. */
@@ -333,7 +334,7 @@ class ShareStateSimulationTest {
     void move() {
       machine =
           new StoredSharePartition(
-              SharePartitionKey.parse(KEY.coordinatorKey()), (_, _) -> isTopicDeleted);
+              SharePartitionKey.parse(KEY.coordinatorKey()), (_, _) -> isTopicDeleted, () -> true);
       log.forEach(
           entry -> machine.replay(ShareStateRecordCodec.decode(entry.key(), entry.value())));
       machine.resume(now);

@@ -53,7 +53,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   private final RequestBatcher<Lane, Item> batches =
       new RequestBatcher<>((lane, items) -> sendToNode(lane.node(), items));
   private final PeerVersions versions =
-      new PeerVersions(ShareStateFrames.VERSION_MIN, ShareStateFrames.VERSION_MAX);
+      new PeerVersions(ShareStateFrames.VERSION_PREVIOUS, ShareStateFrames.VERSION_MAX);
   private volatile boolean isClosed;
 
   /** The requests that may share a batch. Those that need no flush do not wait for one. */
@@ -194,10 +194,7 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
     if (set.leader() == ReplicaSetImage.NO_LEADER) {
       return respond(Errors.COORDINATOR_NOT_AVAILABLE);
     }
-    if (request instanceof ShareStateRequest.Read
-        && versions.of(image.nodes().get(set.leader())) < 1) {
-      return respond(Errors.UNSUPPORTED_VERSION);
-    }
+
     Item item = new Item(request, new CompletableFuture<>());
     switch (request) {
       case ShareStateRequest.Open _, ShareStateRequest.Read _ -> {

@@ -6,6 +6,7 @@ import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;
+import io.milena.share.state.PackedRanges;
 import io.milena.share.state.ShareStateRequest;
 import io.milena.share.state.ShareStateResponse;
 import io.milena.share.state.ShareStateSummary;
@@ -20,12 +21,13 @@ import org.apache.kafka.common.protocol.Errors;
  * ShareStateRequest}. The response has one {@link ShareStateResponse} for each item, in order.
  *
  * <p>Version 1 adds the type READ, the {@link LogHistory} in OPEN, and the {@link SkipCounts} in
- * writes and responses.
+ * writes and responses. Version 2 has {@link PackedRanges} in responses.
  */
 final class ShareStateFrames {
 
   static final short VERSION_MIN = 0;
-  static final short VERSION_MAX = 1;
+  static final short VERSION_PREVIOUS = 1;
+  static final short VERSION_MAX = 2;
 
   private static final int REPLACE = 0;
   private static final int OPEN = 1;
@@ -115,7 +117,11 @@ final class ShareStateFrames {
           out.number(response.summary().completeCount());
           writeSkipped(out, response.summary().skipped(), version);
           out.number(response.writerEpoch());
-          writeRanges(out, response.ranges());
+          if (version >= 2) {
+            PackedRanges.of(response.ranges()).write(out);
+          } else {
+            writeRanges(out, response.ranges());
+          }
         });
     return out.toByteArray();
   }
@@ -129,7 +135,7 @@ final class ShareStateFrames {
                 new ShareStateSummary(
                     in.int32(), in.int32(), in.number(), in.number(), readSkipped(in, version)),
                 in.int32(),
-                readRanges(in))));
+                version >= 2 ? PackedRanges.read(in) : readRanges(in))));
   }
 
   private static void writeHistory(BytesWriter out, LogHistory log, short version) {
