@@ -1,6 +1,7 @@
 package io.milena.storage;
 
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchReader;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -358,18 +358,17 @@ final class PublishedView implements LogView {
   private Optional<TimestampedOffset> newestRecord(
       SegmentReader reader, SegmentReader.Located batch) throws IOException {
     reader.requireValid(batch, batch.positionBytes() + 1);
-    Record newest = null;
-    for (Record record : reader.records(batch.positionBytes(), batch.header().sizeBytes())) {
-      if (record.offset() >= logStartOffset
-          && (newest == null || record.timestamp() > newest.timestamp())) {
-        newest = record;
+    TimestampedOffset newest = null;
+    try (BatchReader records = reader.records(batch.positionBytes(), batch.header().sizeBytes())) {
+      while (records.advanceTo(logStartOffset)) {
+        if (newest == null || records.timestampMs() > newest.timestampMs()) {
+          newest =
+              new TimestampedOffset(
+                  records.offset(), records.timestampMs(), batch.header().leaderEpoch());
+        }
       }
     }
-    return newest == null
-        ? Optional.empty()
-        : Optional.of(
-            new TimestampedOffset(
-                newest.offset(), newest.timestamp(), batch.header().leaderEpoch()));
+    return Optional.ofNullable(newest);
   }
 
   @Override

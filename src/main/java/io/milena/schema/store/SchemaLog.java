@@ -7,6 +7,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.schema.Registry;
+import io.milena.storage.batch.BatchReader;
 import io.milena.storage.segment.RegionReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -285,8 +286,12 @@ final class SchemaLog implements MetadataService.MetadataListener {
     for (RecordBatch batch : records.batches()) {
       // A corrupt record would be skipped as invalid for good. A failed fetch is repeated instead.
       batch.ensureValid();
-      for (Record each : counts(batch, aborted) ? batch : List.<Record>of()) {
-        registry = each.offset() < position ? registry : applied(registry, each);
+      if (counts(batch, aborted)) {
+        try (BatchReader reader = BatchReader.open(batch)) {
+          while (reader.advanceTo(position)) {
+            registry = applied(registry, reader.read());
+          }
+        }
       }
       next = Math.max(next, batch.nextOffset());
     }

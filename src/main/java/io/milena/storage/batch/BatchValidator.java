@@ -280,9 +280,7 @@ public final class BatchValidator {
       long nowMs,
       RecordFaults faults,
       ByteBufferOutputStream out) {
-    // Rewriting creates objects for each record, so its limits are checked on the bytes first.
-    AppendOutcome.Rejected malformed =
-        checkRecords(buffer, position, sizeBytes, RecordFaults.withoutRules());
+    AppendOutcome.Rejected malformed = checkRecords(buffer, position, sizeBytes, faults);
     if (malformed != null) {
       return malformed;
     }
@@ -293,7 +291,6 @@ public final class BatchValidator {
         java.util.Objects.requireNonNull(compression),
         logAppendTime ? nowMs : RecordBatch.NO_TIMESTAMP,
         config.maxMessageBytes(),
-        faults,
         out);
   }
 

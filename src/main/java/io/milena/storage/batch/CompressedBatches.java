@@ -1,24 +1,22 @@
 package io.milena.storage.batch;
 
+import io.milena.common.RecordLimits;
+import io.milena.common.WorkingMemory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Iterator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
-import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
-import org.apache.kafka.common.utils.internals.ByteUtils;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +30,22 @@ public final class CompressedBatches {
    * can decompress to more than ten times this, but only if it repeats a single byte. Validating
    * this much data occupies the appending thread for 0.1 to 1 s.
    */
-  static final long DECOMPRESSED_BYTES_MAX = 256L << 20;
+  public static final long DECOMPRESSED_BYTES_MAX = 256L << 20;
 
-  /** The maximum decompressed size of a record that must be held in memory to be rewritten. */
+  /** The maximum size of a snappy block, which is decompressed as a whole. */
+  private static final long BLOCK_BYTES_MAX = Math.min(64 << 20, RecordLimits.HEAP_BYTES / 16);
+
+  /** The approximate heap size of a decompressor that has no blocks. */
+  static final int STREAM_BUFFER_BYTES = 128 << 10;
+
+  /** The memory for the blocks of the batches that are being decompressed. */
+  static final WorkingMemory DECOMPRESSORS = new WorkingMemory(RecordLimits.HEAP_BYTES / 16);
+
+  /** The position in an LZ4 frame of the byte that has the maximum block size. */
+  private static final int LZ4_BLOCK_DESCRIPTOR = 5;
+
+  private static final int MALFORMED = -1;
+
   public static final int RECORD_BYTES_MAX = 64 << 20;
 
   private static final int SCRATCH_BYTES = 32 << 10;
@@ -78,7 +89,8 @@ public final class CompressedBatches {
       return bomb;
     }
     Scratch scratch = SCRATCH.get();
-    try (InputStream decompressed = decompress(buffer, position, sizeBytes)) {
+    try (var _ = DECOMPRESSORS.reserve(blockBytes(buffer, position, sizeBytes));
+        InputStream decompressed = decompress(buffer, position, sizeBytes)) {
       String malformed =
           RecordWalk.check(
               buffer,
@@ -112,11 +124,10 @@ public final class CompressedBatches {
   }
 
   /**
-   * Rewrites a batch with a different compression.
+   * Rewrites a validated batch with a different compression.
    *
    * @param logAppendTimeMs the timestamp for all records, or -1 to retain their timestamps
-   * @param faults receives every record for validation
-   * @param out the destination, which grows by at most about {@code maxBytes} plus one record
+   * @param out the destination, which grows by at most {@code maxBytes}
    * @return a rejection, or null if the batch was written
    */
   static AppendOutcome.@Nullable Rejected rewrite(
@@ -126,79 +137,25 @@ public final class CompressedBatches {
       Compression target,
       long logAppendTimeMs,
       int maxBytes,
-      RecordFaults faults,
       ByteBufferOutputStream out) {
-    AppendOutcome.Rejected bomb = checkSnappyFrames(buffer, position, sizeBytes);
-    if (bomb != null) {
-      return bomb;
-    }
-    DefaultRecordBatch batch = batch(buffer, position, sizeBytes);
-    try (BufferSupplier buffers = BufferSupplier.create();
-        CloseableIterator<Record> records = batch.streamingIterator(buffers, RECORD_BYTES_MAX);
-        MemoryRecordsBuilder builder =
-            new MemoryRecordsBuilder(
-                out,
-                RecordBatch.CURRENT_MAGIC_VALUE,
-                target,
-                logAppendTimeMs == RecordBatch.NO_TIMESTAMP
-                    ? TimestampType.CREATE_TIME
-                    : TimestampType.LOG_APPEND_TIME,
-                0L,
-                logAppendTimeMs,
-                batch.producerId(),
-                batch.producerEpoch(),
-                batch.baseSequence(),
-                batch.isTransactional(),
-                false,
-                batch.partitionLeaderEpoch(),
-                Integer.MAX_VALUE)) {
-      return copy(batch, records, faults, builder, maxBytes);
+    try {
+      out.write(
+          BatchWriter.rewrite(
+              batch(buffer, position, sizeBytes),
+              _ -> true,
+              target,
+              logAppendTimeMs,
+              OptionalLong.empty(),
+              maxBytes));
+      return null;
+    } catch (RecordTooLargeException _) {
+      return tooLarge(
+          "the batch exceeds max.message.bytes of "
+              + maxBytes
+              + " after conversion to the topic's compression type");
     } catch (RuntimeException e) {
       return unreadable(buffer, position, sizeBytes, e);
     }
-  }
-
-  private static AppendOutcome.@Nullable Rejected copy(
-      DefaultRecordBatch batch,
-      Iterator<Record> records,
-      RecordFaults faults,
-      MemoryRecordsBuilder target,
-      int maxBytes) {
-    long decompressedBytes = 0;
-    int index = 0;
-    int startPosition = target.bufferStream().position();
-    while (records.hasNext()) {
-      Record record = records.next();
-      if (record.offset() != batch.baseOffset() + index) {
-        return new AppendOutcome.Rejected(
-            Errors.INVALID_RECORD,
-            "record " + index + " of the batch has offset " + record.offset());
-      }
-      decompressedBytes += record.sizeInBytes();
-      if (decompressedBytes > DECOMPRESSED_BYTES_MAX) {
-        return tooLarge("the batch decompresses to more than " + DECOMPRESSED_BYTES_MAX + " bytes");
-      }
-      if (batch.isCompressed()) {
-        int sizeBytes = record.sizeInBytes();
-        int lengthBytes = ByteUtils.sizeOfVarint(sizeBytes - ByteUtils.sizeOfVarint(sizeBytes));
-        faults.checkDecompressed(index, sizeBytes - lengthBytes);
-      }
-      faults.check(index, record.timestamp(), record.hasKey());
-      index++;
-      target.append(record);
-      if (target.bufferStream().position() - startPosition > maxBytes) {
-        return tooLarge(
-            "the batch exceeds max.message.bytes of "
-                + maxBytes
-                + " after conversion to the topic's compression type");
-      }
-    }
-    if (index != batch.countOrNull()) {
-      return new AppendOutcome.Rejected(
-          Errors.INVALID_RECORD,
-          "the batch declares " + batch.countOrNull() + " records, but has " + index);
-    }
-    return null;
   }
 
   private static DefaultRecordBatch batch(ByteBuffer buffer, int position, int sizeBytes) {
@@ -211,20 +168,44 @@ public final class CompressedBatches {
 
   /**
    * Checks the declared size of every chunk, because the snappy library allocates that much memory
-   * without validation. The layout is an 8-byte magic and two int32 versions, followed by chunks. A
-   * chunk is an int32 length and that many bytes, which start with the decompressed length as an
-   * unsigned varint.
+   * without validation.
    */
   static AppendOutcome.@Nullable Rejected checkSnappyFrames(
       ByteBuffer buffer, int position, int sizeBytes) {
     int type = BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK;
-    if (type != CompressionType.SNAPPY.id) {
-      return null;
+    long blockBytes =
+        type == CompressionType.SNAPPY.id ? largestSnappyBlock(buffer, position, sizeBytes) : 0;
+    if (blockBytes > BLOCK_BYTES_MAX) {
+      return tooLarge(
+          "a snappy block decompresses to %d bytes, but this node's heap allows %d: send smaller batches"
+              .formatted(blockBytes, BLOCK_BYTES_MAX));
     }
+    return blockBytes == MALFORMED ? malformedSnappy() : null;
+  }
+
+  /** Returns the size of the largest block that the decompressor of a batch allocates, if any. */
+  static long blockBytes(ByteBuffer buffer, int position, int sizeBytes) {
+    int type = BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK;
+    int descriptor = BatchLayout.HEADER_BYTES + LZ4_BLOCK_DESCRIPTOR;
+    if (type == CompressionType.LZ4.id && sizeBytes > descriptor) {
+      return 256L << (2 * ((buffer.get(position + descriptor) >> 4) & 7));
+    }
+    return type == CompressionType.SNAPPY.id
+        ? Math.max(0, largestSnappyBlock(buffer, position, sizeBytes))
+        : 0;
+  }
+
+  /**
+   * Returns the largest declared size of a chunk, or {@link #MALFORMED}. The layout is an 8-byte
+   * magic and two int32 versions, followed by chunks. A chunk is an int32 length and that many
+   * bytes, which start with the decompressed length as an unsigned varint.
+   */
+  private static long largestSnappyBlock(ByteBuffer buffer, int position, int sizeBytes) {
+    long largest = 0;
     int at = position + BatchLayout.HEADER_BYTES;
     int end = position + sizeBytes;
     if (!hasSnappyMagic(buffer, at, end)) {
-      return checkSnappyBlock(buffer, at, end);
+      return snappyBlockBytes(buffer, at, end);
     }
     while (at < end) {
       if (hasSnappyMagic(buffer, at, end)) {
@@ -232,39 +213,37 @@ public final class CompressedBatches {
         continue;
       }
       if (end - at < Integer.BYTES) {
-        return malformedSnappy();
+        return MALFORMED;
       }
       int length = buffer.getInt(at);
       at += Integer.BYTES;
       if (length <= 0 || length > end - at) {
-        return malformedSnappy();
+        return MALFORMED;
       }
-      AppendOutcome.Rejected bomb = checkSnappyBlock(buffer, at, at + length);
-      if (bomb != null) {
-        return bomb;
+      long blockBytes = snappyBlockBytes(buffer, at, at + length);
+      if (blockBytes == MALFORMED) {
+        return MALFORMED;
       }
+      largest = Math.max(largest, blockBytes);
       at += length;
     }
-    return null;
+    return largest;
   }
 
-  private static AppendOutcome.@Nullable Rejected checkSnappyBlock(
-      ByteBuffer buffer, int at, int end) {
+  private static long snappyBlockBytes(ByteBuffer buffer, int at, int end) {
     long decompressed = 0;
     int next = at;
     for (int shift = 0; shift < 35; shift += 7) {
       if (next >= end) {
-        return malformedSnappy();
+        return MALFORMED;
       }
       byte read = buffer.get(next++);
       decompressed |= (long) (read & 0x7F) << shift;
       if (read >= 0) {
-        return decompressed > RECORD_BYTES_MAX
-            ? tooLarge("a snappy block decompresses to " + decompressed + " bytes")
-            : null;
+        return decompressed;
       }
     }
-    return malformedSnappy();
+    return MALFORMED;
   }
 
   private static boolean hasSnappyMagic(ByteBuffer buffer, int at, int end) {

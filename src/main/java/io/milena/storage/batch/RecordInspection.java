@@ -1,5 +1,7 @@
 package io.milena.storage.batch;
 
+import io.milena.common.RecordLimits;
+import io.milena.common.WorkingMemory;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordInspection {
 
-  private static final int RECORD_BYTES_MAX = 16 << 20;
+  private static final int RECORD_BYTES_MAX = Math.min(16 << 20, RecordLimits.TEXT_BYTES_MAX);
+
+  /** The heap size of a tree of JSON for each byte of its text, in the worst case. */
+  private static final int TREE_BYTES_PER_BYTE = 64;
+
+  private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
+
+  /** Validation can take seconds, so its decompressors do not use the memory of other readers. */
+  private static final WorkingMemory BLOCKS = new WorkingMemory(RecordLimits.HEAP_BYTES / 32);
 
   /** A rule that records must satisfy. */
   public interface Rule {
@@ -55,8 +65,9 @@ public final class RecordInspection {
       if (oversized != null) {
         return oversized;
       }
-      try (DataInputStream in =
-          new DataInputStream(CompressedBatches.decompress(batch, position, size))) {
+      try (var _ = BLOCKS.reserve(CompressedBatches.blockBytes(batch, position, size));
+          DataInputStream in =
+              new DataInputStream(CompressedBatches.decompress(batch, position, size))) {
         return validate(in, BatchLayout.recordCount(batch, position), rule, isTimedOut);
       }
     } catch (IOException | RuntimeException unreadable) {
@@ -82,11 +93,13 @@ public final class RecordInspection {
         faults.add(i, "validating the batch takes too long: send smaller batches");
         break;
       }
-      byte[] record = new byte[size];
-      in.readFully(record);
-      String fault = fault(ByteBuffer.wrap(record), rule);
-      if (fault != null) {
-        faults.add(i, fault);
+      try (var _ = MEMORY.reserve((long) TREE_BYTES_PER_BYTE * size)) {
+        byte[] record = new byte[size];
+        in.readFully(record);
+        String fault = fault(ByteBuffer.wrap(record), rule);
+        if (fault != null) {
+          faults.add(i, fault);
+        }
       }
     }
     return faults.rejection();

@@ -1,7 +1,8 @@
 package io.milena.storage.compaction;
 
-import io.milena.storage.batch.CompressedBatches;
+import io.milena.storage.batch.BatchReader;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.batch.LogRecord;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.SegmentBatches;
@@ -14,12 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.MemoryRecords.RecordFilter;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
-import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -186,9 +184,9 @@ public final class LogCompactor {
     private final long nowMs;
     private final List<TransactionIndex.Entry> aborted;
     private final KeyOffsetMap newest = new KeyOffsetMap(dedupeBufferBytes);
-    private final BufferSupplier decompression = BufferSupplier.create();
+
     private ByteBuffer readBuffer = ByteBuffer.allocate(READ_BYTES);
-    private ByteBuffer writeBuffer = ByteBuffer.allocate(READ_BYTES);
+    private final ByteBuffer writeBuffer = ByteBuffer.allocate(READ_BYTES);
 
     /** The exclusive end of the range that the offset map covers. */
     private long endOffset;
@@ -285,12 +283,12 @@ public final class LogCompactor {
       if (batch.isControlBatch()) {
         transactions.onControlBatch(batch);
       } else if (!transactions.onBatch(batch)) {
-        try (CloseableIterator<Record> records =
-            batch.streamingIterator(decompression, CompressedBatches.RECORD_BYTES_MAX)) {
-          while (records.hasNext()) {
-            Record record = records.next();
-            if (record.hasKey() && record.offset() >= candidate.firstDirtyOffset()) {
-              if (!newest.put(record.key(), record.offset())) {
+        try (BatchReader records = BatchReader.open(batch)) {
+          while (records.advanceTo(candidate.firstDirtyOffset())) {
+            LogRecord record = records.readKey();
+            ByteBuffer key = record.isKeyMissing() ? null : record.key();
+            if (key != null) {
+              if (!newest.put(key, record.offset())) {
                 return false;
               }
               // The map is complete up to here, even if the rest of the batch does not fit.
@@ -354,27 +352,33 @@ public final class LogCompactor {
           readBuffer = batches.buffer();
           bytesRead += piece.limit();
           long writtenBefore = writer.sizeBytes();
-          writeBuffer.clear();
-          MemoryRecords.FilterResult result;
           try {
-            result =
-                MemoryRecords.readableRecords(piece)
-                    .filterTo(
-                        retention, writeBuffer, decompression, CompressedBatches.RECORD_BYTES_MAX);
+            filter(piece, retention, writer);
           } catch (RuntimeException e) {
             throw new IOException(
                 source.logFile() + " has records that cannot be read: " + e.getMessage(), e);
           }
-          writer.append(result.outputBuffer().flip());
-          if (result.outputBuffer().capacity() <= 4 * READ_BYTES) {
-            writeBuffer = result.outputBuffer();
-          }
+
           if (!pace.proceed(piece.limit() + writer.sizeBytes() - writtenBefore)) {
             return false;
           }
         }
       }
       return true;
+    }
+
+    private void filter(ByteBuffer batches, Retention retention, CompactedSegmentWriter writer)
+        throws IOException {
+      ByteBufferOutputStream out = new ByteBufferOutputStream(writeBuffer.clear());
+      long deleteHorizonMs = nowMs + Math.min(config.deleteRetentionMs(), Long.MAX_VALUE - nowMs);
+      for (MutableRecordBatch batch : MemoryRecords.readableRecords(batches).batches()) {
+        BatchFilter.filter(batch, retention.ruleFor(batch), deleteHorizonMs, out);
+        if (out.position() >= READ_BYTES) {
+          writer.append(out.buffer().flip());
+          out.buffer().clear();
+        }
+      }
+      writer.append(out.buffer().flip());
     }
 
     private IOException unreadable(RecordBatch batch, RuntimeException cause) {
@@ -389,8 +393,8 @@ public final class LogCompactor {
     }
   }
 
-  /** Decides which batches and records to retain. The kafka-clients library does the rewriting. */
-  private final class Retention extends RecordFilter {
+  /** Decides which batches and records to retain. */
+  private static final class Retention {
     private final Run run;
     private final CompactionTransactions transactions;
     private final CompactedSegmentWriter writer;
@@ -399,14 +403,13 @@ public final class LogCompactor {
     private boolean dropsRecords;
 
     Retention(Run run, CompactionTransactions transactions, CompactedSegmentWriter writer) {
-      super(run.nowMs, config.deleteRetentionMs());
+
       this.run = run;
       this.transactions = transactions;
       this.writer = writer;
     }
 
-    @Override
-    protected BatchRetentionResult checkBatchRetention(RecordBatch batch) {
+    BatchFilter.Rule ruleFor(RecordBatch batch) {
       boolean emptyTransaction = false;
       if (batch.isControlBatch()) {
         CompactionTransactions.Marker marker = transactions.onControlBatch(batch);
@@ -419,16 +422,14 @@ public final class LogCompactor {
       } else {
         dropsRecords = transactions.onBatch(batch);
       }
-      BatchRetention retention;
+
       boolean startsEpoch =
           batch.baseOffset() > 0 && batch.partitionLeaderEpoch() != run.leaderEpoch;
       run.leaderEpoch = batch.partitionLeaderEpoch();
-      if (startsEpoch || isLastOfProducer(batch) || batch.nextOffset() == run.endOffset) {
-        retention = BatchRetention.RETAIN_EMPTY;
-      } else {
-        retention = dropsRecords ? BatchRetention.DELETE : BatchRetention.DELETE_EMPTY;
-      }
-      return new BatchRetentionResult(retention, emptyTransaction);
+      return new BatchFilter.Rule(
+          record -> retains(batch, record),
+          startsEpoch || isLastOfProducer(batch) || batch.nextOffset() == run.endOffset,
+          emptyTransaction);
     }
 
     /** Decides whether a tombstone or a marker is removed now, and records the removal. */
@@ -436,7 +437,7 @@ public final class LogCompactor {
       boolean purges =
           offset < run.purgeLimit
               && batch.deleteHorizonMs().isPresent()
-              && batch.deleteHorizonMs().getAsLong() <= currentTime;
+              && batch.deleteHorizonMs().getAsLong() <= run.nowMs;
       if (purges) {
         run.purgedOffset = offset + 1;
       }
@@ -464,19 +465,22 @@ public final class LogCompactor {
           : batch.isControlBatch() && batch.producerEpoch() == last.epoch();
     }
 
-    @Override
-    protected boolean shouldRetainRecord(RecordBatch batch, Record record) {
+    private boolean retains(RecordBatch batch, LogRecord record) {
       if (dropsRecords) {
         return false;
       }
       if (batch.isControlBatch() || record.offset() >= run.endOffset) {
         return true;
       }
-      if (!record.hasKey()) {
+      if (record.isKeyMissing()) {
+        return true; // Its key is too large to be compared.
+      }
+      ByteBuffer key = record.key();
+      if (key == null) {
         // A record without a key predates the topic's compaction policy and is dropped.
         return false;
       }
-      boolean newest = record.offset() >= run.newest.get(record.key());
+      boolean newest = record.offset() >= run.newest.get(key);
       return newest && (record.hasValue() || !purge(batch, record.offset()));
     }
   }

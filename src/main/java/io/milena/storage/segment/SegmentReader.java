@@ -1,12 +1,12 @@
 package io.milena.storage.segment;
 
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchReader;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -184,12 +184,12 @@ public record SegmentReader(
       }
       if (batch.maxTimestamp() >= timestampMs) {
         requireValid(first, (int) scanner.validEnd());
-        for (Record record : records((int) scanner.position(), batch.sizeBytes())) {
-          if (record.timestamp() >= timestampMs
-              && record.offset() >= startOffset
-              && record.offset() < upperBoundOffset) {
-            return new LogView.TimestampedOffset(
-                record.offset(), record.timestamp(), batch.leaderEpoch());
+        try (BatchReader records = records((int) scanner.position(), batch.sizeBytes())) {
+          while (records.advanceTo(startOffset) && records.offset() < upperBoundOffset) {
+            if (records.timestampMs() >= timestampMs) {
+              return new LogView.TimestampedOffset(
+                  records.offset(), records.timestampMs(), batch.leaderEpoch());
+            }
           }
         }
       }
@@ -391,10 +391,10 @@ public record SegmentReader(
   }
 
   /** Reads the records of one batch from the file. */
-  public Iterable<Record> records(int positionBytes, int batchSizeBytes) throws IOException {
-    return MemoryRecords.readableRecords(
-            readFully(segment.channel(), positionBytes, batchSizeBytes))
-        .records();
+  public BatchReader records(int positionBytes, int batchSizeBytes) throws IOException {
+    return BatchReader.open(
+        MemoryRecords.readableRecords(readFully(segment.channel(), positionBytes, batchSizeBytes))
+            .firstBatch());
   }
 
   public static ByteBuffer readFully(FileChannel channel, long position, int bytes)

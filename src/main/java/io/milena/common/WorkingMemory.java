@@ -1,0 +1,42 @@
+package io.milena.common;
+
+import java.util.concurrent.Semaphore;
+
+/**
+ * Limits the memory that concurrent computations of one kind use together. A thread waits until its
+ * estimate fits, and an estimate above the capacity runs alone. A thread that has a reservation
+ * must not wait for a client or make a second one from the same instance. This class is
+ * thread-safe.
+ */
+public final class WorkingMemory {
+
+  /** Smaller estimates are not counted, because the number of threads limits their total. */
+  private static final int UNIT_BYTES = 128 * 1024;
+
+  /** Memory that is in use until it is closed, which must happen exactly once. */
+  public interface Reservation extends AutoCloseable {
+    /** A reservation of nothing. */
+    Reservation NONE = () -> {};
+
+    @Override
+    void close();
+  }
+
+  private final int capacity;
+  private final Semaphore free;
+
+  public WorkingMemory(long capacityBytes) {
+    capacity = Math.clamp(capacityBytes / UNIT_BYTES, 1, Integer.MAX_VALUE);
+    free = new Semaphore(capacity, true);
+  }
+
+  /** Waits until an estimated number of bytes is free, and reserves it. */
+  public Reservation reserve(long bytes) {
+    if (bytes <= UNIT_BYTES) {
+      return Reservation.NONE;
+    }
+    int units = (int) Math.min(capacity, Math.ceilDiv(bytes, UNIT_BYTES));
+    free.acquireUninterruptibly(units);
+    return () -> free.release(units);
+  }
+}

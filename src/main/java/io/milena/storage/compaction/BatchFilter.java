@@ -1,0 +1,94 @@
+package io.milena.storage.compaction;
+
+import io.milena.common.RecordLimits;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.BatchReader;
+import io.milena.storage.batch.BatchWriter;
+import io.milena.storage.batch.LogRecord;
+import java.util.BitSet;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+
+/**
+ * Removes records from a batch, with the same result as Kafka's {@code MemoryRecords.filterTo}.
+ * That method holds all retained records in memory, whereas this class holds one key at a time.
+ */
+final class BatchFilter {
+
+  /**
+   * How to treat one batch.
+   *
+   * @param retains selects the records, whose values and headers are not read
+   * @param keepsEmpty whether the header remains if no record does
+   * @param isEmptyTransaction whether the batch is the marker of a transaction without records
+   */
+  record Rule(Predicate<LogRecord> retains, boolean keepsEmpty, boolean isEmptyTransaction) {}
+
+  private BatchFilter() {}
+
+  /**
+   * Writes what remains of a batch.
+   *
+   * @param deleteHorizonMs the horizon for a batch that needs one and has none
+   */
+  static void filter(
+      MutableRecordBatch batch, Rule rule, long deleteHorizonMs, ByteBufferOutputStream out) {
+    BitSet retained = new BitSet();
+    boolean needsHorizon = rule.isEmptyTransaction();
+    try (BatchReader records = BatchReader.open(batch)) {
+      for (int index = 0; records.advance(); index++) {
+        LogRecord record = records.readKey();
+        if (rule.retains().test(record)) {
+          retained.set(index);
+          needsHorizon |= !record.hasValue();
+        }
+      }
+    }
+    boolean setsHorizon = needsHorizon && batch.deleteHorizonMs().isEmpty();
+    if (retained.isEmpty()) {
+      if (rule.keepsEmpty()) {
+        writeEmpty(batch, out);
+      }
+    } else if (retained.cardinality() == batch.countOrNull() && !setsHorizon) {
+      batch.writeTo(out);
+    } else {
+      // The batch can grow if its producer compressed it better than the default level does.
+      int bytesMax =
+          Math.clamp(
+              2L * batch.sizeInBytes(), 4 * RecordLimits.RECORD_BYTES_MAX, Integer.MAX_VALUE);
+      out.write(
+          BatchWriter.rewrite(
+              batch,
+              retained::get,
+              Compression.of(batch.compressionType()).build(),
+              batch.timestampType() == TimestampType.LOG_APPEND_TIME
+                  ? batch.maxTimestamp()
+                  : RecordBatch.NO_TIMESTAMP,
+              setsHorizon ? OptionalLong.of(deleteHorizonMs) : batch.deleteHorizonMs(),
+              bytesMax));
+    }
+  }
+
+  private static void writeEmpty(RecordBatch batch, ByteBufferOutputStream out) {
+    out.ensureRemaining(BatchLayout.HEADER_BYTES);
+    DefaultRecordBatch.writeEmptyHeader(
+        out.buffer(),
+        RecordBatch.CURRENT_MAGIC_VALUE,
+        batch.producerId(),
+        batch.producerEpoch(),
+        batch.baseSequence(),
+        batch.baseOffset(),
+        batch.lastOffset(),
+        batch.partitionLeaderEpoch(),
+        batch.timestampType(),
+        batch.maxTimestamp(),
+        batch.isTransactional(),
+        batch.isControlBatch());
+  }
+}
