@@ -2,6 +2,8 @@ package io.milena.http;
 
 import io.milena.common.notation.InputException;
 import io.milena.common.notation.Utf8;
+import io.milena.storage.batch.OversizedRecordException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,20 @@ public final class HttpFailure extends RuntimeException {
     this.status = status;
     this.code = code;
     this.retryAfterSeconds = retryAfterSeconds;
+  }
+
+  /** Returns the failure of a request for a record that this node cannot hold in memory. */
+  public static HttpFailure oversized(TopicPartition partition, OversizedRecordException cause) {
+    return new HttpFailure(422, 42230, "in " + partition + ", " + cause.getMessage());
+  }
+
+  /** Returns the failure of a request for records while the memory for responses is used up. */
+  public static HttpFailure noResponseMemory() {
+    return new HttpFailure(
+        503,
+        503,
+        "too many records are waiting to be sent to other clients: try again in a second, or use"
+            + " another node");
   }
 
   /** Returns a 400 failure. */

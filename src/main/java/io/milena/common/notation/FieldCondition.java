@@ -33,7 +33,8 @@ public record FieldCondition(
     @Nullable Instant time,
     @Nullable Predicate<String> pattern) {
 
-  private static final JsonFactory JSON = new JsonFactory();
+  private static final JsonFactory JSON =
+      JsonFactory.builder().disable(JsonFactory.Feature.INTERN_FIELD_NAMES).build();
 
   /** Parsing a number takes more than linear time. */
   private static final int NUMBER_LENGTH_MAX = 1_000;
@@ -88,7 +89,8 @@ public record FieldCondition(
     if (value == null) {
       return false;
     }
-    try (JsonParser json = JSON.createParser(Utils.toArray(value))) {
+    try (JsonParser json =
+        StrictJson.factoryFor(JSON, value.remaining()).createParser(Utils.toArray(value))) {
       return json.nextToken() != null && matches(json, path.isEmpty() ? 1 : 0);
     } catch (IOException _) {
       return false; // A value that is not JSON has no fields.

@@ -35,27 +35,35 @@ record RoutingPattern(List<String> words) {
   }
 
   boolean matches(String text) {
-    // As in AMQP, the empty text has no words.
-    String[] actual = text.isEmpty() ? new String[0] : text.split("\\.", -1);
+    // The text is not split, because it can have millions of words. As in AMQP, the empty text has
+    // none.
     int patternIndex = 0;
     int lastHash = -1;
     int endOfHash = 0;
-    for (int index = 0; index < actual.length; ) {
+    for (int index = 0; !text.isEmpty() && index <= text.length(); ) {
+      int end = endOfWord(text, index);
       String word = patternIndex < words.size() ? words.get(patternIndex) : null;
       if ("#".equals(word)) {
         lastHash = patternIndex++;
         endOfHash = index;
-      } else if ("*".equals(word) || actual[index].equals(word)) {
+      } else if ("*".equals(word)
+          || (word != null && word.length() == end - index && text.startsWith(word, index))) {
         patternIndex++;
-        index++;
+        index = end + 1;
       } else if (lastHash >= 0) {
         // Let the latest # consume one more word, and try again from there.
         patternIndex = lastHash + 1;
-        index = ++endOfHash;
+        endOfHash = endOfWord(text, endOfHash) + 1;
+        index = endOfHash;
       } else {
         return false;
       }
     }
     return words.subList(patternIndex, words.size()).stream().allMatch("#"::equals);
+  }
+
+  private static int endOfWord(String text, int start) {
+    int dot = text.indexOf('.', start);
+    return dot < 0 ? text.length() : dot;
   }
 }

@@ -43,9 +43,12 @@ public final class StrictJson {
   /** The maximum length of client input that is quoted in an error message. */
   private static final int SHOWN_CHARACTERS_MAX = 100;
 
+  private static final int SHARED_NAMES_INPUT_BYTES_MAX = 2048;
+
   /** The string length is not limited here, because callers limit the size of the whole input. */
   private static final JsonFactory JSON =
       JsonFactory.builder()
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           // Canonical keys contain characters, not escapes.
           .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
           .streamReadConstraints(
@@ -78,14 +81,23 @@ public final class StrictJson {
     if (!Utf8.isValid(source)) {
       throw new CharacterCodingException();
     }
-    return new StrictTextParser(JSON.createParser(source));
+    return new StrictTextParser(factoryFor(JSON, source.length).createParser(source));
   }
 
   /** Creates a parser for part of an input that has already been validated. */
   public static JsonParser parser(ByteBuffer source) throws IOException {
     return new StrictTextParser(
-        JSON.createParser(
-            source.array(), source.arrayOffset() + source.position(), source.remaining()));
+        factoryFor(JSON, source.remaining())
+            .createParser(
+                source.array(), source.arrayOffset() + source.position(), source.remaining()));
+  }
+
+  /**
+   * Returns the factory for an input. A factory retains thousands of the names that it has parsed,
+   * however long they are, so a large input gets its own.
+   */
+  static JsonFactory factoryFor(JsonFactory shared, int inputBytes) {
+    return inputBytes <= SHARED_NAMES_INPUT_BYTES_MAX ? shared : shared.copy();
   }
 
   /** Creates a UTF-8 generator, which the caller must close. */

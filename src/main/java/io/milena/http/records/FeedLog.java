@@ -7,6 +7,7 @@ import io.milena.http.stream.Cursor;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
 import io.milena.metadata.image.TopicImage;
+import io.milena.storage.batch.OversizedRecordException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -92,6 +93,8 @@ public record FeedLog(
         }
       }
       return new Read(Math.min(to, cursor.next()), bytes);
+    } catch (OversizedRecordException oversized) {
+      throw HttpFailure.oversized(feed.partition(), oversized);
     } catch (IOException | KafkaException failure) {
       throw HttpFailure.of(
           Errors.KAFKA_STORAGE_ERROR,

@@ -1,10 +1,10 @@
 package io.milena.http.records;
 
+import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.RawHeader;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
 import io.milena.common.notation.StartOffset;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
@@ -20,6 +20,8 @@ import io.milena.http.stream.ReadQuery;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordFilter;
 import io.milena.http.view.RecordJson;
+import io.milena.http.view.RecordsBody;
+import io.milena.http.view.Rendering;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,8 +37,8 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.utils.Utils;
 
 /** Serves {@code /records}, which pages through a topic. */
 public final class RecordEndpoints {
@@ -137,7 +139,8 @@ public final class RecordEndpoints {
             isBackward,
             (int) exchange.queryLong("limit", LIMIT, 1, RECORDS_MAX),
             query.filter(),
-            RecordJson.of(exchange, false));
+            RecordJson.of(exchange, false).truncatingOversized(),
+            new RecordsBody(exchange));
     List<TopicPartition> partitions =
         requested.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
     return startPositions(exchange, query, partitions, isBackward)
@@ -198,7 +201,8 @@ public final class RecordEndpoints {
       boolean isBackward,
       int limit,
       RecordFilter filter,
-      RecordJson json) {
+      RecordJson json,
+      RecordsBody body) {
 
     /**
      * Reads the page. Partitions without a log are skipped and keep their positions for later
@@ -217,17 +221,12 @@ public final class RecordEndpoints {
       }
       long all = scans.stream().mapToLong(Scan::remaining).sum();
       ObjectNode response = Responses.object();
-      ArrayNode records = response.putArray("records");
-      new Search(scans, record -> filter.accepts(decoding.show(record)), System::nanoTime)
-          .page(
-              limit,
-              (partition, record) ->
-                  json.write(
-                      partition,
-                      decoding.show(record),
-                      () -> "",
-                      Objects.requireNonNull(byPartition.get(partition)).transaction().get()))
-          .forEach(record -> records.addRawValue(new RawValue(Utils.utf8(record))));
+      List<byte[]> records =
+          new Search(scans, record -> accepts(record, decoding), System::nanoTime)
+              .page(
+                  limit,
+                  (partition, record) ->
+                      write(Objects.requireNonNull(byPartition.get(partition)), record, decoding));
       long remaining = scans.stream().mapToLong(Scan::remaining).sum();
       Map<TopicPartition, Long> reached =
           scans.stream().collect(Collectors.toMap(Scan::partition, Scan::position));
@@ -247,7 +246,23 @@ public final class RecordEndpoints {
       requested.stream()
           .filter(each -> !ends.containsKey(each))
           .forEach(each -> leftOut.add(each.partition()));
-      return Responses.json(200, response).addHeader(RawHeader.create("Cache-Control", "no-store"));
+      String otherFields = response.toString().substring(1);
+      return body.respond(
+              ContentTypes.APPLICATION_JSON, "{\"records\":[", records, "]," + otherFields)
+          .addHeader(RawHeader.create("Cache-Control", "no-store"));
+    }
+
+    private boolean accepts(Record record, Decoding decoding) {
+      try (var _ = Rendering.admit(record.sizeInBytes(), decoding.usesSchemas())) {
+        return filter.accepts(decoding.show(record));
+      }
+    }
+
+    private byte[] write(FeedLog log, Record record, Decoding decoding) {
+      try (var _ = Rendering.admit(record.sizeInBytes(), decoding.usesSchemas())) {
+        return json.write(
+            log.feed().partition(), decoding.show(record), () -> "", log.transaction().get());
+      }
     }
   }
 }

@@ -4,7 +4,6 @@ import akka.util.ByteString;
 import io.milena.common.notation.CsvRecord;
 import io.milena.http.HttpFailure;
 import io.milena.http.view.DecodedRecord;
-import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
@@ -15,7 +14,7 @@ final class CsvEncoder implements Encoder<ByteString> {
 
   static final String MEDIA_TYPE = "text/csv; charset=UTF-8";
 
-  private ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
+  private final ChunkBuffer bytes = new ChunkBuffer();
 
   @Override
   public void begin(Supplier<String> position) {
@@ -38,9 +37,7 @@ final class CsvEncoder implements Encoder<ByteString> {
 
   @Override
   public ByteString take() {
-    ByteString taken = ByteString.fromArrayUnsafe(bytes.toByteArray());
-    bytes = new ByteArrayOutputStream(0);
-    return taken;
+    return bytes.take();
   }
 
   /** CSV has no keep-alive, because clients would read an empty line as an empty row. */

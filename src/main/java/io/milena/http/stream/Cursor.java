@@ -1,22 +1,28 @@
 package io.milena.http.stream;
 
+import io.milena.http.HttpFailure;
+import io.milena.http.transport.ResponseMemory;
+import io.milena.http.view.Rendering;
+import io.milena.storage.batch.BatchReader;
+import io.milena.storage.batch.LogRecord;
+import io.milena.storage.batch.OversizedRecordException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A reader's position in one partition. While records are buffered, it holds one chunk of the log:
  * {@value #READ_BYTES} bytes or a single larger batch. Otherwise it holds only an offset. Remote
- * data is fetched asynchronously and buffered when it arrives.
+ * data is fetched asynchronously and buffered when it arrives. The open batch counts as {@link
+ * ResponseMemory}, so a reader that does not exhaust a chunk must close the cursor.
  */
 public final class Cursor {
 
@@ -31,7 +37,8 @@ public final class Cursor {
   private volatile boolean fetching;
   private volatile Feed.@Nullable Chunk arrived;
   private @Nullable Iterator<? extends RecordBatch> batches;
-  private @Nullable CloseableIterator<Record> records;
+  private final ResponseMemory memory = new ResponseMemory();
+  private @Nullable BatchReader records;
   private long batchEnd;
   private @Nullable String transaction;
   private boolean hasSeenTransactions;
@@ -182,16 +189,52 @@ public final class Cursor {
     arrival.run();
   }
 
-  /** Returns the next buffered record, or null if the chunk is exhausted. */
-  public @Nullable Record poll() {
+  /**
+   * Returns the next buffered record, or null if the chunk is exhausted. This is for readers that
+   * have their own limit on concurrency.
+   *
+   * @throws HttpFailure 503 if memory is short. The caller may continue later with {@link #fill}.
+   */
+  public @Nullable LogRecord poll() {
+    BatchReader reader = advance();
+    if (reader == null) {
+      return null;
+    }
+    next = reader.offset() + 1;
+    return reader.read();
+  }
+
+  /**
+   * Passes the next buffered record to an action once {@link Rendering} admits it. If this method
+   * throws, the record remains the next one, and the caller may continue with {@link #fill}.
+   *
+   * @return false if the chunk is exhausted
+   * @throws HttpFailure 503 if memory is short, 422 if the action needs an oversized record
+   */
+  public boolean poll(boolean usesSchemas, Consumer<LogRecord> action) {
+    BatchReader reader = advance();
+    if (reader == null) {
+      return false;
+    }
+    try (var _ = Rendering.admit(reader.sizeBytes(), usesSchemas)) {
+      next = reader.offset() + 1;
+      action.accept(reader.read());
+      return true;
+    } catch (RuntimeException failure) {
+      next = reader.offset();
+      close();
+      throw failure instanceof OversizedRecordException oversized
+          ? HttpFailure.oversized(partition(), oversized)
+          : failure;
+    }
+  }
+
+  /** Returns a reader that is at the next buffered record, or null if there is none. */
+  private @Nullable BatchReader advance() {
     while (true) {
       if (records != null) {
-        while (records.hasNext()) {
-          Record record = records.next();
-          if (record.offset() >= next) {
-            next = record.offset() + 1;
-            return record;
-          }
+        if (records.advanceTo(next)) {
+          return records;
         }
         records.close();
         records = null;
@@ -199,18 +242,29 @@ public final class Cursor {
         next = Math.max(next, batchEnd);
       }
       if (batches == null || !batches.hasNext()) {
+        memory.resize(0);
         batches = null;
         return null;
       }
       RecordBatch batch = batches.next();
       if (isWanted(batch)) {
-        batch.ensureValid();
-        records = batch.streamingIterator(BufferSupplier.NO_CACHING);
+        open(batch);
       } else {
         next = Math.max(next, batch.nextOffset());
       }
       batchEnd = batch.nextOffset();
     }
+  }
+
+  private void open(RecordBatch batch) {
+    batch.ensureValid();
+    long heldBytes = Math.max(READ_BYTES, batch.sizeInBytes()) + BatchReader.bufferBytes(batch);
+    if (!ResponseMemory.hasRoomFor(heldBytes)) {
+      close();
+      throw HttpFailure.noResponseMemory();
+    }
+    memory.resize(heldBytes);
+    records = BatchReader.openReserved(batch);
   }
 
   private boolean isWanted(RecordBatch batch) {
@@ -242,7 +296,8 @@ public final class Cursor {
   public void close() {
     batches = null;
     arrived = null;
-    CloseableIterator<Record> open = records;
+    memory.resize(0);
+    BatchReader open = records;
     if (open != null) {
       open.close();
       records = null;

@@ -10,6 +10,8 @@ import akka.stream.stage.GraphStageLogic;
 import akka.stream.stage.TimerGraphStageLogic;
 import io.milena.http.HttpFailure;
 import io.milena.http.group.Groups;
+import io.milena.http.transport.HttpSocket;
+import io.milena.http.transport.ResponseMemory;
 import io.milena.http.view.DecodedRecord;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
@@ -19,6 +21,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.SequencedSet;
 import java.util.TreeMap;
@@ -52,13 +55,18 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
   private static final Object KEEP_ALIVE_TIMER = "keep-alive";
   private static final Duration COMMIT = Duration.ofSeconds(5);
   private static final Object COMMIT_TIMER = "commit";
+  private static final Duration MEMORY_WAIT = Duration.ofMillis(200);
+  private static final Object MEMORY_TIMER = "memory";
 
   private final StreamContext context;
   private final StreamPlan plan;
+  private final HttpSocket socket;
   private final Supplier<Encoder<T>> encoders;
   private final Outlet<T> out = Outlet.create("RecordSource.out");
 
-  RecordSource(StreamContext context, StreamPlan plan, Supplier<Encoder<T>> encoders) {
+  RecordSource(
+      StreamContext context, StreamPlan plan, HttpSocket socket, Supplier<Encoder<T>> encoders) {
+    this.socket = socket;
     this.context = context;
     this.plan = plan;
     this.encoders = encoders;
@@ -143,6 +151,11 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     private final SequencedSet<PartitionReader> fetchQueue = new LinkedHashSet<>();
     private long left = plan.limit().orElse(Long.MAX_VALUE);
+
+    /** The text in the encoder. */
+    private final ResponseMemory encoded = new ResponseMemory();
+
+    private long rejectedBytes;
     private boolean sentSinceTick;
     private boolean hasStarted;
     private boolean introduced;
@@ -242,6 +255,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         shared.leave(isComplete);
       }
       context.open().decrementAndGet();
+      encoded.resize(0);
       context.topics().remove(topicsChanged);
       for (PartitionReader reading : readings.values()) {
         reading.cursor.feed().unwatch(reading);
@@ -251,6 +265,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     @Override
     public void onTimer(Object key) {
+      if (key.equals(MEMORY_TIMER)) {
+        woken();
+        return;
+      }
       if (shared != null && key.equals(COMMIT_TIMER)) {
         shared.tick();
         return;
@@ -382,28 +400,26 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     }
 
     private void produce() {
+      if (isTimerActive(MEMORY_TIMER)) {
+        return;
+      }
       // A group member starts at the group's offsets, so it sends no start position.
       if (!introduced && shared == null && !readings.isEmpty()) {
         introduced = true;
         encoder.begin(this::position);
       }
       try {
-        long rejectedBytes = 0;
-        while (left > 0 && encoder.sizeBytes() < CHUNK_BYTES) {
-          if (current == null && !takeNext()) {
-            break;
+        encode();
+      } catch (HttpFailure failure) {
+        putBack();
+        // The records before the failure are sent first, and the next call meets it again.
+        if (encoder.sizeBytes() == 0) {
+          if (failure.status() == 503) {
+            scheduleOnce(MEMORY_TIMER, MEMORY_WAIT);
+          } else {
+            end(failure);
           }
-          PartitionReader reading = current;
-          Record record = reading == null ? null : reading.cursor.poll();
-          if (reading == null || record == null || record.offset() >= reading.end) {
-            putBack();
-          } else if (!offer(reading.cursor, record)) {
-            rejectedBytes += record.sizeInBytes();
-            if (rejectedBytes >= REJECTED_BYTES_MAX) {
-              signal();
-              break;
-            }
-          }
+          return;
         }
       } catch (IOException | KafkaException failure) {
         LOG.warn(
@@ -416,6 +432,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         if (shared != null) {
           shared.sending(positions());
         }
+        socket.holdUntilSent(encoder.sizeBytes());
+        encoded.resize(0);
         push(out, encoder.take());
       }
       // A group member commits everything on completion, so wait until the last chunk, which a
@@ -429,16 +447,38 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
-    /** Adds a record to the output. Returns false if the filter rejects it. */
-    private boolean offer(Cursor cursor, Record record) {
+    /** Adds records to the output until it has a chunk, or there are no more. */
+    private void encode() throws IOException {
+      rejectedBytes = 0;
+      while (left > 0 && encoder.sizeBytes() < CHUNK_BYTES && (current != null || takeNext())) {
+        PartitionReader reading = Objects.requireNonNull(current);
+        if (!reading.cursor.poll(plan.decoding().usesSchemas(), record -> offer(reading, record))) {
+          putBack();
+        } else if (reading.isAtEnd()) {
+          reading.cursor.close();
+          putBack();
+        }
+        if (rejectedBytes >= REJECTED_BYTES_MAX) {
+          signal();
+          return;
+        }
+      }
+    }
+
+    /** Adds a record to the output, unless it is beyond the end or the filter rejects it. */
+    private void offer(PartitionReader reading, Record record) {
       DecodedRecord decoded = plan.decoding().show(record);
-      if (!plan.query().filter().accepts(decoded)) {
-        return false;
+      if (record.offset() >= reading.end || !plan.query().filter().accepts(decoded)) {
+        rejectedBytes += record.sizeInBytes();
+        return;
+      }
+      encoder.add(
+          reading.cursor.partition(), decoded, this::position, reading.cursor.transaction());
+      if (encoder.sizeBytes() >= CHUNK_BYTES) {
+        encoded.resize(encoder.sizeBytes());
       }
       left--;
       context.records().increment();
-      encoder.add(cursor.partition(), decoded, this::position, cursor.transaction());
-      return true;
     }
 
     /** Selects the next partition with data. Returns false if there is none. */

@@ -92,7 +92,7 @@ public final class StreamEndpoints {
       HttpSocket socket = exchange.socket();
       Source<Message, NotUsed> messages =
           Source.fromGraph(
-                  new RecordSource<>(context, plan, () -> new MessageEncoder(json, socket)))
+                  new RecordSource<>(context, plan, socket, () -> new MessageEncoder(json, socket)))
               .mapConcat(each -> each);
       return upgrade.get().handleMessagesWith(untilDisconnect(messages));
     }
@@ -116,7 +116,7 @@ public final class StreamEndpoints {
       exchange.socket().streaming();
     }
     Source<ByteString, NotUsed> records =
-        Source.fromGraph(new RecordSource<>(context, plan, encoder));
+        Source.fromGraph(new RecordSource<>(context, plan, exchange.socket(), encoder));
     // A stream with a limit is a regular response, so its connection can be reused.
     boolean isStreaming = plan.follow() && plan.limit().isEmpty() && speaksChunks(exchange);
     HttpResponse response =

@@ -5,7 +5,6 @@ import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
 import io.milena.http.view.DecodedRecord;
 import io.milena.http.view.RecordJson;
-import java.io.ByteArrayOutputStream;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,7 @@ final class TextEncoder implements Encoder<ByteString> {
 
   private final Framing framing;
   private final RecordJson json;
-  private ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
+  private final ChunkBuffer bytes = new ChunkBuffer();
 
   TextEncoder(Framing framing, RecordJson json) {
     this.framing = framing;
@@ -43,10 +42,7 @@ final class TextEncoder implements Encoder<ByteString> {
 
   @Override
   public ByteString take() {
-    ByteString taken = ByteString.fromArrayUnsafe(bytes.toByteArray());
-    // Drop the buffer, so that an idle stream holds no memory.
-    bytes = new ByteArrayOutputStream(0);
-    return taken;
+    return bytes.take();
   }
 
   @Override

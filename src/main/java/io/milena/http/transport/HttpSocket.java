@@ -89,6 +89,7 @@ public final class HttpSocket {
   private final HttpTraffic traffic;
   private final HttpQuotas quotas;
   private final boolean isBeyondQuota;
+  private final UnsentRecords unsent = new UnsentRecords();
   private final FileSends files = new FileSends();
 
   /** The byte transport, which is {@link #tls} if that is not null. */
@@ -368,6 +369,11 @@ public final class HttpSocket {
     return disconnected;
   }
 
+  /** Counts records that are about to be sent as {@link ResponseMemory} until they have been. */
+  public void holdUntilSent(int sizeBytes) {
+    unsent.add(sizeBytes);
+  }
+
   /** Returns whether disconnects must be detected. */
   boolean isWatched() {
     return isStreaming || waiting != null;
@@ -532,6 +538,7 @@ public final class HttpSocket {
   }
 
   private long sent(long count) {
+    unsent.onSent(count);
     if (count > 0) {
       idleSince = clock.monotonicNanos();
       stalledSince = NEVER;
@@ -607,6 +614,7 @@ public final class HttpSocket {
 
   /** Closes the connection. Only its owner may call this. */
   void close() {
+    unsent.close();
     try {
       transport.close();
     } catch (IOException ignored) {

@@ -34,7 +34,7 @@ public record Decoding(DataFormat keys, DataFormat values, DataDecoder decoder) 
             format(exchange, "keyDeserializer"),
             format(exchange, "valueDeserializer"),
             decoder.of(exchange.client(), true));
-    return decoding.keys.usesSchemas() || decoding.values.usesSchemas()
+    return decoding.usesSchemas()
         ? decoder.ready().thenApply(_ -> decoding)
         : CompletableFuture.completedFuture(decoding);
   }
@@ -46,6 +46,11 @@ public record Decoding(DataFormat keys, DataFormat values, DataDecoder decoder) 
     } catch (InputException unknown) {
       throw HttpFailure.badRequest(parameter + ": " + unknown.getMessage());
     }
+  }
+
+  /** Returns whether keys or values may be decoded with a schema. */
+  public boolean usesSchemas() {
+    return keys.usesSchemas() || values.usesSchemas();
   }
 
   /** Wraps a record for filtering and writing. */

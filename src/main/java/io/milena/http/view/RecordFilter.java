@@ -10,6 +10,7 @@ import io.milena.common.notation.JsonEscapes;
 import io.milena.common.notation.JsonKey;
 import io.milena.common.notation.StrictJson;
 import io.milena.http.HttpFailure;
+import io.milena.storage.batch.OversizedRecordException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -132,8 +133,19 @@ public final class RecordFilter {
     }
   }
 
-  /** Returns whether a record matches. The cheapest conditions are checked first. */
+  /**
+   * Returns whether a record matches. The cheapest conditions are checked first. A record that is
+   * too large to be checked matches, so that the reader learns of it.
+   */
   public boolean accepts(DecodedRecord record) {
+    try {
+      return matches(record);
+    } catch (OversizedRecordException _) {
+      return true;
+    }
+  }
+
+  private boolean matches(DecodedRecord record) {
     if (!keys.isEmpty() && !hasKey(record)) {
       return false;
     }

@@ -2,6 +2,7 @@ package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.common.RecordLimits;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.JsonRecord;
 import io.milena.common.notation.Utf8;
@@ -9,13 +10,13 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.JsonDocument;
 import io.milena.http.Responses;
+import io.milena.storage.batch.OversizedRecordException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -94,27 +95,90 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
         });
   }
 
-  /** Returns the line for a record that has further fields, without a line terminator. */
+  /**
+   * Returns the line for a record that has further fields, without a line terminator. If this
+   * writer truncates, a record that is too large is truncated to nothing, with the reason in {@code
+   * valueError}.
+   *
+   * @throws OversizedRecordException if the record is too large, and this writer does not truncate
+   */
   public byte[] write(TopicPartition partition, DecodedRecord decoded, ExtraFields extra) {
     Record record = decoded.stored();
-    ByteArrayOutputStream bytes =
-        new ByteArrayOutputStream(128 + Math.min(truncatedBytes, record.sizeInBytes()));
+    try {
+      return line(
+          partition,
+          record,
+          json -> {
+            put(json, "key", decoded.key(), Values.TEXT);
+            put(json, "value", decoded.value(), style);
+            if (record.headers().length > 0) {
+              JsonRecord.writeHeaders(json, record.headers());
+            }
+            extra.writeTo(json);
+          });
+    } catch (OversizedRecordException oversized) {
+      if (truncatedBytes == Integer.MAX_VALUE) {
+        throw oversized;
+      }
+      return line(
+          partition,
+          record,
+          json -> {
+            putOmitted(json, "key", record.keySize());
+            putOmitted(json, "value", record.valueSize());
+            json.writeStringField("valueError", oversized.getMessage());
+            extra.writeTo(json);
+          });
+    }
+  }
+
+  /** Returns a writer that truncates a record that is too large, instead of failing. */
+  public RecordJson truncatingOversized() {
+    return new RecordJson(style, positions, Math.min(truncatedBytes, Integer.MAX_VALUE - 1));
+  }
+
+  private static byte[] line(TopicPartition partition, Record record, ExtraFields fields) {
+    Line bytes = new Line(record);
     try (JsonGenerator json = Responses.JSON.createGenerator((OutputStream) bytes)) {
       json.writeStartObject();
       JsonRecord.writePosition(
           json, partition.topic(), partition.partition(), record.offset(), record.timestamp());
-      put(json, "key", decoded.key(), Values.TEXT);
-      put(json, "value", decoded.value(), style);
-      Header[] headers = record.headers();
-      if (headers.length > 0) {
-        JsonRecord.writeHeaders(json, headers);
-      }
-      extra.writeTo(json);
+      fields.writeTo(json);
       json.writeEndObject();
     } catch (IOException impossible) {
       throw new IllegalStateException("writing to memory", impossible);
     }
+    if (bytes.isOversized) {
+      throw new OversizedRecordException(record.offset(), "as JSON", RecordLimits.TEXT_BYTES_MAX);
+    }
     return bytes.toByteArray();
+  }
+
+  /** The text of one record. Anything beyond the limit is discarded. */
+  private static final class Line extends ByteArrayOutputStream {
+    private static final int INITIAL_BYTES_MAX = 64 * 1024;
+
+    boolean isOversized;
+
+    Line(Record record) {
+      super(128 + Math.min(INITIAL_BYTES_MAX, record.sizeInBytes()));
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes, int offset, int length) {
+      isOversized |= count + length > RecordLimits.TEXT_BYTES_MAX;
+      if (!isOversized) {
+        super.write(bytes, offset, length);
+      }
+    }
+  }
+
+  private static void putOmitted(JsonGenerator json, String field, int sizeBytes)
+      throws IOException {
+    json.writeStringField(field, sizeBytes < 0 ? null : "");
+    if (sizeBytes > 0) {
+      json.writeNumberField(field + "Size", sizeBytes);
+    }
   }
 
   private void put(JsonGenerator json, String field, DecodedRecord.Data data, Values as)

@@ -1,7 +1,6 @@
 package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.node.JsonNodeType;
-import java.io.StringWriter;
 import java.io.Writer;
 import java.util.EnumSet;
 import java.util.List;
@@ -22,7 +21,7 @@ record AvroCodec(Schema schema, boolean isReadable) implements Codec {
 
   @Override
   public String toJson(byte[] payload) {
-    StringWriter json = new StringWriter();
+    BoundedText json = new BoundedText();
     AvroToJson.convert(schema, payload, json, isReadable);
     return json.toString();
   }

@@ -1,5 +1,7 @@
 package io.milena.schema.payload;
 
+import io.milena.common.RecordLimits;
+
 /**
  * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in
  * bytes. Without a limit, a few bytes could declare a billion empty records.
@@ -11,7 +13,7 @@ final class Budget {
 
   private static final long BASE = 256 * 1024;
   private static final long PER_BYTE = 1024;
-  private static final long MAX = 32 * 1024 * 1024;
+  private static final long MAX = Math.min(32 * 1024 * 1024, 2L * RecordLimits.TEXT_BYTES_MAX);
 
   /** The minimum cost of a value. */
   static final int VALUE = 8;
@@ -23,7 +25,11 @@ final class Budget {
    * @param size the size of the input, in bytes
    */
   Budget(int size) {
-    left = Math.min(MAX, BASE + PER_BYTE * size);
+    left = forSize(size);
+  }
+
+  static long forSize(int size) {
+    return Math.min(MAX, BASE + PER_BYTE * size);
   }
 
   void spend(long cost) {

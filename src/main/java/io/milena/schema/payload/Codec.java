@@ -77,4 +77,10 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   default Codec message(String name) {
     throw new InvalidPayloadException("only Protobuf schemas have messages to choose from");
   }
+
+  /** Estimates the most heap, in bytes, that converting a payload of this size to JSON can take. */
+  static long workingBytes(int payloadBytes) {
+    // A character takes up to two bytes, in a growing buffer and in the result.
+    return 6 * Budget.forSize(payloadBytes);
+  }
 }

@@ -29,6 +29,9 @@ final class ProtobufCheck {
 
   private static final int FIELD = 32;
 
+  /** The heap size of an escape sequence of six characters, in bytes. */
+  private static final int ESCAPE = 12;
+
   private static final String ANY = "google.protobuf.Any";
   private static final Pattern WRAPPER =
       Pattern.compile("google\\.protobuf\\.(U?Int..|Float|Double)Value");
@@ -86,6 +89,16 @@ final class ProtobufCheck {
     return types.find(url.substring(url.lastIndexOf('/') + 1));
   }
 
+  /** Returns the cost of a string, which the library escapes as a whole and then copies. */
+  private static long printedBytes(String text) {
+    long cost = text.length();
+    for (int i = 0; i < text.length(); i++) {
+      char each = text.charAt(i);
+      cost += each < ' ' || "\"\\<>&='".indexOf(each) >= 0 ? ESCAPE : 0;
+    }
+    return cost;
+  }
+
   private static void skip(int tag, CodedInputStream in) throws IOException {
     if (!in.skipField(tag)) {
       throw new InvalidPayloadException("an end-group tag has no matching start-group tag");
@@ -117,7 +130,7 @@ final class ProtobufCheck {
       }
       case STRING ->
           budget.spend(
-              (field.needsUtf8Check() ? in.readStringRequireUtf8() : in.readString()).length());
+              printedBytes(field.needsUtf8Check() ? in.readStringRequireUtf8() : in.readString()));
       case ENUM -> {
         var constant = field.getEnumType().findValueByNumber(in.readEnum());
         budget.spend(constant == null ? MESSAGE : constant.getName().length());

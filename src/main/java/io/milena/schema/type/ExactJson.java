@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.common.RecordLimits;
 import java.math.BigDecimal;
 
 /**
@@ -21,12 +22,14 @@ public final class ExactJson {
 
   private static final int DEPTH_MAX = 500;
 
-  /** A tree with this many tokens takes up to 25 MB. */
-  private static final int TOKENS_MAX = 500_000;
+  /** A tree takes up to 50 bytes for each token. */
+  private static final long TOKENS_MAX = Math.min(500_000, RecordLimits.HEAP_BYTES / 512);
 
   private static final JsonMapper JSON =
       JsonMapper.builder(
               JsonFactory.builder()
+                  // The shared table of names would retain thousands of long ones.
+                  .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                   .streamReadConstraints(
                       StreamReadConstraints.builder()
                           .maxNestingDepth(DEPTH_MAX)

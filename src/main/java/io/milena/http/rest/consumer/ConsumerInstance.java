@@ -14,11 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -290,7 +288,7 @@ final class ConsumerInstance implements GroupMember.Listener {
       int maxBytes,
       long nowNanos,
       CompletableFuture<Void> disconnected,
-      BiFunction<TopicPartition, Record, T> take) {
+      ConsumerPoll.Converter<T> take) {
     CompletableFuture<Void> before;
     CompletableFuture<Void> response = new CompletableFuture<>();
     CompletableFuture<Void> joined;

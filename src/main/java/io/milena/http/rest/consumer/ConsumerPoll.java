@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
@@ -28,6 +27,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsumerPoll<T> {
 
+  /** Creates the element of the response for each record. */
+  @FunctionalInterface
+  interface Converter<T> {
+    T element(TopicPartition partition, Record record);
+
+    /** Returns whether records are decoded with schemas, which takes more memory. */
+    default boolean usesSchemas() {
+      return false;
+    }
+  }
+
   private final ConsumerAssignment assignment;
   private final Function<TopicPartition, @Nullable Feed> feeds;
   private final Executor executor;
@@ -35,7 +45,7 @@ final class ConsumerPoll<T> {
   private final CompletableFuture<Void> disconnected;
   private final int minBytes;
   private final int maxBytes;
-  private final BiFunction<TopicPartition, Record, T> make;
+  private final Converter<T> converter;
   private final Runnable waker;
 
   private Map<TopicPartition, Collected> partitions = Map.of();
@@ -57,7 +67,7 @@ final class ConsumerPoll<T> {
       CompletableFuture<Void> disconnected,
       int minBytes,
       int maxBytes,
-      BiFunction<TopicPartition, Record, T> make) {
+      Converter<T> converter) {
     this.assignment = assignment;
     this.feeds = feeds;
     this.executor = executor;
@@ -65,7 +75,7 @@ final class ConsumerPoll<T> {
     this.disconnected = disconnected;
     this.minBytes = Math.max(1, Math.min(minBytes, maxBytes));
     this.maxBytes = maxBytes;
-    this.make = make;
+    this.converter = converter;
     this.waker = assignment::wake;
   }
 
@@ -81,6 +91,13 @@ final class ConsumerPoll<T> {
       this.cursor = new Cursor(feed, first, true, waker);
       this.first = first;
       this.next = first;
+    }
+
+    void add(Record record) {
+      records.add(converter.element(cursor.partition(), record));
+      next = record.offset() + 1;
+      sizeBytes += record.sizeInBytes();
+      bytes += record.sizeInBytes();
     }
   }
 
@@ -107,6 +124,7 @@ final class ConsumerPoll<T> {
         fetchRemote();
       }
     } catch (IOException | RuntimeException failure) {
+      partitions.values().forEach(each -> each.cursor.close());
       release();
       return CompletableFuture.failedFuture(failure);
     }
@@ -154,13 +172,9 @@ final class ConsumerPoll<T> {
       Cursor cursor = each.cursor;
       try {
         while (bytes < maxBytes && !cursor.needsFetch() && cursor.fill()) {
-          for (Record record = cursor.poll();
-              record != null;
-              record = bytes < maxBytes ? cursor.poll() : null) {
-            each.records.add(make.apply(cursor.partition(), record));
-            each.next = record.offset() + 1;
-            each.sizeBytes += record.sizeInBytes();
-            bytes += record.sizeInBytes();
+          boolean hasMore = true;
+          while (hasMore && bytes < maxBytes) {
+            hasMore = cursor.poll(converter.usesSchemas(), each::add);
           }
         }
         // Offsets without records, such as transaction markers, may follow the last record.

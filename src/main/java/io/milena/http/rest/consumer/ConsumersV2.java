@@ -25,6 +25,7 @@ import io.milena.http.rest.TopicsV2;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
+import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import java.time.Duration;
 import java.time.Instant;
@@ -502,8 +503,10 @@ public final class ConsumersV2 {
     }
     OptionalLong timeout = atMost(ConsumerSettings.TIMEOUT_MS_MAX, exchange, "timeout");
     long bytes = atMost(RECORDS_BYTES_MAX, exchange, "max_bytes").orElse(RECORDS_BYTES);
+    RecordsBody body = new RecordsBody(exchange);
     PolledRecords polled =
-        new PolledRecords(instance.format, new RecordDecoder(node.schemas()), exchange.client());
+        new PolledRecords(
+            instance.format, new RecordDecoder(node.schemas()), exchange.client(), body);
     return polled
         .ready()
         .thenCompose(_ ->
@@ -512,11 +515,7 @@ public final class ConsumersV2 {
                 Math.toIntExact(bytes),
                 node.clock().monotonicNanos(),
                 exchange.socket().disconnected(),
-                polled::element))
-        .thenApply(records -> {
-          ArrayNode all = Responses.JSON.createArrayNode();
-          all.addAll(records);
-          return Responses.json(200, ContentTypes.parse(type), all);
-        });
+                polled))
+        .thenApply(records -> body.respond(ContentTypes.parse(type), "[", records, "]"));
   }
 }

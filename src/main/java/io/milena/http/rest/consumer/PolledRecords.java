@@ -4,12 +4,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import io.milena.common.RecordLimits;
 import io.milena.common.notation.DataFormat;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
 import io.milena.http.rest.EmbeddedFormat;
 import io.milena.http.schema.RecordDecoder;
+import io.milena.http.view.RecordsBody;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -24,17 +26,19 @@ import org.jspecify.annotations.Nullable;
  * Converts the records of one response to a REST v2 consumer. A record that cannot be converted
  * ends the response, or fails the request if it is the first record.
  */
-final class PolledRecords {
+final class PolledRecords implements ConsumerPoll.Converter<byte[]> {
 
-  /** A separate limit, because decoded records can be far larger than {@code max_bytes}. */
-  private static final int DECODED_CHARACTERS_MAX = 8 << 20;
+  /** A separate limit, because the text of records can be far larger than {@code max_bytes}. */
+  private static final int DECODED_BYTES_MAX = Math.min(8 << 20, RecordLimits.TEXT_BYTES_MAX);
 
   private final EmbeddedFormat format;
   private final RecordDecoder decoder;
   private final Client client;
-  private long decodedCharacters;
+  private final RecordsBody body;
+  private long textBytes;
 
-  PolledRecords(EmbeddedFormat format, RecordDecoder decoder, Client client) {
+  PolledRecords(EmbeddedFormat format, RecordDecoder decoder, Client client, RecordsBody body) {
+    this.body = body;
     this.format = format;
     this.decoder = decoder;
     this.client = client;
@@ -45,8 +49,14 @@ final class PolledRecords {
     return format.schemaType() == null ? CompletableFuture.completedFuture(null) : decoder.ready();
   }
 
-  ObjectNode element(TopicPartition partition, Record record) {
-    if (decodedCharacters > DECODED_CHARACTERS_MAX) {
+  @Override
+  public boolean usesSchemas() {
+    return format.schemaType() != null;
+  }
+
+  @Override
+  public byte[] element(TopicPartition partition, Record record) {
+    if (textBytes > (usesSchemas() ? DECODED_BYTES_MAX : RecordLimits.TEXT_BYTES_MAX)) {
       throw new HttpFailure(503, 503, "the response is full: poll again");
     }
     ObjectNode element = Responses.object().put("topic", partition.topic());
@@ -57,7 +67,12 @@ final class PolledRecords {
       }
       element.set(part, shown);
     }
-    return element.put("partition", partition.partition()).put("offset", record.offset());
+    byte[] text =
+        Responses.bytes(
+            element.put("partition", partition.partition()).put("offset", record.offset()));
+    textBytes += text.length;
+    body.hold(text.length);
+    return text;
   }
 
   private @Nullable JsonNode toJson(Record record, boolean isKey) {
@@ -71,7 +86,7 @@ final class PolledRecords {
                 .of(client, false)
                 .decode(bytes, record.headers(), isKey, DataFormat.SCHEMA)
                 .text());
-    decodedCharacters += json.map(String::length).orElse(0);
+
     return json.map(text -> new POJONode(new RawValue(text))).orElse(null);
   }
 

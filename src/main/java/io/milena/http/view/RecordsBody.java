@@ -1,0 +1,60 @@
+package io.milena.http.view;
+
+import akka.http.javadsl.model.ContentType;
+import akka.http.javadsl.model.HttpMethods;
+import akka.http.javadsl.model.HttpResponse;
+import akka.util.ByteString;
+import akka.util.ByteStringBuilder;
+import io.milena.http.Exchange;
+import io.milena.http.transport.ResponseMemory;
+import java.util.List;
+
+/**
+ * The body of a response with records in JSON. The text of each record counts as {@link
+ * ResponseMemory} from its creation until it is sent. This class is thread-safe.
+ */
+public final class RecordsBody {
+
+  /** A smaller body is copied to one buffer, because each buffer takes a write with TLS. */
+  private static final int COPIED_BYTES_MAX = 2 * 1024 * 1024;
+
+  private static final ByteString COMMA = ByteString.fromString(",");
+
+  private final Exchange exchange;
+  private final ResponseMemory memory = new ResponseMemory();
+
+  public RecordsBody(Exchange exchange) {
+    this.exchange = exchange;
+    var _ = exchange.responded().thenRun(this::clear);
+  }
+
+  /** Counts bytes until the request has its response. */
+  public void hold(long sizeBytes) {
+    memory.add(sizeBytes);
+    if (exchange.responded().isDone()) {
+      clear();
+    }
+  }
+
+  /** Stops counting everything that was held. */
+  public void clear() {
+    memory.resize(0);
+  }
+
+  /** Returns a response with records, which are separated by commas, between two pieces of JSON. */
+  public HttpResponse respond(ContentType type, String before, List<byte[]> records, String after) {
+    ByteStringBuilder parts = new ByteStringBuilder().append(ByteString.fromString(before));
+    for (int i = 0; i < records.size(); i++) {
+      if (i > 0) {
+        parts.append(COMMA);
+      }
+      parts.append(ByteString.fromArrayUnsafe(records.get(i)));
+    }
+    ByteString body = parts.append(ByteString.fromString(after)).result();
+    if (!exchange.request().method().equals(HttpMethods.HEAD)) {
+      exchange.socket().holdUntilSent(body.size());
+    }
+    return HttpResponse.create()
+        .withEntity(type, body.size() <= COPIED_BYTES_MAX ? body.compact() : body);
+  }
+}

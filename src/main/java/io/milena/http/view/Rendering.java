@@ -1,0 +1,37 @@
+package io.milena.http.view;
+
+import io.milena.common.RecordLimits;
+import io.milena.common.WorkingMemory;
+import io.milena.http.HttpFailure;
+import io.milena.http.transport.ResponseMemory;
+import io.milena.schema.payload.Codec;
+
+/** Admits the conversion of records to text, within the memory that all HTTP requests share. */
+public final class Rendering {
+
+  private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
+
+  /** The working memory for each byte of a record. The worst case consists of empty headers. */
+  private static final long BYTES_PER_BYTE = 64;
+
+  private Rendering() {}
+
+  /**
+   * Waits for the memory to read, filter and convert one record. The caller adds the text to its
+   * {@link ResponseMemory} before it closes the reservation.
+   *
+   * @param sizeBytes the decompressed size of the record
+   * @param usesSchemas whether it may be decoded with a schema
+   * @throws HttpFailure 503 if too much text is waiting for clients
+   */
+  public static WorkingMemory.Reservation admit(int sizeBytes, boolean usesSchemas) {
+    WorkingMemory.Reservation reservation =
+        MEMORY.reserve(
+            BYTES_PER_BYTE * sizeBytes + (usesSchemas ? Codec.workingBytes(sizeBytes) : 0));
+    if (!ResponseMemory.hasRoomFor(sizeBytes)) {
+      reservation.close();
+      throw HttpFailure.noResponseMemory();
+    }
+    return reservation;
+  }
+}
