@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -150,6 +151,26 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("akka..");
+
+  @ArchTest
+  static final ArchRule recordsOfClientsAreReadWithinLimits =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.milena.(storage|replication|broker|schema|http|share)..")
+          // These read only transaction markers, or records that a node has written.
+          .and()
+          .haveNameNotMatching(
+              ".*\\.(CoordinatorLog|ProducerStates|CompactionTransactions|stream\\.Cursor)(\\$.*)?")
+          .should()
+          .callMethodWhere(
+              DescribedPredicate.describe(
+                  "decompresses records without a limit",
+                  call ->
+                      call.getTargetOwner()
+                              .getPackageName()
+                              .equals("org.apache.kafka.common.record.internal")
+                          && call.getName().matches("iterator|streamingIterator|records|filterTo")))
+          .because("only BatchReader limits the memory for a record");
 
   @ArchTest
   static final ArchRule pureCoresUseNoFilesOrSockets =

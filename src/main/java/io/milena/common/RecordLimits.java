@@ -2,7 +2,7 @@ package io.milena.common;
 
 /**
  * The limits on the memory for one record. They follow the heap size, because the stored size of a
- * record says little about its size after decompression, decoding or escaping.
+ * record does not limit its size after decompression, decoding or escaping.
  */
 public final class RecordLimits {
 

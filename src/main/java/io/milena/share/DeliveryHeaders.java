@@ -1,20 +1,26 @@
 package io.milena.share;
 
+import io.milena.common.notation.TimeText;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
-import java.time.OffsetDateTime;
+import java.time.Instant;
+import java.time.ZonedDateTime;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the delivery terms of a record from its key and headers. A header has no effect unless
  * the group enables its feature. If a header occurs several times, the last one applies.
+ *
+ * <p>The headers that made a record fail have no effect on its dead letter. Otherwise no group
+ * could process the letter, and it would circulate between groups that consume each other's dead
+ * letters.
  */
 public final class DeliveryHeaders {
 
-  /** The earliest delivery time, in epoch milliseconds or as an ISO 8601 time with a zone. */
+  /** The earliest delivery time, in epoch milliseconds or as an ISO 8601 time (by default UTC). */
   public static final String DELIVER_AT = "deliver-at";
 
   /** The delay in milliseconds from the record's timestamp. */
@@ -29,32 +35,36 @@ public final class DeliveryHeaders {
   private DeliveryHeaders() {}
 
   /**
-   * Returns the terms of a record. They do not depend on the current time, so every leader derives
-   * the same ones.
+   * Returns the terms of a record. A record with an invalid header keeps its key.
    *
-   * @param timestampMs the record's timestamp, from which delays are measured
+   * @param timestampMs the record's timestamp, from which {@link #DELIVER_AFTER_MS} is measured
    * @param retentionMs how long the topic keeps records, or -1 if there is no time limit
+   * @param nowMs the wall-clock time from which the delay until {@link #DELIVER_AT} is measured
    */
   public static DeliveryTerms termsOf(
       ShareGroupConfig config,
       @Nullable ByteBuffer key,
       Header[] headers,
       long timestampMs,
-      long retentionMs) {
+      long retentionMs,
+      long nowMs) {
+    long hash = config.isOrderedByKey() && key != null ? hash(key) : 0;
     try {
       return new DeliveryTerms(
-          config.isOrderedByKey() && key != null ? hash(key) : 0,
-          config.isDelayEnabled() ? dueAtMs(config, headers, timestampMs, retentionMs) : 0,
+          hash,
+          config.isDelayEnabled() ? dueAtMs(config, headers, timestampMs, retentionMs, nowMs) : 0,
           config.isExpiryEnabled() ? timeMs(headers, EXPIRES_AT) : 0,
           "");
     } catch (IllegalArgumentException invalid) {
-      return new DeliveryTerms(0, 0, 0, String.valueOf(invalid.getMessage()));
+      return new DeliveryTerms(hash, 0, 0, String.valueOf(invalid.getMessage()));
     }
   }
 
   private static long dueAtMs(
-      ShareGroupConfig config, Header[] headers, long timestampMs, long retentionMs) {
+      ShareGroupConfig config, Header[] headers, long timestampMs, long retentionMs, long nowMs) {
     long dueAtMs = timeMs(headers, DELIVER_AT);
+    // The timestamp may be the time of an old event, so it does not show how long the job waits.
+    long delayMs = dueAtMs - Math.max(timestampMs, nowMs);
     String delay = last(headers, DELIVER_AFTER_MS);
     if (delay != null) {
       if (!isNumber(delay)) {
@@ -66,8 +76,8 @@ public final class DeliveryHeaders {
                 .formatted(DELIVER_AFTER_MS, DELIVER_AT));
       }
       dueAtMs = Math.max(dueAtMs, timestampMs + Long.parseLong(delay));
+      delayMs = Math.max(delayMs, Long.parseLong(delay));
     }
-    long delayMs = dueAtMs == 0 ? 0 : dueAtMs - timestampMs;
     if (delayMs > config.delayMaxMs()) {
       throw tooLate(delayMs, "the group's share.delay.max.ms");
     }
@@ -84,31 +94,42 @@ public final class DeliveryHeaders {
       return 0;
     }
     try {
-      return Math.max(
-          1,
-          isNumber(text)
-              ? Long.parseLong(text)
-              : OffsetDateTime.parse(text).toInstant().toEpochMilli());
-    } catch (DateTimeException | ArithmeticException _) {
+      return Math.max(1, isDigits(text) ? Long.parseLong(text) : instant(text).toEpochMilli());
+    } catch (IllegalArgumentException | ArithmeticException _) {
       throw invalid(name, TIME_FORMAT);
+    }
+  }
+
+  private static Instant instant(String text) {
+    try {
+      return ZonedDateTime.parse(text).toInstant();
+    } catch (DateTimeException _) {
+      return TimeText.instant(text);
     }
   }
 
   /** Accepts at most 18 digits, so that adding a timestamp cannot overflow. */
   static boolean isNumber(String text) {
-    return !text.isEmpty()
-        && text.length() <= 18
-        && text.chars().allMatch(c -> c >= '0' && c <= '9');
+    return text.length() <= 18 && isDigits(text);
+  }
+
+  private static boolean isDigits(String text) {
+    return !text.isEmpty() && text.chars().allMatch(c -> c >= '0' && c <= '9');
   }
 
   static @Nullable String last(Header[] headers, String name) {
-    for (int i = headers.length - 1; i >= 0; i--) {
+    for (int i = headers.length - 1; i >= 0 && !endsEarlierHeaders(headers[i]); i--) {
       if (headers[i].key().equals(name)) {
         byte[] value = headers[i].value();
         return value == null ? "" : new String(value, StandardCharsets.UTF_8).strip();
       }
     }
     return null;
+  }
+
+  private static boolean endsEarlierHeaders(Header header) {
+    return ShareDeadLetter.isCause(header, FailureCause.EXPIRED)
+        || ShareDeadLetter.isCause(header, FailureCause.INVALID_HEADER);
   }
 
   private static IllegalArgumentException invalid(String name, String format) {

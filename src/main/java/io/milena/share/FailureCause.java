@@ -16,6 +16,8 @@ public enum FailureCause {
   EXPIRED,
   /** A header with a due time or an expiry time is invalid. */
   INVALID_HEADER,
+  /** The group's settings depend on a part of the record that is too large to be read. */
+  TOO_LARGE,
   /** Retention or DeleteRecords removed the record before it was processed. */
   DELETED,
   /** The record failed under a leader of a release that did not store causes. */

@@ -8,6 +8,7 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -33,6 +34,9 @@ public final class Redrive {
   /** The ASCII characters "RDRV". */
   private static final int BASE_SEQUENCE = 0x52445256;
 
+  /** A larger job probably fitted into its topic only because it was compressed. */
+  private static final int UNCOMPRESSED_BYTES_MAX = 1024 * 1024;
+
   private Redrive() {}
 
   /** Returns whether a batch with these header fields contains redriven records. */
@@ -53,7 +57,9 @@ public final class Redrive {
   /** Returns a marked batch. It is not idempotent, so a retry may duplicate it. */
   public static MemoryRecords batchOf(List<SimpleRecord> copies) {
     return MemoryRecords.withIdempotentRecords(
-        Compression.NONE,
+        DefaultRecordBatch.sizeInBytes(copies) > UNCOMPRESSED_BYTES_MAX
+            ? Compression.gzip().build()
+            : Compression.NONE,
         RecordBatch.NO_PRODUCER_ID,
         RecordBatch.NO_PRODUCER_EPOCH,
         BASE_SEQUENCE,

@@ -1,5 +1,6 @@
 package io.milena.share;
 
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -46,6 +47,12 @@ public record ShareDeadLetter(
             header(record, "cause"),
             header(record, "message"),
             record));
+  }
+
+  /** Returns whether a header marks its record as a dead letter with this cause. */
+  public static boolean isCause(Header header, FailureCause cause) {
+    return header.key().equals(HEADER_PREFIX + "cause")
+        && Arrays.equals(header.value(), Utils.utf8(cause.label()));
   }
 
   private static String header(SimpleRecord record, String name) {

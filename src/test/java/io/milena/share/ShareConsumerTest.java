@@ -9,20 +9,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.common.notation.DeadLetter;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -39,6 +46,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the delivery of records to Kafka's share consumer. */
 class ShareConsumerTest {
@@ -101,6 +110,39 @@ class ShareConsumerTest {
       slow.acknowledge(held);
       values.addAll(accept(slow, 2999 - values.size()));
       assertThat(values).hasSize(2999).doesNotHaveDuplicates().doesNotContain("0");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 2", "6, 3"})
+  void idleWorkerGetsTheJobsOfAllPartitionsWhileTheOthersAreBusy(int partitions, int workers)
+      throws Exception {
+    TestShareGroup queue =
+        TestShareGroup.create(
+            node,
+            admin,
+            new NewTopic("busy-" + partitions, partitions, (short) 1),
+            Map.of("share.record.lock.duration.ms", "600000", "share.assignment.interval.ms", "0"));
+    List<KafkaShareConsumer<String, String>> consumers = new ArrayList<>();
+    try {
+      for (int i = 1; i < workers; i++) {
+        queue.produce(queue.jobs(2)); // A client may fetch another record in the background.
+        consumers.add(queue.consumer(ONE_AT_A_TIME));
+        take(consumers.getLast());
+      }
+      queue.produce(
+          IntStream.range(0, partitions * workers)
+              .mapToObj(i -> new ProducerRecord<>(queue.name(), i % partitions, "k", "quick"))
+              .toList());
+      consumers.add(queue.consumer(ONE_AT_A_TIME));
+
+      Set<Integer> served = new HashSet<>();
+      while (served.size() < partitions) {
+        process(consumers.getLast(), AcknowledgeType.ACCEPT)
+            .forEach(job -> served.add(job.partition()));
+      }
+    } finally {
+      consumers.forEach(KafkaShareConsumer::close);
     }
   }
 
@@ -292,7 +334,8 @@ class ShareConsumerTest {
   void contentIsOmittedIfItIsTooLarge() throws Exception {
     createTopic("dlq.large", Map.of(OPT_IN, "true", "max.message.bytes", "1000"));
     TestShareGroup queue = queue("large", Map.of(DLQ_TOPIC, "dlq.large", DLQ_COPY, "true"));
-    queue.produce(List.of(queue.job("k", "x".repeat(2000))));
+    String incompressible = new BigInteger(16_000, new Random(0)).toString(36);
+    queue.produce(List.of(queue.job("k", incompressible)));
     try (var consumer = queue.consumer(Map.of())) {
       process(consumer, AcknowledgeType.REJECT);
     }

@@ -71,7 +71,7 @@ final class ActivePartition {
     this.actor = actor;
     this.stateEpoch = state.stateEpoch();
     this.config = environment.configs().of(key.groupId()).share();
-    this.partition = new SharePartition(state, config, SharePartition.Limits.DEFAULT, requestedAt);
+    this.partition = new SharePartition(state, config, environment.limits().get(), requestedAt);
     this.scanner =
         new LogScanner(partition, decoder, environment, key.groupId(), replica.partition().topic());
     this.deadLetters =
@@ -128,7 +128,13 @@ final class ActivePartition {
         + (cursor < endOffset ? view.log().availableBytes(cursor, endOffset) : 0);
   }
 
-  void acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
+  /** Makes records count with their decompressed size from now on. */
+  void measureRecords() {
+    scanner.measureRecords();
+  }
+
+  /** Responds to a request, and returns whether it got nothing only because of a recheck. */
+  boolean acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
     AcquireLimits limits = request.limits();
     boolean isScanning =
         scan(view, Math.min(limits.maxRecords(), config.maxRecordsPerFetch()), now);
@@ -137,13 +143,15 @@ final class ActivePartition {
     Acquisition acquisition = partition.acquire(request.owner(), limits, now);
     if (!acquisition.ranges().isEmpty()) {
       try {
-        Acquisition matching = scanner.applyFilter(acquisition, view, config);
+        Acquisition matching = scanner.recheck(acquisition, view, config, now);
         if (!matching.ranges().isEmpty()) {
           request
               .result()
               .complete(new DeliveryReader(matching, decoder).read(view, partition::onCompacted));
-          return;
+          return false;
         }
+        request.result().complete(Delivery.none(limits, true));
+        return true;
       } catch (IOException | RuntimeException failure) {
         partition.cancel(acquisition.ranges(), now);
         onReadFailure(acquisition.ranges().getFirst().firstOffset(), failure, now);
@@ -158,6 +166,7 @@ final class ActivePartition {
     } else {
       request.result().completeExceptionally(readError.exception());
     }
+    return false;
   }
 
   private void onReadFailure(long offset, Exception failure, Moment now) {

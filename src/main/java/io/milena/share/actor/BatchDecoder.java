@@ -1,15 +1,15 @@
 package io.milena.share.actor;
 
-import io.milena.storage.batch.CompressedBatches;
+import io.milena.common.RecordLimits;
+import io.milena.common.WorkingMemory;
+import io.milena.storage.batch.BatchReader;
+import io.milena.storage.batch.LogRecord;
 import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
-import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.utils.internals.BufferSupplier;
-import org.apache.kafka.common.utils.internals.CloseableIterator;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,18 +21,22 @@ final class BatchDecoder {
 
   private static final int CACHED_BYTES_MAX = 2 * 1024 * 1024;
 
-  /** The estimated heap size of a decoded record, apart from its bytes. */
-  private static final int RECORD_OVERHEAD_BYTES = 160;
+  /** The memory for the large records that all share-partitions are examining. */
+  private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
 
   /** All records of a batch from one offset to another, both inclusive. */
   private record Cached(
-      StoredBatch batch, long firstOffset, long lastOffset, List<Record> records, long sizeBytes) {
+      StoredBatch batch,
+      long firstOffset,
+      long lastOffset,
+      List<LogRecord> records,
+      long sizeBytes) {
 
     boolean covers(long first, long last) {
       return firstOffset <= first && last <= lastOffset;
     }
 
-    void forEach(long first, long last, Consumer<Record> action) {
+    void forEach(long first, long last, Consumer<LogRecord> action) {
       for (int i = indexOf(first); i < records.size() && records.get(i).offset() <= last; i++) {
         action.accept(records.get(i));
       }
@@ -59,13 +63,8 @@ final class BatchDecoder {
     return cached != null && cached.covers(firstOffset, lastOffset) ? cached.batch() : null;
   }
 
-  /** Passes each record of a batch to an action, in offset order. */
-  void forEach(StoredBatch batch, Consumer<Record> action) throws IOException {
-    forEach(batch, batch.baseOffset(), batch.lastOffset(), action);
-  }
-
   /** Passes the records between two inclusive offsets of a batch to an action, in offset order. */
-  void forEach(StoredBatch batch, long firstOffset, long lastOffset, Consumer<Record> action)
+  void forEach(StoredBatch batch, long firstOffset, long lastOffset, Consumer<LogRecord> action)
       throws IOException {
     // The header includes the checksum, which changes when compaction rewrites the batch.
     if (cached != null
@@ -75,42 +74,38 @@ final class BatchDecoder {
     } else {
       clear();
       Cached decoded = decode(batch, firstOffset, lastOffset, action);
-      cached = decoded.sizeBytes() <= CACHED_BYTES_MAX ? decoded : null;
+      cached = batch.sizeBytes() <= CACHED_BYTES_MAX ? decoded : null;
     }
   }
 
   private static Cached decode(
-      StoredBatch batch, long firstOffset, long lastOffset, Consumer<Record> action)
+      StoredBatch batch, long firstOffset, long lastOffset, Consumer<LogRecord> action)
       throws IOException {
-    DefaultRecordBatch bytes =
-        (DefaultRecordBatch) RegionReader.read(batch.bytes()).batches().iterator().next();
+    RecordBatch bytes = RegionReader.read(batch.bytes()).firstBatch();
     bytes.ensureValid();
-    List<Record> kept = new ArrayList<>();
+    List<LogRecord> kept = new ArrayList<>();
     long keptBytes = 0;
     long keptThrough = batch.lastOffset();
-    try (CloseableIterator<Record> records =
-        bytes.streamingIterator(BufferSupplier.NO_CACHING, CompressedBatches.RECORD_BYTES_MAX)) {
-      for (long offset = -1; offset < Math.max(lastOffset, keptThrough) && records.hasNext(); ) {
-        Record record = records.next();
-        offset = record.offset();
-        if (offset >= firstOffset && offset <= keptThrough) {
-          long sizeBytes =
-              record.sizeInBytes() + RECORD_OVERHEAD_BYTES * (1L + record.headers().length);
-          if (keptBytes + sizeBytes <= CACHED_BYTES_MAX) {
+    try (BatchReader records = BatchReader.open(bytes)) {
+      while (records.advanceTo(firstOffset)
+          && records.offset() <= Math.max(lastOffset, keptThrough)) {
+        try (var _ = MEMORY.reserve(records.workingBytes())) {
+          LogRecord record = records.read();
+          long sizeBytes = LogRecord.heapBytes(record);
+          if (record.offset() <= keptThrough && keptBytes + sizeBytes <= CACHED_BYTES_MAX) {
             kept.add(record);
             keptBytes += sizeBytes;
           } else {
-            keptThrough = offset - 1;
+            keptThrough = Math.min(keptThrough, record.offset() - 1);
           }
-        }
-        if (offset >= firstOffset && offset <= lastOffset) {
-          action.accept(record);
+          if (record.offset() <= lastOffset) {
+            action.accept(record);
+          }
         }
       }
     }
-    // The records of an uncompressed batch refer to the buffer of the whole batch.
-    return new Cached(
-        batch, firstOffset, keptThrough, kept, Math.max(keptBytes, batch.sizeBytes()));
+    // The records refer to their batch.
+    return new Cached(batch, firstOffset, keptThrough, kept, keptBytes + batch.sizeBytes());
   }
 
   void clear() {

@@ -6,6 +6,7 @@ import io.milena.replication.ReplicaView;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.partition.SharePartition;
+import io.milena.storage.batch.LogRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.concurrent.Executor;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,7 +112,7 @@ final class DeadLetterRelay {
     long sizeBytes = 0;
     // Small records in many large batches are expensive too, and this runs on a network loop.
     long decodedBytes = 0;
-    long previousBatch = -1;
+
     for (int i = 0;
         i < failures.size() && sizeBytes < BYTES_MAX && decodedBytes < DECODED_BYTES_MAX;
         i++) {
@@ -121,14 +121,14 @@ final class DeadLetterRelay {
           failure.cause() == FailureCause.DELETED || failure.offset() < view.log().logStartOffset()
               ? null
               : new BatchFinder(view.log(), view.highWatermark(), false).find(failure.offset());
-      List<Record> match = new ArrayList<>(1);
+      List<LogRecord> match = new ArrayList<>(1);
       if (batch != null) {
+        decodedBytes +=
+            decoder.cachedBatch(failure.offset(), failure.offset()) == null ? batch.sizeBytes() : 0;
         decoder.forEach(batch, failure.offset(), failure.offset(), match::add);
-        decodedBytes += batch.baseOffset() == previousBatch ? 0 : batch.sizeBytes();
-        previousBatch = batch.baseOffset();
       }
-      Record original = match.isEmpty() ? null : match.getFirst();
-      sizeBytes += original == null ? 0 : original.sizeInBytes();
+      LogRecord original = match.isEmpty() ? null : match.getFirst();
+      sizeBytes += original == null ? 0 : LogRecord.heapBytes(original);
       letters.add(new DeadLetterSink.Letter(failure, original));
     }
     return letters;

@@ -2,10 +2,10 @@ package io.milena.share.actor;
 
 import io.milena.metadata.config.group.DeadLetterConfig;
 import io.milena.share.FailedRecord;
+import io.milena.storage.batch.LogRecord;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
 
 /** Writes failed records to the dead-letter topic of their group. */
@@ -16,7 +16,7 @@ public interface DeadLetterSink {
    *
    * @param original the record, or null if it is no longer in the log
    */
-  record Letter(FailedRecord failure, @Nullable Record original) {}
+  record Letter(FailedRecord failure, @Nullable LogRecord original) {}
 
   /**
    * Writes as many of the first letters as fit into one batch. It does not block or retry.

@@ -1,8 +1,10 @@
 package io.milena.share.actor;
 
+import io.milena.common.RecordLimits;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquiredRange;
 import io.milena.share.Acquisition;
+import io.milena.storage.batch.LogRecord;
 import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -130,10 +132,14 @@ final class DeliveryReader {
                 && batch.sizeBytes() <= PARTIAL_BATCH_BYTES_MAX));
   }
 
-  /** Copies the acquired records, or returns false if the whole compressed batch is smaller. */
+  /**
+   * Copies the acquired records, or returns false if the whole compressed batch is smaller or they
+   * are too large.
+   */
   private boolean addCopy(StoredBatch batch, int from, int to) throws IOException {
     List<Record> subset = new ArrayList<>();
     long[] subsetBytes = {0};
+    long[] heapBytes = {0};
     decoder.forEach(
         batch,
         offsets[from],
@@ -142,7 +148,9 @@ final class DeliveryReader {
           int index = Arrays.binarySearch(offsets, from, to, record.offset());
           if (index >= 0) {
             found.set(index);
-            subsetBytes[0] += record.sizeInBytes();
+            heapBytes[0] += LogRecord.heapBytes(record);
+            boolean fits = record.isComplete() && heapBytes[0] <= RecordLimits.RECORD_BYTES_MAX;
+            subsetBytes[0] += fits ? record.sizeInBytes() : batch.sizeBytes();
             if (subsetBytes[0] < batch.sizeBytes()) {
               subset.add(record);
             }

@@ -15,13 +15,13 @@ import io.milena.share.state.ShareStateSummary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -172,12 +172,13 @@ final class Inspector {
     ShareState state =
         environment.store().read(key).orTimeout(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     if (state.startOffset() == ShareState.NO_OFFSET) {
-      throw Errors.GROUP_ID_NOT_FOUND.exception();
+      // The partition was added while the group had no members, so the group will start at 0.
+      state = new ShareState(state.stateEpoch(), 0, List.of());
     }
     Moment now = environment.now();
     ReplicaView view = replica.view();
     ShareGroupConfig config = inputs.config();
-    SharePartition copy = new SharePartition(state, config, SharePartition.Limits.DEFAULT, now);
+    SharePartition copy = new SharePartition(state, config, environment.limits().get(), now);
     copy.onLogStart(view.log().logStartOffset());
     try {
       new LogScanner(

@@ -4,16 +4,15 @@ import io.milena.broker.coordinator.Moment;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.ReplicaView;
 import io.milena.share.Acquisition;
-import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.Redrive;
 import io.milena.share.partition.SharePartition;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.LogRecord;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.apache.kafka.common.IsolationLevel;
-import org.apache.kafka.common.record.internal.Record;
 
 /**
  * Advances the cursor of a share-partition through the log. Unless the group's settings depend on
@@ -30,12 +29,16 @@ final class LogScanner {
   /** The number of bytes that each record counts as, in addition to its stored size. */
   private static final long RECORD_COST_BYTES = 256;
 
+  /** The number of offsets that are read at once. A compressed batch can have millions. */
+  private static final int STEP_OFFSETS_MAX = 65_536;
+
   private final SharePartition partition;
   private final BatchDecoder decoder;
-  private final ShareEnvironment environment;
+
   private final String groupId;
-  private final String topic;
-  private final GroupFilter filter;
+
+  private final RecordExaminer examiner;
+  private boolean measuresRecords;
 
   /** The work of the current pass over the log, including the bytes that it has decompressed. */
   private long scannedBytes;
@@ -48,17 +51,31 @@ final class LogScanner {
       String topic) {
     this.partition = partition;
     this.decoder = decoder;
-    this.environment = environment;
+
     this.groupId = groupId;
-    this.topic = topic;
-    this.filter = new GroupFilter(partition, decoder, environment.filters());
+
+    this.examiner = new RecordExaminer(partition, decoder, environment, topic);
   }
 
-  /** Returns the acquired records without those that a new filter excludes. */
-  Acquisition applyFilter(Acquisition acquisition, ReplicaView view, ShareGroupConfig config)
+  /**
+   * Makes further records count with their decompressed size, which requires decompressing them.
+   */
+  void measureRecords() {
+    measuresRecords = true;
+  }
+
+  /**
+   * Returns the acquired records, of which there is at least one, without those that must not be
+   * sent.
+   */
+  Acquisition recheck(
+      Acquisition acquisition, ReplicaView view, ShareGroupConfig config, Moment now)
       throws IOException {
-    filter.update(config.filter());
-    return filter.recheck(acquisition, view);
+    if (!partition.needsRecheck(acquisition.ranges().getFirst().firstOffset())) {
+      return acquisition;
+    }
+    examiner.update(config);
+    return examiner.recheck(acquisition, view, now);
   }
 
   /**
@@ -92,15 +109,14 @@ final class LogScanner {
         break;
       }
       scannedBytes += batch.sizeBytes() + RECORD_COST_BYTES * batch.recordCount();
-      long retentionMs = retentionMs(config);
+      examiner.update(config);
       decode(
           batch,
+          batch.baseOffset(),
+          batch.lastOffset(),
           record ->
               partition.onReread(
-                  record.offset(),
-                  record.sizeInBytes(),
-                  termsOf(record, config, retentionMs),
-                  now));
+                  record.offset(), record.sizeInBytes(), examiner.termsOf(record, now), now));
       partition.rereadTo(batch.lastOffset() + 1);
     }
     return false;
@@ -114,8 +130,7 @@ final class LogScanner {
     if (partition.cursor() >= endOffset || partition.needsRecords(requested) == 0) {
       return false;
     }
-    filter.update(config.filter());
-    long retentionMs = retentionMs(config);
+    examiner.update(config);
     BatchFinder batches = new BatchFinder(view.log(), endOffset, true);
     scannedBytes = 0;
     while (partition.needsRecords(requested) > 0) {
@@ -128,8 +143,7 @@ final class LogScanner {
       }
       scannedBytes += batch.sizeBytes() + RECORD_COST_BYTES * batch.recordCount();
       if (!batch.has(BatchLayout.CONTROL_FLAG) && !(isCommitted && isAborted(view.log(), batch))) {
-        add(batch, config, retentionMs, now);
-        partition.onCompactedUpTo(batch.lastOffset() + 1);
+        add(batch, config, now);
       } else {
         partition.onCompactedUpTo(batch.baseOffset());
         partition.skipTo(batch.lastOffset() + 1);
@@ -145,59 +159,64 @@ final class LogScanner {
         : view.highWatermark();
   }
 
-  private static boolean isAborted(LogView log, StoredBatch batch) throws IOException {
+  /** Returns whether a batch below the last stable offset belongs to an aborted transaction. */
+  static boolean isAborted(LogView log, StoredBatch batch) throws IOException {
     return batch.has(BatchLayout.TRANSACTIONAL_FLAG)
         && log.abortedTransactions(batch.baseOffset(), batch.baseOffset() + 1).stream()
             .anyMatch(aborted -> aborted.producerId() == batch.producerId());
   }
 
-  private void add(StoredBatch batch, ShareGroupConfig config, long retentionMs, Moment now)
-      throws IOException {
-    boolean isRedrive = batch.isRedrive();
-    if (!batch.hasGaps() && !isRedrive && !dependsOnContent(config)) {
+  private void add(StoredBatch batch, ShareGroupConfig config, Moment now) throws IOException {
+    long firstOffset = Math.max(batch.baseOffset(), partition.cursor());
+    long lastOffset = Math.min(batch.lastOffset(), firstOffset + STEP_OFFSETS_MAX - 1);
+    if (batch.hasGaps()
+        || batch.isRedrive()
+        || dependsOnContent(config)
+        || (measuresRecords && batch.has(BatchLayout.COMPRESSION_MASK))) {
+      boolean[] startsBatch = {true};
+      decode(
+          batch,
+          firstOffset,
+          lastOffset,
+          record -> {
+            if (record.offset() >= partition.cursor()
+                && (isForGroup(batch, record) || !partition.onFiltered(record.offset()))) {
+              partition.onRecord(
+                  record.offset(),
+                  record.sizeInBytes(),
+                  startsBatch[0],
+                  examiner.termsOf(record, now),
+                  now);
+              startsBatch[0] = false;
+            }
+          });
+    } else {
       int sizeBytes = Math.ceilDiv(batch.sizeBytes(), batch.recordCount());
-      long firstOffset = Math.max(batch.baseOffset(), partition.cursor());
-      for (long offset = firstOffset; offset <= batch.lastOffset(); offset++) {
+      for (long offset = firstOffset; offset <= lastOffset; offset++) {
         partition.onRecord(offset, sizeBytes, offset == firstOffset, DeliveryTerms.NONE, now);
       }
-      return;
     }
-    boolean[] startsBatch = {true};
-    decode(
-        batch,
-        record -> {
-          if (record.offset() < partition.cursor()) {
-            return;
-          }
-          if (isRedrive
-              ? !Redrive.isForOtherGroup(record.headers(), groupId)
-              : filter.matches(record)) {
-            DeliveryTerms terms = termsOf(record, config, retentionMs);
-            partition.onRecord(record.offset(), record.sizeInBytes(), startsBatch[0], terms, now);
-            startsBatch[0] = false;
-          } else {
-            partition.onFiltered(record.offset());
-          }
-        });
+    partition.onCompactedUpTo(lastOffset + 1);
   }
 
-  private void decode(StoredBatch batch, Consumer<Record> action) throws IOException {
+  private boolean isForGroup(StoredBatch batch, LogRecord record) {
+    return (batch.isRedrive() && record.hasKeyAndHeaders())
+        ? !Redrive.isForOtherGroup(record.headers(), groupId)
+        : examiner.matches(record);
+  }
+
+  private void decode(
+      StoredBatch batch, long firstOffset, long lastOffset, Consumer<LogRecord> action)
+      throws IOException {
     boolean isCompressed = batch.has(BatchLayout.COMPRESSION_MASK);
     decoder.forEach(
         batch,
+        firstOffset,
+        lastOffset,
         record -> {
           scannedBytes += isCompressed ? record.sizeInBytes() : 0;
           action.accept(record);
         });
-  }
-
-  private long retentionMs(ShareGroupConfig config) {
-    return config.isDelayEnabled() ? environment.retentionMs().applyAsLong(topic) : -1;
-  }
-
-  private static DeliveryTerms termsOf(Record record, ShareGroupConfig config, long retentionMs) {
-    return DeliveryHeaders.termsOf(
-        config, record.key(), record.headers(), record.timestamp(), retentionMs);
   }
 
   private static boolean dependsOnContent(ShareGroupConfig config) {

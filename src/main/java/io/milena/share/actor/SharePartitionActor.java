@@ -66,6 +66,9 @@ final class SharePartitionActor {
   private boolean isClosed;
   private boolean isScanQueued;
 
+  /** Whether any request has needed the decompressed sizes of records. */
+  private boolean measuresRecords;
+
   /** Whether the state is needed although no request is waiting for records. */
   private boolean isLoadRequested;
 
@@ -214,19 +217,28 @@ final class SharePartitionActor {
   private boolean acquire(ShareCommand.Acquire request, ReplicaView view, Moment now) {
     lastRequestMs = now.monotonicMs();
     waiters.remove(request.owner().id());
+    measuresRecords |= request.waiter().decompresses();
+    applyMeasuring();
+    boolean shouldRetry = false;
     if (active == null || !accepts(request.waiter())) {
       request.result().complete(Delivery.none(request.limits(), true));
     } else {
-      active.acquire(request, view, now);
+      shouldRetry = active.acquire(request, view, now);
     }
     boolean isEmpty =
         request.result().state() == Future.State.SUCCESS
             && request.result().resultNow().ranges().isEmpty();
     if (isEmpty && (request.limits().isFirst() || request.result().resultNow().renewsLease())) {
       waiters.put(request.owner().id(), request.waiter());
-      return false;
+      return shouldRetry;
     }
     return true;
+  }
+
+  private void applyMeasuring() {
+    if (measuresRecords && active != null) {
+      active.measureRecords();
+    }
   }
 
   private void tick(Moment now) {
@@ -236,6 +248,7 @@ final class SharePartitionActor {
       close();
     } else if (active != null) {
       active.dropCache();
+      active.rules().setLimits(environment.limits().get());
       if (active.rules().hasLockFromBefore(now.monotonicMs() - LONG_LOCK_MS)) {
         replica.served().longLock();
       }
@@ -270,10 +283,22 @@ final class SharePartitionActor {
       }
     }
     partition.flush(view, now);
-    long usedBytes = partition.memoryBytes();
-    partition.rules().setMemoryExhausted(owner.addMemory(usedBytes - memoryBytes));
-    memoryBytes = usedBytes;
+    boolean isExhausted = chargeMemory(partition);
+    if (isExhausted) {
+      partition.dropCache();
+      isExhausted = chargeMemory(partition);
+    }
+    partition.rules().setMemoryExhausted(isExhausted);
     schedule(partition.rules().delayUntilNextEventMs(now), now);
+  }
+
+  /**
+   * Updates this share-partition's part of the node's budget, and returns whether that is used up.
+   */
+  private boolean chargeMemory(ActivePartition partition) {
+    long previousBytes = memoryBytes;
+    memoryBytes = partition.memoryBytes();
+    return owner.addMemory(memoryBytes - previousBytes);
   }
 
   /** Wakes the oldest request for which there are enough records. */
@@ -323,6 +348,7 @@ final class SharePartitionActor {
                     active =
                         new ActivePartition(
                             environment, key, replica, opening, state, now, this::execute);
+                    applyMeasuring();
                     epochCheckAtMs = environment.now().monotonicMs() + EPOCH_CHECK_MS;
                   } else {
                     // The coordinator has not created the state yet, or another node has become the

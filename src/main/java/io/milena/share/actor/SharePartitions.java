@@ -72,8 +72,7 @@ public final class SharePartitions {
 
   /**
    * Returns the status of a share-partition, whether or not it has consumers. This changes nothing.
-   * It fails with GROUP_ID_NOT_FOUND if the partition has records but the group has no state for
-   * it.
+   * A partition for which the group has no state yet counts from offset 0.
    */
   public CompletableFuture<SharePartitionStatus> status(SharePartitionKey key, Replica replica) {
     CompletableFuture<Optional<Inspector.Loaded>> loaded = new CompletableFuture<>();

@@ -10,6 +10,14 @@ public interface Waiter {
   boolean isWaiting();
 
   /**
+   * Returns whether a node decompresses the records for this request, so that their full size
+   * counts.
+   */
+  default boolean decompresses() {
+    return false;
+  }
+
+  /**
    * Returns whether the request wants the records of a share-partition now, or waits for more.
    *
    * @param availableBytes estimates the size of the records that could be acquired

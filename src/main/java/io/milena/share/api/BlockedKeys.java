@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the selected partitions, with the status that their leaders have reported
  */
 public record BlockedKeys(String group, List<Partition> partitions) {
+
+  private static final int KEY_BYTES_MAX = 4096;
+
   /**
    * A failed record that blocks its key.
    *
-   * @param key the key, or null if it is not text or could not be read
+   * @param key the key, or null if it is not text, is too long or could not be read
    */
   public record Blocker(TopicPartition partition, long offset, @Nullable String key) {}
 
@@ -91,7 +94,11 @@ public record BlockedKeys(String group, List<Partition> partitions) {
             new TreeSet<>(status.heldOffsets()),
             (offset, record) ->
                 keys.compute(
-                    offset, (_, _) -> record.key() == null ? null : Utf8.decode(record.key())));
+                    offset,
+                    (_, _) ->
+                        record.key() == null || record.key().remaining() > KEY_BYTES_MAX
+                            ? null
+                            : Utf8.decode(record.key())));
       } catch (ApiException e) {
         warnings.accept("cannot read the keys in " + partition + ": " + e.getMessage());
       }

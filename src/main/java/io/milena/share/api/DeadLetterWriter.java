@@ -1,5 +1,7 @@
 package io.milena.share.api;
 
+import static io.milena.share.api.DeadLetterBatch.header;
+
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.configs.DeadLetterPermissions;
 import io.milena.broker.peer.PeerCalls;
@@ -12,23 +14,18 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.security.Authorizer;
 import io.milena.share.FailedRecord;
-import io.milena.share.ShareDeadLetter;
 import io.milena.share.actor.DeadLetterSink;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import io.milena.storage.batch.CompressedBatches;
+import io.milena.storage.batch.LogRecord;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -36,10 +33,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,26 +147,20 @@ public final class DeadLetterWriter implements DeadLetterSink {
     int bytesMax = Integer.parseInt(topicValue(image, topic, TopicConfig.MAX_MESSAGE_BYTES_CONFIG));
     TopicImage origin = image.topic(source.topic());
     String sourceId = origin == null ? "" : origin.id().toString();
-    List<SimpleRecord> records = new ArrayList<>();
-    long sizeBytes = 0;
+    DeadLetterBatch batch =
+        new DeadLetterBatch(
+            config.copiesRecord(), bytesMax, keepsCompressed(image, topic), clock.wallClockMs());
     for (Letter letter : letters) {
       List<Header> context = contextOf(groupId, source, sourceId, letter.failure());
-      SimpleRecord record = recordOf(letter.original(), context, config, mayCopy);
-      if (sizeOf(record) > bytesMax) {
-        record =
-            withoutContent(
-                context, "The record exceeds max.message.bytes of the dead-letter topic.");
-      }
-      sizeBytes += sizeOf(record);
-      if (sizeBytes > bytesMax && !records.isEmpty()) {
+      if (!add(batch, letter.original(), context, mayCopy)) {
         break;
       }
-      records.add(record);
     }
+    int count = batch.count();
     int partition = source.partition() % topic.partitions().size();
     int leader = image.replicaSetOf(topic.partitions().get(partition)).leader();
-    return send(leader, new TopicPartition(topic.name(), partition), records)
-        .thenApply(_ -> records.size());
+    return send(leader, new TopicPartition(topic.name(), partition), batch.build())
+        .thenApply(_ -> count);
   }
 
   private String topicValue(MetadataImage image, TopicImage topic, String name) {
@@ -181,33 +169,24 @@ public final class DeadLetterWriter implements DeadLetterSink {
         .trim();
   }
 
-  /** Returns the size of a batch with only this record, which exceeds its share of any batch. */
-  private static int sizeOf(SimpleRecord record) {
-    return DefaultRecordBatch.sizeInBytes(List.of(record));
-  }
-
-  private SimpleRecord recordOf(
-      @Nullable Record original, List<Header> context, DeadLetterConfig config, boolean mayCopy) {
+  private static boolean add(
+      DeadLetterBatch batch, @Nullable LogRecord original, List<Header> context, boolean mayCopy) {
     if (original == null) {
-      return withoutContent(context, "The record is no longer in the log.");
+      return batch.addWithoutContent(context, "The record is no longer in the log.");
     }
-    if (!mayCopy) {
-      return withoutContent(
-          context,
-          "The client that configured the dead-letter topic may not read the source topic.");
-    }
-    return new SimpleRecord(
-        clock.wallClockMs(),
-        config.copiesRecord() ? original.key() : null,
-        config.copiesRecord() ? original.value() : null,
-        Stream.concat(Stream.of(original.headers()), context.stream()).toArray(Header[]::new));
+    return mayCopy
+        ? batch.add(original, context)
+        : batch.addWithoutContent(
+            context,
+            "The client that configured the dead-letter topic may not read the source topic.");
   }
 
-  private SimpleRecord withoutContent(List<Header> context, String reason) {
-    Header[] headers =
-        Stream.concat(context.stream(), Stream.of(header("omitted", reason)))
-            .toArray(Header[]::new);
-    return new SimpleRecord(clock.wallClockMs(), (ByteBuffer) null, null, headers);
+  /** Returns whether a topic neither recompresses batches nor limits their decompressed size. */
+  private boolean keepsCompressed(MetadataImage image, TopicImage topic) {
+    return topicValue(image, topic, TopicConfig.COMPRESSION_TYPE_CONFIG).equals("producer")
+        && Long.parseLong(
+                topicValue(image, topic, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG))
+            > CompressedBatches.DECOMPRESSED_BYTES_MAX;
   }
 
   private static List<Header> contextOf(
@@ -224,18 +203,9 @@ public final class DeadLetterWriter implements DeadLetterSink {
         header("client.id", failure.clientId()));
   }
 
-  private static Header header(String name, Object value) {
-    return new RecordHeader(
-        ShareDeadLetter.HEADER_PREFIX + name, value.toString().getBytes(StandardCharsets.UTF_8));
-  }
-
-  private CompletionStage<Void> send(
-      int leader, TopicPartition target, List<SimpleRecord> records) {
+  private CompletionStage<Void> send(int leader, TopicPartition target, MemoryRecords records) {
     PartitionProduceData data =
-        new PartitionProduceData()
-            .setIndex(target.partition())
-            .setRecords(
-                MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new)));
+        new PartitionProduceData().setIndex(target.partition()).setRecords(records);
     ProduceRequestData request =
         new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) TIMEOUT.toMillis());
     request

@@ -2,6 +2,7 @@ package io.milena.share.http;
 
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
+import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.relay.GroupTopic;
 import java.util.Optional;
@@ -32,6 +33,7 @@ final class LongPoll implements WaitingTakes.Take {
   private final GroupTopic groupTopic;
   private final String topic;
   private final int limit;
+  private final RecordsBody body;
   private final long deadlineNanos;
   private final long giveUpNanos;
   private final CompletableFuture<Void> disconnected;
@@ -46,7 +48,9 @@ final class LongPoll implements WaitingTakes.Take {
       String group,
       TopicImage topic,
       int limit,
-      long timeoutMs) {
+      long timeoutMs,
+      RecordsBody body) {
+    this.body = body;
     this.context = context;
     this.exchange = exchange;
     this.groupTopic = new GroupTopic(group, topic.id());
@@ -92,7 +96,8 @@ final class LongPoll implements WaitingTakes.Take {
               : partition;
       long roundId = context.waiting().beginRound(groupTopic);
       TakeRound round =
-          new TakeRound(context.relay(), exchange.apis(), context.executor(), groupTopic, limit);
+          new TakeRound(
+              context.relay(), exchange.apis(), context.executor(), groupTopic, limit, body);
       var _ =
           round
               .run(image, first)
@@ -110,7 +115,7 @@ final class LongPoll implements WaitingTakes.Take {
     if (round.hasRecords()) {
       context.waiting().wakeNext(groupTopic);
       if (disconnected.isDone()) {
-        round.giveBack();
+        var _ = round.giveBack();
       }
       result.complete(disconnected.isDone() ? Optional.empty() : Optional.of(round));
     } else if (round.isRejected()) {

@@ -1,8 +1,11 @@
 package io.milena.share.http;
 
+import io.milena.http.HttpFailure;
 import io.milena.http.stream.Cursor;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
+import io.milena.storage.batch.LogRecord;
+import io.milena.storage.batch.OversizedRecordException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -11,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -24,10 +28,18 @@ final class ReplyReader {
   /** The interval at which the reader notices that the partition's replicas have moved. */
   private static final long CHECK_MS = 1_000;
 
+  /**
+   * A request that waits for its reply.
+   *
+   * @param writer converts the reply to text
+   * @param reply receives the text
+   */
+  record Request(Function<Record, byte[]> writer, CompletableFuture<byte[]> reply) {}
+
   private final TopicIdPartition partition;
   private final Feeds feeds;
   private final Executor executor;
-  private final Map<ByteBuffer, CompletableFuture<Record>> waiting = new ConcurrentHashMap<>();
+  private final Map<ByteBuffer, Request> waiting = new ConcurrentHashMap<>();
   private final AtomicBoolean isReadQueued = new AtomicBoolean();
   private final Runnable waker = this::wake;
   private volatile boolean isClosed;
@@ -55,8 +67,8 @@ final class ReplyReader {
     }
   }
 
-  void add(ByteBuffer correlationId, CompletableFuture<Record> reply) {
-    waiting.put(correlationId, reply);
+  void add(ByteBuffer correlationId, Request request) {
+    waiting.put(correlationId, request);
   }
 
   /** Removes a request. If it was the last one, closes this reader and returns true. */
@@ -81,13 +93,19 @@ final class ReplyReader {
     Cursor current = follow(isClosed ? null : feeds.find(partition.topicPartition()));
     try {
       if (current != null && current.fill()) {
-        for (Record record = current.poll(); record != null; record = current.poll()) {
-          deliver(record);
+        boolean hasMore = true;
+        while (hasMore) {
+          hasMore = current.poll(true, this::deliver);
         }
         wake();
       }
+    } catch (HttpFailure _) {
+      // Memory is short, so the next periodic check continues.
     } catch (IOException | RuntimeException failure) {
-      waiting.values().forEach(reply -> reply.completeExceptionally(failure));
+      if (current != null) {
+        current.close();
+      }
+      waiting.values().forEach(request -> request.reply().completeExceptionally(failure));
     }
   }
 
@@ -106,11 +124,20 @@ final class ReplyReader {
     return cursor;
   }
 
-  private void deliver(Record record) {
+  private void deliver(LogRecord record) {
+    if (!record.hasKeyAndHeaders()) {
+      return;
+    }
     ByteBuffer correlationId = ReplyAddress.last(record.headers(), ReplyAddress.CORRELATION_ID);
-    CompletableFuture<Record> reply = correlationId == null ? null : waiting.get(correlationId);
-    if (reply != null) {
-      reply.complete(record);
+    Request request = correlationId == null ? null : waiting.get(correlationId);
+    if (request != null) {
+      try {
+        request.reply().complete(request.writer().apply(record));
+      } catch (OversizedRecordException oversized) {
+        request
+            .reply()
+            .completeExceptionally(HttpFailure.oversized(partition.topicPartition(), oversized));
+      }
     }
   }
 }

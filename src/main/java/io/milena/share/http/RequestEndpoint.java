@@ -18,6 +18,7 @@ import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feeds;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordJson;
+import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.DeliveryHeaders;
 import java.nio.ByteBuffer;
@@ -87,12 +88,14 @@ public final class RequestEndpoint {
         ByteBuffer.wrap(Utils.utf8(Uuid.randomUuid().toString()));
     private final long timeoutMs;
     private final RecordJson json;
+    private final RecordsBody replyBody;
 
     /** Completes with null when the time is up or the client disconnects. */
-    private final CompletableFuture<Record> reply = new CompletableFuture<>();
+    private final CompletableFuture<byte[]> reply = new CompletableFuture<>();
 
     Call(Exchange exchange) {
       this.exchange = exchange;
+      this.replyBody = new RecordsBody(exchange);
       this.topic = ShareHttpContext.required(exchange, "topic");
       String replyTopic = ShareHttpContext.required(exchange, "reply_topic");
       if (replyTopic.equals(topic)) {
@@ -137,13 +140,13 @@ public final class RequestEndpoint {
       NewRecord request = withHeaders(record);
       var _ = reply.completeOnTimeout(null, timeoutMs, TimeUnit.MILLISECONDS);
       var _ = exchange.socket().disconnected().thenRun(() -> reply.complete(null));
-      return listen()
+      return listen(new ReplyReader.Request(found -> write(found, decoding), reply))
           .thenCompose(_ -> topics.toWrite(exchange, topic, TOPIC_NOT_FOUND))
           .thenCompose(image -> producer.of(exchange).produce(image, List.of(request)))
           .thenCompose(results -> {
             ProduceResult written = results.getFirst();
             HttpFailure.check(written.error().code(), written.message());
-            return reply.thenApplyAsync(found -> respond(written, found, decoding), executor);
+            return reply.thenApplyAsync(found -> respond(written, found), executor);
           })
           .whenComplete((_, _) -> reply.complete(null));
     }
@@ -163,12 +166,12 @@ public final class RequestEndpoint {
     }
 
     /** Starts to read at the end of the reply partition. This precedes writing the request. */
-    private CompletionStage<Void> listen() {
+    private CompletionStage<Void> listen(ReplyReader.Request request) {
       TopicPartition partition = replyPartition.topicPartition();
       return new PartitionOffsets(exchange.apis())
           .at(List.of(partition), PartitionOffsets.LATEST, true)
           .thenAccept(ends -> {
-            register(Objects.requireNonNull(ends.get(partition)));
+            register(request, Objects.requireNonNull(ends.get(partition)));
             var _ =
                 reply.whenComplete((_, _) ->
                     readers.computeIfPresent(
@@ -177,7 +180,7 @@ public final class RequestEndpoint {
           });
     }
 
-    private void register(long endOffset) {
+    private void register(ReplyReader.Request request, long endOffset) {
       readers.compute(
           replyPartition,
           (_, present) -> {
@@ -186,12 +189,18 @@ public final class RequestEndpoint {
               reader = new ReplyReader(replyPartition, endOffset, feeds, executor);
               reader.start();
             }
-            reader.add(correlationId, reply);
+            reader.add(correlationId, request);
             return reader;
           });
     }
 
-    private HttpResponse respond(ProduceResult request, @Nullable Record found, Decoding decoding) {
+    private byte[] write(Record found, Decoding decoding) {
+      byte[] text = json.write(replyPartition.topicPartition(), decoding.show(found), _ -> {});
+      replyBody.hold(text.length);
+      return text;
+    }
+
+    private HttpResponse respond(ProduceResult request, byte @Nullable [] found) {
       if (found == null) {
         throw new HttpFailure(
             504,
@@ -207,10 +216,7 @@ public final class RequestEndpoint {
       }
       // The permission may have been revoked during the wait.
       exchange.client().require(AclOperation.READ, ResourceType.TOPIC, replyPartition.topic());
-      return HttpResponse.create()
-          .withEntity(
-              ContentTypes.APPLICATION_JSON,
-              json.write(replyPartition.topicPartition(), decoding.show(found), _ -> {}));
+      return replyBody.respond(ContentTypes.APPLICATION_JSON, "", List.of(found), "");
     }
   }
 }

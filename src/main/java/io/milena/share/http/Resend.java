@@ -18,6 +18,8 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.Redriver;
 import io.milena.share.ShareDeadLetter;
+import io.milena.storage.batch.LogRecord;
+import io.milena.storage.batch.OversizedRecordException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -149,7 +151,7 @@ final class Resend {
         log.readEach(
             new TreeSet<>(outcomes.subMap(log.start(), log.end()).keySet()),
             record ->
-                take(
+                takeIfReadable(
                     log.feed().partition(),
                     record,
                     Objects.requireNonNull(outcomes.remove(record.offset()))));
@@ -166,6 +168,14 @@ final class Resend {
                 "error",
                 "%s-%d has no record at offset %d".formatted(topic.name(), partition, offset))));
     return response;
+  }
+
+  private void takeIfReadable(TopicPartition from, Record record, ObjectNode outcome) {
+    try {
+      take(from, record, outcome);
+    } catch (OversizedRecordException oversized) {
+      outcome.put("error", oversized.getMessage());
+    }
   }
 
   private void take(TopicPartition from, Record record, ObjectNode outcome) {
@@ -210,7 +220,7 @@ final class Resend {
 
   private void addLetter(ShareDeadLetter letter, Record record, ObjectNode outcome) {
     letters.add(new Letter(letter, outcome));
-    grow(record.sizeInBytes());
+    grow(LogRecord.heapBytes(record));
   }
 
   /** Copies a record, whose buffers would otherwise retain the whole chunk that was read. */
@@ -243,7 +253,7 @@ final class Resend {
     }
   }
 
-  private void grow(int sizeBytes) {
+  private void grow(long sizeBytes) {
     portionBytes += sizeBytes;
     if (portionBytes >= PORTION_BYTES) {
       send();

@@ -21,6 +21,7 @@ import io.milena.http.produce.RecordProducer;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordJson;
+import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.Acknowledgement;
 import io.milena.share.relay.GroupTopic;
@@ -28,7 +29,6 @@ import io.milena.share.relay.ShareRelayApi;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
@@ -89,22 +89,11 @@ public final class ShareEndpoints {
           return Decoding.of(exchange, decoder);
         })
         .thenCompose(decoding -> {
-          DeliveryJson deliveries =
-              new DeliveryJson(new GroupTopic(group, topic.id()), name, json, decoding);
-          return new LongPoll(context, exchange, group, topic, limit, timeoutMs)
-              .start()
-              .thenApply(round -> recordsResponse(deliveries, round));
+          var format =
+              new DeliveryJson.Format(new GroupTopic(group, topic.id()), name, json, decoding);
+          return new TakeResponse(context, exchange, topic, format, new RecordsBody(exchange))
+              .take(limit, timeoutMs);
         });
-  }
-
-  /**
-   * If a job cannot be written, the attempt counts, so that it does not block its queue forever.
-   */
-  private static HttpResponse recordsResponse(DeliveryJson json, Optional<TakeRound> round) {
-    ObjectNode response = Responses.object();
-    ArrayNode records = response.putArray("jobs");
-    round.ifPresent(taken -> json.write(taken, records));
-    return Responses.json(200, response);
   }
 
   private Endpoint acknowledging(String path, Acknowledgement.Type type) {

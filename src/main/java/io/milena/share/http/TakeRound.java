@@ -1,7 +1,11 @@
 package io.milena.share.http;
 
+import io.milena.broker.Stages;
 import io.milena.http.Client;
+import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
+import io.milena.http.transport.ResponseMemory;
+import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.AcquireLimits;
 import io.milena.share.relay.GroupTopic;
@@ -30,7 +34,7 @@ import org.apache.kafka.common.requests.ApiError;
 final class TakeRound {
 
   /** The total size of the jobs of one take. The first job may exceed it. */
-  private static final int BYTES_MAX = 1024 * 1024;
+  static final int BYTES_MAX = 1024 * 1024;
 
   private final ShareRelayApi relay;
   private final KafkaApis apis;
@@ -38,6 +42,7 @@ final class TakeRound {
   private final GroupTopic groupTopic;
   private final Uuid token = Uuid.randomUuid();
   private final String holder;
+  private final RecordsBody body;
   private final Map<Integer, List<Integer>> partitionsByLeader = new LinkedHashMap<>();
   private final Map<Integer, TakeResult> resultsByLeader = new LinkedHashMap<>();
   private AcquireLimits limits;
@@ -47,7 +52,13 @@ final class TakeRound {
    * @param apis the Kafka APIs as the worker
    */
   TakeRound(
-      ShareRelayApi relay, KafkaApis apis, Executor executor, GroupTopic groupTopic, int limit) {
+      ShareRelayApi relay,
+      KafkaApis apis,
+      Executor executor,
+      GroupTopic groupTopic,
+      int limit,
+      RecordsBody body) {
+    this.body = body;
     this.relay = relay;
     this.apis = apis;
     this.executor = executor;
@@ -90,8 +101,13 @@ final class TakeRound {
             client.clientAddress().getAddress());
     return relay
         .take(leader.getKey(), request)
+        .thenApply(this::hold)
         .exceptionally(failure -> {
-          giveBack(leader.getKey(), leader.getValue());
+          var _ = giveBack(leader.getKey(), leader.getValue());
+          if (failure.getCause() instanceof HttpFailure noMemory) {
+            var _ = giveBack();
+            throw noMemory;
+          }
           return TakeResult.failed(request.limits(), ApiError.fromThrowable(failure));
         })
         .thenComposeAsync(
@@ -104,6 +120,17 @@ final class TakeRound {
               return callNext(leaders);
             },
             executor);
+  }
+
+  /** Counts the batches of a response, or fails with 503 if there is no memory for them. */
+  private TakeResult hold(TakeResult result) {
+    long sizeBytes =
+        result.partitions().stream().mapToLong(each -> each.records().sizeInBytes()).sum();
+    if (sizeBytes > 0 && !ResponseMemory.hasRoomFor(sizeBytes)) {
+      throw HttpFailure.noResponseMemory();
+    }
+    body.hold(sizeBytes);
+    return result;
   }
 
   private void onError(ApiError latest) {
@@ -137,12 +164,18 @@ final class TakeRound {
   }
 
   /** Unlocks the jobs without counting an attempt, because the worker will not receive them. */
-  void giveBack() {
+  CompletionStage<?> giveBack() {
+    List<CompletableFuture<Void>> calls = new ArrayList<>();
     resultsByLeader.forEach((leader, result) ->
-        giveBack(leader, result.partitions().stream().map(TakeResult.Locked::partition).toList()));
+        calls.add(
+            giveBack(
+                leader, result.partitions().stream().map(TakeResult.Locked::partition).toList())));
+    return Stages.all(calls);
   }
 
-  private void giveBack(int leader, List<Integer> partitions) {
-    relay.giveBack(leader, new RelayRequest.GiveBack(groupTopic, partitions, holder));
+  private CompletableFuture<Void> giveBack(int leader, List<Integer> partitions) {
+    return relay
+        .giveBack(leader, new RelayRequest.GiveBack(groupTopic, partitions, holder))
+        .toCompletableFuture();
   }
 }

@@ -7,6 +7,10 @@ import java.util.function.IntPredicate;
 /**
  * Moves the records that wait for delivery between the states DELAYED, BLOCKED and READY, and
  * decides the order in which ready records are offered.
+ *
+ * <p>A key belongs to its record that is locked, being retried or has failed. If there is none, it
+ * belongs to the due record with the lowest offset. Apart from locks, this depends only on the log,
+ * the stored state and the time, so loading the state again does not change the order.
  */
 final class Backlog {
 
@@ -44,7 +48,7 @@ final class Backlog {
    * due, whereas a record that has been delivered before keeps its place during its backoff.
    */
   void add(int index, long dueAtMs, long nowMs) {
-    boolean isRetry = table.deliveryCount(index) > 0;
+    boolean isRetry = table.isStarted(index);
     if (dueAtMs > nowMs && !isRetry) {
       schedule(index, dueAtMs, nowMs);
     } else if (!takeKey(index)) {
@@ -81,20 +85,70 @@ final class Backlog {
       return true;
     }
     long offset = table.offset(index);
-    boolean isTaken = !hotKeys.holdBack(key, offset) && keys.takeOrWait(key, offset);
-    if (isTaken) {
-      table.mark(index, RecordTable.HOLDS_KEY);
+    boolean isStarted = table.isStarted(index);
+    if (!isStarted && hotKeys.holdBack(key, offset)) {
+      return false;
     }
-    return isTaken;
+    long holder = keys.takeOrWait(key, offset, isStarted);
+    if (holder != offset) {
+      if ((!isStarted && holder < offset) || !yieldKey(table.indexOf(holder))) {
+        return false;
+      }
+      // The previous holder preceded all other waiting records, so this record is the first.
+      keys.passOn(key);
+    }
+    table.mark(index, RecordTable.HOLDS_KEY);
+    return true;
+  }
+
+  /**
+   * Returns the holder of a key to the key's queue if it has not started, and reports whether it
+   * did.
+   */
+  private boolean yieldKey(int index) {
+    if (table.state(index) != RecordState.READY || table.isStarted(index)) {
+      return false;
+    }
+    table.unmark(index, RecordTable.HOLDS_KEY);
+    table.setState(index, RecordState.BLOCKED);
+    keys.takeOrWait(table.key(index), table.offset(index), false);
+    return true;
+  }
+
+  /**
+   * Schedules a record that was locked. Unless it has started, it competes for its key again,
+   * because an earlier record may have become due meanwhile.
+   */
+  void reschedule(int index, long dueAtMs, long nowMs) {
+    schedule(index, dueAtMs, nowMs);
+    if (table.has(index, RecordTable.HOLDS_KEY) && !table.isStarted(index)) {
+      if (!yieldKey(index)) {
+        table.unmark(index, RecordTable.HOLDS_KEY); // It is delayed.
+      }
+      passKeyOn(table.key(index), nowMs);
+    }
+  }
+
+  /** Ends the delays that records have requested with their headers, but not those of retries. */
+  void cancelDelays() {
+    delayed.removeIf(offset -> !table.isStarted(table.indexOf(offset)));
+    for (int index = table.first(); index >= 0; index = table.next(index)) {
+      if (table.state(index) == RecordState.DELAYED && !table.isStarted(index)) {
+        delayed.add(0, table.offset(index));
+      }
+    }
   }
 
   /** Removes a record whose completion is replicated, and unblocks the next one with its key. */
   void remove(int index, long nowMs) {
     long key = table.has(index, RecordTable.HOLDS_KEY) ? table.key(index) : 0;
     table.remove(index);
-    if (key == 0) {
-      return;
+    if (key != 0) {
+      passKeyOn(key, nowMs);
     }
+  }
+
+  private void passKeyOn(long key, long nowMs) {
     for (long offset = keys.passOn(key); offset >= 0; offset = keys.passOn(key)) {
       int next = table.indexOf(offset);
       if (next >= 0) {
@@ -148,7 +202,7 @@ final class Backlog {
     while (!due.isEmpty() || !fresh.isEmpty()) {
       OffsetQueue queue = fresh.isEmpty() || (isTurnOfDue && !due.isEmpty()) ? due : fresh;
       int index = table.indexOf(queue.peek());
-      // An entry is stale if its record was acquired by offerOldest.
+      // An entry is stale if its record was acquired by offerOldest, or has yielded its key.
       if (index >= 0 && table.state(index) == RecordState.READY) {
         if (!taker.test(index)) {
           return;

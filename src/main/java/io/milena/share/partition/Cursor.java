@@ -1,8 +1,11 @@
 package io.milena.share.partition;
 
+import io.milena.share.state.PackedRanges;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.StateRange;
-import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,13 +14,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class Cursor {
 
-  private static final int RANGE_BYTES = 56;
+  private static final PackedRanges NONE = PackedRanges.of(List.of());
 
-  private final ArrayDeque<StateRange> ahead;
+  private final long storedBytes;
+
+  /** The highest offset that is stored as retried or failed, or -1. */
+  private final long lastStartedOffset;
+
+  private PackedRanges stored;
+  private Iterator<StateRange> ahead;
+
+  /** The first stored range that the cursor has not passed. */
+  private @Nullable StateRange next;
+
   private long offset;
 
   Cursor(ShareState state) {
-    ahead = new ArrayDeque<>(state.ranges());
+    stored = PackedRanges.of(state.ranges());
+    storedBytes = stored.memoryBytes();
+    lastStartedOffset =
+        stored.stream()
+            .filter(range -> !range.state().isComplete())
+            .mapToLong(StateRange::lastOffset)
+            .max()
+            .orElse(-1);
+    ahead = stored.iterator();
+    passRange();
     moveTo(state.startOffset());
   }
 
@@ -34,36 +56,42 @@ final class Cursor {
       } else if (range.lastOffset() >= offset) {
         return;
       }
-      ahead.removeFirst();
+      passRange();
+    }
+  }
+
+  private void passRange() {
+    next = ahead.hasNext() ? ahead.next() : null;
+    if (next == null) {
+      stored = NONE;
+      ahead = Collections.emptyIterator();
     }
   }
 
   /** Returns the stored range of the record at the cursor, or null if it was never delivered. */
   @Nullable StateRange storedRange() {
-    StateRange range = ahead.peekFirst();
-    return range != null && range.firstOffset() <= offset ? range : null;
+    return next != null && next.firstOffset() <= offset ? next : null;
   }
 
   /** Returns whether the cursor has not yet passed everything that earlier leaders stored. */
   boolean isRestoring() {
-    return !ahead.isEmpty();
+    return next != null;
+  }
+
+  /** Returns whether the cursor has yet to reach a record that is being retried or has failed. */
+  boolean precedesStartedRecord() {
+    return offset <= lastStartedOffset;
   }
 
   /** Returns the number of incomplete offsets from the cursor to an exclusive end. */
   long incompleteBefore(long endOffset) {
     long count = Math.max(0, endOffset - offset);
-    for (StateRange range : ahead) {
-      if (range.firstOffset() >= endOffset) {
-        break;
-      }
-      if (range.state().isComplete()) {
-        count -= Math.min(range.lastOffset() + 1, endOffset) - range.firstOffset();
-      }
-    }
-    return count;
+    return count == 0 || next == null || endOffset <= next.firstOffset()
+        ? count
+        : count - (stored.completeBelow(endOffset) - stored.completeBelow(offset));
   }
 
   long memoryBytes() {
-    return (long) ahead.size() * RANGE_BYTES;
+    return isRestoring() ? storedBytes : 0;
   }
 }

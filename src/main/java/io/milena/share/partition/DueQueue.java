@@ -5,12 +5,15 @@ import java.util.function.LongPredicate;
 
 /**
  * The offsets of delayed records, ordered by due time and then by offset. It is a binary heap in
- * primitive arrays, which takes 16 bytes for each record.
+ * primitive arrays, which takes 16 bytes for each record. {@link KeyQueues} uses it with ranks
+ * instead of times.
  */
 final class DueQueue {
 
-  private long[] times = new long[0];
-  private long[] offsets = new long[0];
+  private static final long[] NONE = new long[0];
+
+  private long[] times = NONE;
+  private long[] offsets = NONE;
   private int size;
 
   void add(long dueAtMs, long offset) {
@@ -50,6 +53,10 @@ final class DueQueue {
       siftDown(index);
     }
     shrink();
+  }
+
+  int size() {
+    return size;
   }
 
   long memoryBytes() {

@@ -21,7 +21,8 @@ final class FailureMarks {
           FailureCause.TIMED_OUT,
           FailureCause.DISCONNECTED,
           FailureCause.EXPIRED,
-          FailureCause.INVALID_HEADER);
+          FailureCause.INVALID_HEADER,
+          FailureCause.TOO_LARGE);
 
   private FailureMarks() {}
 

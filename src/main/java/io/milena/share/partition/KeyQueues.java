@@ -6,6 +6,9 @@ import java.util.Map;
 /**
  * The keys that a record currently holds, each with the offsets of the records that wait for it.
  * Keys are 64-bit hashes. Two keys with the same hash share a queue, which costs only parallelism.
+ *
+ * <p>A queue does not depend on the order in which its records arrived, because the next leader
+ * cannot know that order. Started records come first, and otherwise the lowest offset does.
  */
 final class KeyQueues {
 
@@ -13,41 +16,56 @@ final class KeyQueues {
   private static final int KEY_BYTES = 112;
 
   /** The estimated size of a waiting offset, including unused capacity. */
-  private static final int OFFSET_BYTES = 16;
+  private static final int OFFSET_BYTES = 32;
 
-  private final Map<Long, OffsetQueue> waitingByKey = new HashMap<>();
+  private static final class Key {
+    final DueQueue waiting = new DueQueue();
+    long holder;
+
+    Key(long holder) {
+      this.holder = holder;
+    }
+  }
+
+  private final Map<Long, Key> byHash = new HashMap<>();
   private long waiting;
 
-  /** Takes a key for a record and returns true, or queues the record behind the key's holder. */
-  boolean takeOrWait(long key, long offset) {
-    OffsetQueue queue = waitingByKey.get(key);
-    if (queue == null) {
-      waitingByKey.put(key, new OffsetQueue());
-      return true;
+  /**
+   * Takes a key for a record if it is free, and otherwise queues the record.
+   *
+   * @param isStarted whether the record is being retried or has failed
+   * @return the offset of the record that holds the key now
+   */
+  long takeOrWait(long hash, long offset, boolean isStarted) {
+    Key key = byHash.get(hash);
+    if (key == null) {
+      byHash.put(hash, new Key(offset));
+      return offset;
     }
-    queue.add(offset);
+    key.waiting.add(isStarted ? 0 : 1, offset);
     waiting++;
-    return false;
+    return key.holder;
   }
 
   /** Passes a key on and returns the offset of its new holder, or frees it and returns -1. */
-  long passOn(long key) {
-    OffsetQueue queue = waitingByKey.get(key);
-    if (queue == null || queue.isEmpty()) {
-      waitingByKey.remove(key);
+  long passOn(long hash) {
+    Key key = byHash.get(hash);
+    if (key == null || key.waiting.size() == 0) {
+      byHash.remove(hash);
       return -1;
     }
     waiting--;
-    return queue.poll();
+    key.holder = key.waiting.poll();
+    return key.holder;
   }
 
   /** Returns the number of records that wait for a key. */
-  int waitingFor(long key) {
-    OffsetQueue queue = waitingByKey.get(key);
-    return queue == null ? 0 : queue.size();
+  int waitingFor(long hash) {
+    Key key = byHash.get(hash);
+    return key == null ? 0 : key.waiting.size();
   }
 
   long memoryBytes() {
-    return (long) waitingByKey.size() * KEY_BYTES + waiting * OFFSET_BYTES;
+    return (long) byHash.size() * KEY_BYTES + waiting * OFFSET_BYTES;
   }
 }

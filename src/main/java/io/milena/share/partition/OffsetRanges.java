@@ -58,6 +58,10 @@ final class OffsetRanges {
     return size;
   }
 
+  int rangeCount() {
+    return ends.size();
+  }
+
   long memoryBytes() {
     return (long) ends.size() * RANGE_BYTES;
   }

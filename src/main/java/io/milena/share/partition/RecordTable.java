@@ -1,6 +1,8 @@
 package io.milena.share.partition;
 
 import java.util.Arrays;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,9 @@ final class RecordTable {
 
   /** The flag of a record that has a range in the stored state. */
   private static final int STORED = 1 << 5;
+
+  static final int COMPLETED_RANGE_BYTES = 4;
+  private static final int STARTED_RANGE_BYTES = 8;
 
   private static final int STATE_MASK = 7;
   private static final RecordState[] STATES = RecordState.values();
@@ -226,6 +231,15 @@ final class RecordTable {
     flags[index] = (byte) (flags[index] | flag);
   }
 
+  void unmark(int index, int flag) {
+    flags[index] = (byte) (flags[index] & ~flag);
+  }
+
+  /** Returns whether the stored state shows that a record is being retried or has failed. */
+  boolean isStarted(int index) {
+    return has(index, STORED);
+  }
+
   /** Records that the stored state has a range for this record. */
   void markStored(int index) {
     stored += has(index, STORED) ? 0 : 1;
@@ -261,6 +275,18 @@ final class RecordTable {
     return expiries == null ? 0 : expiries[index];
   }
 
+  void setExpiresAtMs(int index, long expiresAtMs) {
+    expiries = set(expiries, index, expiresAtMs);
+  }
+
+  void clearExpiries() {
+    expiries = null;
+  }
+
+  boolean hasKeys() {
+    return keys != null;
+  }
+
   int size() {
     return size;
   }
@@ -274,14 +300,28 @@ final class RecordTable {
     return readyBytes;
   }
 
-  /** Returns an upper bound for the number of ranges that these records cause in the state. */
-  int ranges() {
-    return runs + stored;
+  /** Estimates the size of the packed ranges that these records cause in the stored state. */
+  long stateBytes() {
+    return (long) COMPLETED_RANGE_BYTES * runs + (long) STARTED_RANGE_BYTES * stored;
   }
 
   long memoryBytes() {
     return offsets.length * (19L + (keys == null ? 0 : 8) + (expiries == null ? 0 : 8))
         + deferred.memoryBytes();
+  }
+
+  /** Returns the state and the delivery count of each incomplete record, by offset. */
+  SortedMap<Long, String> describe() {
+    SortedMap<Long, String> states = new TreeMap<>();
+    for (int index = first(); index >= 0; index = next(index)) {
+      states.put(offset(index), state(index) + "/" + deliveryCount(index));
+    }
+    for (long offset = deferred.firstPresent(0);
+        offset < Long.MAX_VALUE;
+        offset = deferred.firstPresent(offset + 1)) {
+      states.put(offset, RecordState.BLOCKED + "/0");
+    }
+    return states;
   }
 
   /** Frees memory if most of the table is unused. */

@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -43,20 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharePartition {
 
-  /**
-   * Limits on the size of the state.
-   *
-   * @param readAheadRanges the number of stored ranges at which the cursor stops
-   * @param deliveryRanges the number of stored ranges at which only the oldest records are
-   *     delivered, because completing any other could add a range
-   * @param keyQueue the number of records that wait in memory for one key, at least 1
-   */
-  public record Limits(int readAheadRanges, int deliveryRanges, int keyQueue) {
-
-    /** The limits of a node. The margin covers the records that are locked at the time. */
-    public static final Limits DEFAULT = new Limits(40_000, ShareState.RANGES_MAX / 4 * 3, 64);
-  }
-
   private final RecordTable table = new RecordTable();
   private final Locks locks = new Locks(table);
   private final StateChanges changes = new StateChanges();
@@ -65,10 +52,14 @@ public final class SharePartition {
   private final Backlog backlog;
   private final Cursor cursor;
   private final Lease lease;
-  private final Limits bounds;
+
   private final SkipCounts skippedBeforeLoad;
   private final ShareGroupConfig initialConfig;
   private ShareGroupConfig config;
+  private StateLimits bounds;
+
+  /** The exclusive end of the records that must pass {@link #recheck} when they are acquired. */
+  private long recheckEndOffset;
 
   /** Whether the current settings would treat the records behind the cursor differently. */
   private boolean isOutdated;
@@ -89,7 +80,7 @@ public final class SharePartition {
    * @param requestedAt the time at which the state was requested
    */
   public SharePartition(
-      ShareState state, ShareGroupConfig config, Limits bounds, Moment requestedAt) {
+      ShareState state, ShareGroupConfig config, StateLimits bounds, Moment requestedAt) {
     this.backlog = new Backlog(table, bounds.keyQueue());
     this.cursor = new Cursor(state);
     this.initialConfig = config;
@@ -99,14 +90,29 @@ public final class SharePartition {
     this.lease = new Lease(requestedAt);
   }
 
-  /** Applies new settings. Existing locks and due times do not change. */
+  /** Applies new limits on the size of the stored state. */
+  public void setLimits(StateLimits limits) {
+    bounds = limits;
+  }
+
+  /** Applies new settings. Existing locks and backoffs do not change. */
   public void configure(ShareGroupConfig config) {
+    ShareGroupConfig previous = this.config;
     this.config = config;
+    if (config.isDelayEnabled() != previous.isDelayEnabled()
+        || config.isExpiryEnabled() != previous.isExpiryEnabled()
+        || !config.filter().equals(previous.filter())) {
+      recheckEndOffset = cursor.offset();
+    }
+    if (previous.isDelayEnabled() && !config.isDelayEnabled()) {
+      backlog.cancelDelays();
+    }
+    if (previous.isExpiryEnabled() && !config.isExpiryEnabled()) {
+      table.clearExpiries();
+    }
     isOutdated =
         config.isolationLevel() != initialConfig.isolationLevel()
-            || config.isOrderedByKey() != initialConfig.isOrderedByKey()
-            || config.isDelayEnabled() != initialConfig.isDelayEnabled()
-            || config.isExpiryEnabled() != initialConfig.isExpiryEnabled();
+            || config.isOrderedByKey() != initialConfig.isOrderedByKey();
     if (!config.blocksKeyOnFailure()) {
       unblockKeys();
     }
@@ -135,9 +141,21 @@ public final class SharePartition {
 
   /** Returns how many more records should be read for a request of this size, which may be 0. */
   public int needsRecords(int requested) {
+    if (isFindingKeyHolders() && !isOutdated) {
+      return requested;
+    }
     return pauseReason() == PauseReason.NONE
         ? Math.max(0, Math.min(requested, freeLocks()) - backlog.freshCount())
         : 0;
+  }
+
+  /**
+   * Returns whether a record beyond the cursor may hold the key of a record that appears to be
+   * ready. Nothing is delivered meanwhile, so no limit stops the cursor: an earlier leader has read
+   * this far.
+   */
+  private boolean isFindingKeyHolders() {
+    return cursor.precedesStartedRecord() && table.hasKeys();
   }
 
   /**
@@ -163,13 +181,24 @@ public final class SharePartition {
     }
   }
 
-  /** Completes a record that is not meant for this group. */
-  public void onFiltered(long offset) {
+  /**
+   * Completes a record that is not meant for this group.
+   *
+   * @return false if the record was started under an earlier filter, and must be passed to {@link
+   *     #onRecord}, because it may still need a dead letter or block its key
+   */
+  public boolean onFiltered(long offset) {
     onCompactedUpTo(offset);
-    if (offset == cursor.offset()) {
-      totals.filtered++;
-      skipTo(offset + 1);
+    if (offset != cursor.offset()) {
+      return true;
     }
+    if (cursor.storedRange() != null) {
+      recheckEndOffset = offset + 1;
+      return false;
+    }
+    totals.filtered++;
+    skipTo(offset + 1);
+    return true;
   }
 
   /** Adds the next record of the log. A record below the cursor is ignored. */
@@ -182,10 +211,7 @@ public final class SharePartition {
     StateRange stored = cursor.storedRange();
     cursor.moveTo(offset + 1);
     boolean waitsOnlyForKey =
-        terms.key() != 0
-            && stored == null
-            && terms.problem().isEmpty()
-            && terms.dueAtMs() <= now.wallClockMs();
+        terms.key() != 0 && stored == null && terms.dueAtMs() <= now.wallClockMs();
     if (waitsOnlyForKey && backlog.hotKeys().defer(terms.key(), offset)) {
       table.defer(offset);
       return;
@@ -204,22 +230,32 @@ public final class SharePartition {
       table.markStored(index);
       table.setDeliveryCount(index, stored.deliveryCount());
     }
-    if (!terms.problem().isEmpty()) {
-      fail(index, FailureCause.INVALID_HEADER, terms.problem(), "");
-    } else if (stored != null && stored.state() == DeliveryState.ARCHIVING) {
-      restoreFailed(index, stored.dueAtMs());
+    boolean hasProblem = !terms.problem().isEmpty();
+    boolean hasFailed = stored != null && stored.state() == DeliveryState.ARCHIVING;
+    if (terms.key() != 0 && (hasProblem || hasFailed)) {
+      // The record fails only in its turn, so that it blocks the later records of its key and no
+      // earlier ones. An operator may also retry it after changing the settings.
+      recheckEndOffset = Math.max(recheckEndOffset, table.offset(index) + 1);
+    }
+    if (stored != null && hasFailed) {
+      restoreFailed(
+          index,
+          stored.dueAtMs(),
+          hasProblem ? terms.problem() : "The details were lost when the leader changed.");
+    } else if (hasProblem && terms.key() == 0) {
+      fail(index, terms.cause(), terms.problem(), "");
     } else {
       long dueAtMs = Math.max(terms.dueAtMs(), stored == null ? 0 : stored.dueAtMs());
       backlog.add(index, dueAtMs, now.wallClockMs());
     }
   }
 
-  private void restoreFailed(int index, long mark) {
+  private void restoreFailed(int index, long mark, String message) {
     backlog.takeKey(index);
     if (mark == FailureMarks.HELD) {
       holdOrComplete(index);
     } else {
-      fail(index, FailureMarks.causeOf(mark), "The details were lost when the leader changed.", "");
+      fail(index, FailureMarks.causeOf(mark), message, "");
     }
   }
 
@@ -252,12 +288,7 @@ public final class SharePartition {
                 null,
                 terms,
                 now);
-    if (terms.problem().isEmpty()) {
-      hotKeys.refill(
-          terms.key(), offset, restore, held -> backlog.release(held, now.wallClockMs()));
-    } else {
-      restore.run(); // A limit for delays has been lowered since the first read.
-    }
+    hotKeys.refill(terms.key(), offset, restore, held -> backlog.release(held, now.wallClockMs()));
   }
 
   /**
@@ -334,13 +365,13 @@ public final class SharePartition {
   /** Locks ready records. It locks none while the lease has to be renewed by a write. */
   public Acquisition acquire(LockOwner owner, AcquireLimits limits, Moment now) {
     advance(now);
-    if (isOutdated || table.count(RecordState.READY) == 0 || !lease.checkOrRenew(now)) {
+    if (isOutdated || !hasReadyRecords() || !lease.checkOrRenew(now)) {
       return new Acquisition(List.of(), limits);
     }
     Selection selection = new Selection(table, config, limits, freeLocks());
     Lock lock = locks.create(owner, now.monotonicMs(), now, config.recordLockDurationMs());
     IntPredicate taker = index -> take(index, selection, lock, now);
-    if (table.ranges() < bounds.deliveryRanges()) {
+    if (table.stateBytes() < bounds.deliveryBytes()) {
       backlog.offerReady(taker);
     } else {
       backlog.offerOldest(config.partitionMaxRecordLocks(), taker);
@@ -350,8 +381,7 @@ public final class SharePartition {
 
   private boolean take(int index, Selection selection, Lock lock, Moment now) {
     if (hasExpired(index, now)) {
-      totals.expired++;
-      fail(index, FailureCause.EXPIRED, "The record expired before it was processed.", "");
+      expire(index);
       return true;
     }
     if (!selection.offer(index)) {
@@ -361,6 +391,41 @@ public final class SharePartition {
     table.setDeliveryCount(index, table.deliveryCount(index) + 1);
     locks.lock(index, lock);
     return true;
+  }
+
+  private void expire(int index) {
+    totals.expired++;
+    fail(index, FailureCause.EXPIRED, "The record expired before it was processed.", "");
+  }
+
+  /** Returns whether an acquired record must be tested against the filter and {@link #recheck}. */
+  public boolean needsRecheck(long offset) {
+    return offset < recheckEndOffset;
+  }
+
+  /**
+   * Applies the current terms to a record that was just acquired. New settings thereby reach the
+   * records behind the cursor without a pause, and without dropping any locks.
+   *
+   * @return false if the record has failed or is delayed, and must not be sent
+   */
+  public boolean recheck(long offset, DeliveryTerms terms, Moment now) {
+    int index = table.indexOf(offset);
+    table.setExpiresAtMs(index, terms.expiresAtMs());
+    boolean isDue = terms.dueAtMs() <= now.wallClockMs();
+    if (terms.problem().isEmpty() && isDue && !hasExpired(index, now)) {
+      return true;
+    }
+    totals.delivered--;
+    undoAttempt(index);
+    if (!terms.problem().isEmpty()) {
+      fail(index, terms.cause(), terms.problem(), "");
+    } else if (isDue) {
+      expire(index);
+    } else {
+      reschedule(index, terms.dueAtMs(), now);
+    }
+    return false;
   }
 
   private boolean hasExpired(int index, Moment now) {
@@ -505,9 +570,13 @@ public final class SharePartition {
   }
 
   private void giveBack(int index, Moment now) {
+    undoAttempt(index);
+    reschedule(index, 0, now);
+  }
+
+  private void undoAttempt(int index) {
     locks.unlock(index);
     table.setDeliveryCount(index, table.deliveryCount(index) - 1);
-    reschedule(index, 0, now);
   }
 
   /** Ends a failed attempt. */
@@ -536,7 +605,7 @@ public final class SharePartition {
       complete(index);
       reportLost(offset, offset, 1);
     } else {
-      backlog.schedule(index, dueAtMs, now.wallClockMs());
+      backlog.reschedule(index, dueAtMs, now.wallClockMs());
     }
   }
 
@@ -617,7 +686,7 @@ public final class SharePartition {
       }
       table.setDeliveryCount(index, 0);
       store(index, DeliveryState.AVAILABLE, 0);
-      // After a leader change, the record may be queued behind a delayed one that has become due.
+      // A key can have several started records if they were delivered without key order.
       table.setState(index, RecordState.BLOCKED);
       if (table.has(index, RecordTable.HOLDS_KEY)) {
         backlog.schedule(index, 0, now.wallClockMs());
@@ -706,17 +775,18 @@ public final class SharePartition {
       return PauseReason.LOCK_LIMIT;
     }
     // A partition without many parked records continues, whatever other groups have used.
-    if (isMemoryExhausted && table.size() >= 2 * config.partitionMaxRecordLocks()) {
+    if (isMemoryExhausted
+        && table.size() + table.deferred().rangeCount() >= 2 * config.partitionMaxRecordLocks()) {
       return PauseReason.MEMORY_LIMIT;
     }
-    return table.ranges() >= bounds.readAheadRanges() && !cursor.isRestoring()
+    return table.stateBytes() >= bounds.readAheadBytes() && !cursor.isRestoring()
         ? PauseReason.RANGE_LIMIT
         : PauseReason.NONE;
   }
 
   /** Returns whether a record is waiting for a consumer. */
   public boolean hasReadyRecords() {
-    return table.count(RecordState.READY) > 0;
+    return table.count(RecordState.READY) > 0 && !isFindingKeyHolders();
   }
 
   /** Returns the size of the records that are waiting for a consumer. */
@@ -759,6 +829,11 @@ public final class SharePartition {
             Math.min(Integer.MAX_VALUE, table.count(RecordState.BLOCKED) + table.deferred().size()),
         table.count(RecordState.FAILED),
         table.count(RecordState.HELD));
+  }
+
+  /** Describes the records behind the cursor, so that a simulation can compare two leaders. */
+  SortedMap<Long, String> describeRecords() {
+    return table.describe();
   }
 
   /** Returns the totals since this object was created. */

@@ -5,11 +5,14 @@ import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
 import io.milena.share.LockOwner;
 import io.milena.share.actor.Delivery;
+import io.milena.share.actor.UncommittedRecords;
 import io.milena.share.actor.Waiter;
 import io.milena.storage.segment.RegionReader;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -146,14 +149,16 @@ final class LeaderTake implements Waiter {
 
   private void add(SharePartitionKey key, Replica replica, Delivery delivery) {
     MemoryRecords records;
+    Map<Long, String> transactions;
     try {
       records = RegionReader.inMemory(delivery.records());
-    } catch (UncheckedIOException failure) {
+      transactions = UncommittedRecords.find(replica.view(), delivery.ranges());
+    } catch (IOException | UncheckedIOException failure) {
       environment.partitions().release(key, owner.id(), null);
       error = new ApiError(Errors.KAFKA_STORAGE_ERROR, replica.partition() + ": " + failure);
       return;
     }
-    locked.add(new TakeResult.Locked(key.partition(), delivery.ranges(), records));
+    locked.add(new TakeResult.Locked(key.partition(), delivery.ranges(), records, transactions));
     limits = delivery.remaining();
     replica.served().read(records.sizeInBytes());
     environment
@@ -175,6 +180,11 @@ final class LeaderTake implements Waiter {
   @Override
   public boolean isWaiting() {
     return isWaiting && environment.clock().monotonicNanos() - watchEndNanos < 0;
+  }
+
+  @Override
+  public boolean decompresses() {
+    return true;
   }
 
   @Override

@@ -10,7 +10,9 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
@@ -18,11 +20,13 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * The bodies of the inter-node API SHARE_RELAY, in the encoding of {@link BytesWriter}. A request
- * has a type, followed by the fields of its {@link RelayRequest}.
+ * has a type, followed by the fields of its {@link RelayRequest}. Version 1 adds the states of
+ * transactions to the response to a take.
  */
 final class RelayFrames {
 
-  static final short VERSION = 0;
+  static final short VERSION_MIN = 0;
+  static final short VERSION_MAX = 1;
 
   private static final int TAKE = 0;
   private static final int ACKNOWLEDGE = 1;
@@ -92,7 +96,7 @@ final class RelayFrames {
     });
   }
 
-  static byte[] encode(TakeResult result) {
+  static byte[] encode(TakeResult result, short version) {
     BytesWriter out = new BytesWriter();
     out.list(
         result.partitions(),
@@ -100,6 +104,14 @@ final class RelayFrames {
           out.number(locked.partition());
           out.list(locked.ranges(), range -> write(out, range));
           out.bytes(Utils.toArray(locked.records().buffer()));
+          if (version >= 1) {
+            out.list(
+                List.copyOf(locked.transactions().entrySet()),
+                each -> {
+                  out.number(each.getKey());
+                  out.string(each.getValue());
+                });
+          }
         });
     write(out, result.remaining());
     out.number(result.lockDurationMs());
@@ -107,10 +119,10 @@ final class RelayFrames {
     return out.toByteArray();
   }
 
-  static TakeResult decodeTakeResult(byte[] body) {
+  static TakeResult decodeTakeResult(byte[] body, short version) {
     BytesReader in = new BytesReader(body, "The JOBS response");
-    return in.readFully(
-        () -> new TakeResult(in.list(() -> locked(in)), limits(in), in.int32(), error(in)));
+    return in.readFully(() ->
+        new TakeResult(in.list(() -> locked(in, version)), limits(in), in.int32(), error(in)));
   }
 
   static byte[] encode(List<ApiError> errors) {
@@ -185,11 +197,15 @@ final class RelayFrames {
     out.number(range.deliveryCount());
   }
 
-  private static TakeResult.Locked locked(BytesReader in) {
+  private static TakeResult.Locked locked(BytesReader in, short version) {
     return new TakeResult.Locked(
         in.int32(),
         in.list(() -> new AcquiredRange(in.number(), in.number(), in.int32())),
-        MemoryRecords.readableRecords(ByteBuffer.wrap(in.bytes())));
+        MemoryRecords.readableRecords(ByteBuffer.wrap(in.bytes())),
+        version >= 1
+            ? in.list(() -> Map.entry(in.number(), in.string())).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue))
+            : Map.of());
   }
 
   private static void write(BytesWriter out, ApiError error) {

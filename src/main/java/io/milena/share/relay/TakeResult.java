@@ -3,6 +3,7 @@ package io.milena.share.relay;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 
@@ -22,8 +23,13 @@ public record TakeResult(
    *
    * @param ranges the locked offsets in ascending order
    * @param records batches that contain every locked record, and possibly others
+   * @param transactions "aborted" or "pending" by offset, for the records that are not committed
    */
-  public record Locked(int partition, List<AcquiredRange> ranges, MemoryRecords records) {}
+  public record Locked(
+      int partition,
+      List<AcquiredRange> ranges,
+      MemoryRecords records,
+      Map<Long, String> transactions) {}
 
   /** Returns a result without jobs. */
   public static TakeResult failed(AcquireLimits limits, ApiError error) {

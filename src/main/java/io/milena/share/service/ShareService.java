@@ -31,6 +31,7 @@ import io.milena.share.http.RequestEndpoint;
 import io.milena.share.http.ResendEndpoint;
 import io.milena.share.http.ShareEndpoints;
 import io.milena.share.http.ShareGroupCollector;
+import io.milena.share.partition.StateLimits;
 import io.milena.share.relay.RelayEnvironment;
 import io.milena.share.relay.ShareRelayApi;
 import io.milena.share.state.ShareStateKind;
@@ -78,6 +79,10 @@ public final class ShareService implements Feature.Service {
                     node.peers(),
                     node.authorizer(),
                     node.clock()),
+                () ->
+                    ShareStateKind.packsRanges(node.metadata().image())
+                        ? StateLimits.PACKED
+                        : StateLimits.PLAIN,
                 Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 node.clock()));
     status = new ShareStatusApi(nodeId, node.lookup(), node.replicas(), partitions, node.peers());

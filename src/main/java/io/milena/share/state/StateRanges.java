@@ -18,7 +18,7 @@ final class StateRanges {
 
   private static final int PLAIN_RANGES_MAX = 4096;
 
-  /** The ranges that are not packed. No block lies between two of them. */
+  /** The ranges that are not packed. No block is between two of them. */
   private final List<StateRange> ranges = new ArrayList<>(1);
 
   /** The other ranges, by the first offset of each block. */

@@ -46,8 +46,6 @@ public final class CompressedBatches {
 
   private static final int MALFORMED = -1;
 
-  public static final int RECORD_BYTES_MAX = 64 << 20;
-
   private static final int SCRATCH_BYTES = 32 << 10;
 
   /** The decompression buffers of each appending thread. There are only a few such threads. */

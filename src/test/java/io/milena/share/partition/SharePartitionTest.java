@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SharePartitionTest {
 
@@ -280,13 +282,83 @@ class SharePartitionTest {
         .containsExactly(FailureCause.REJECTED, FailureCause.DISCONNECTED);
   }
 
+  @Test
+  void blockedKeyHoldsBackAnEarlierDelayedJobAfterAReload() {
+    Map<String, String> settings = Map.of("share.order", "key", "share.order.on.failure", "block");
+    DeliveryTerms delayed = new DeliveryTerms(7, 150, 0, "");
+    partition = create(settings);
+    read(1, delayed);
+    read(2, new DeliveryTerms(7, 0, 0, ""));
+    finish(acquire(3), Type.REJECT);
+    partition.onDeadLettered(1);
+
+    now = new Moment(0, 170);
+    partition = create(settings, new ShareState(0, 0, List.of(write().ranges().getLast())));
+    read(1, delayed);
+    assertThat(acquire(1)).isEmpty();
+    assertThat(partition.needsRecords(1)).isPositive();
+    read(2, new DeliveryTerms(7, 0, 0, ""));
+    assertThat(acquire(3)).isEmpty();
+
+    partition.unblockKeys();
+    write();
+    assertThat(acquire(3)).containsExactly(new AcquiredRange(0, 0, 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 150, 250})
+  void dueJobsOfAKeyRunInLogOrderWheneverTheyWereRead(long readAtMs) {
+    now = new Moment(0, readAtMs);
+    read(1, new DeliveryTerms(7, 200, 0, ""));
+    read(1, new DeliveryTerms(7, 100, 0, ""));
+
+    now = new Moment(0, 250);
+    assertThat(acquire(2)).containsExactly(new AcquiredRange(0, 0, 1));
+  }
+
+  @Test
+  void disablingDelaysAndExpiryAppliesToWaitingJobsButNotToBackoffs() {
+    partition =
+        create(
+            Map.of(
+                "share.delay.enable",
+                "true",
+                "share.expiry.enable",
+                "true",
+                "share.retry.backoff.ms",
+                "500"));
+    read(1, DeliveryTerms.NONE);
+    read(1, new DeliveryTerms(0, 500, 1, ""));
+    finish(acquire(2), Type.RELEASE);
+
+    now = new Moment(0, 2);
+    partition.configure(EffectiveGroupConfig.DEFAULT.share());
+
+    assertThat(partition.needsReload()).isFalse();
+    assertThat(acquire(2)).containsExactly(new AcquiredRange(1, 1, 1));
+  }
+
+  @Test
+  void newFilterDoesNotUnblockAKeyAfterAReload() {
+    StateRange held = new StateRange(0, 0, DeliveryState.ARCHIVING, 1, FailureMarks.HELD);
+    partition =
+        create(
+            Map.of("share.order", "key", "share.order.on.failure", "block"),
+            new ShareState(0, 0, List.of(held)));
+
+    assertThat(partition.onFiltered(0)).isFalse();
+    read(2, new DeliveryTerms(7, 0, 0, ""));
+
+    assertThat(acquire(2)).isEmpty();
+  }
+
   private SharePartition create(Map<String, String> settings) {
     return create(settings, new ShareState(0, 0, List.of()));
   }
 
   private SharePartition create(Map<String, String> settings, ShareState state) {
     return new SharePartition(
-        state, EffectiveGroupConfig.of(settings).share(), SharePartition.Limits.DEFAULT, now);
+        state, EffectiveGroupConfig.of(settings).share(), StateLimits.PACKED, now);
   }
 
   /** Reads records from a log with batches of 10. */

@@ -14,6 +14,7 @@ import io.milena.share.DeliveryTerms;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
+import io.milena.share.Unblock;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.StateRange;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a share-partition in virtual time, with dying consumers, leader changes, late and lost
  * writes, hot keys, a failing dead-letter topic and retention, and checks it against a model of
- * each record.
+ * each record. At random points, it also checks that the stored state and the log rebuild the state
+ * in memory.
  */
 final class ShareSimulation {
 
@@ -43,7 +45,8 @@ final class ShareSimulation {
     EXPIRES_LOCKS_EARLY,
     DROPS_DEAD_LETTERS,
     REREAD_MISSES_RECORDS,
-    SUCCESSOR_IGNORES_LEASE
+    SUCCESSOR_IGNORES_LEASE,
+    STORE_DROPS_DELIVERY_COUNTS
   }
 
   private static final int LOCK_MS = 15_000;
@@ -55,6 +58,7 @@ final class ShareSimulation {
     @Nullable String owner;
     long lockEndMs;
     long notBeforeMs;
+    boolean wasDelivered;
     boolean isAccepted;
     boolean isConfirmed;
     boolean isDeadLettered;
@@ -69,7 +73,7 @@ final class ShareSimulation {
   private final Random random;
   private final Bug bug;
   private final ShareGroupConfig config;
-  private final SharePartition.Limits limits;
+  private final StateLimits limits;
   private final List<Job> log = new ArrayList<>();
   private final TreeMap<Long, StateRange> stored = new TreeMap<>();
   private long storedStart;
@@ -99,12 +103,13 @@ final class ShareSimulation {
     settings.put("share.partition.max.record.locks", "100");
     settings.put("share.delivery.count.limit", Integer.toString(2 + random.nextInt(5)));
     settings.put("share.retry.backoff.ms", Integer.toString(random.nextInt(2) * 500));
+    settings.put("share.order.on.failure", random.nextBoolean() ? "block" : "continue");
     this.config = EffectiveGroupConfig.of(settings).share();
     int keyQueue = 1 + random.nextInt(8);
     this.limits =
         random.nextBoolean()
-            ? new SharePartition.Limits(40_000, 300_000, keyQueue)
-            : new SharePartition.Limits(10, 15, keyQueue);
+            ? new StateLimits(40_000, 300_000, keyQueue)
+            : new StateLimits(60, 90, keyQueue);
     this.leader = load();
   }
 
@@ -121,6 +126,10 @@ final class ShareSimulation {
         acknowledge(owner, Type.values()[Math.max(0, random.nextInt(8) - 4)]);
       } else if (action < 160) {
         replicate();
+      } else if (action < 162) {
+        compareWithReload();
+      } else if (action < 164) {
+        unblock();
       } else if (action < 170) {
         writeDeadLetters();
       } else if (action < 193) {
@@ -142,6 +151,7 @@ final class ShareSimulation {
     for (int round = 0; round < 5_000 && storedStart < log.size(); round++) {
       fetch("last");
       acknowledge("last", Type.ACCEPT);
+      leader.unblockKeys();
       writeDeadLetters();
       beginWrite();
       replicate();
@@ -160,7 +170,10 @@ final class ShareSimulation {
       long dueAtMs = random.nextInt(5) == 0 ? nowMs + random.nextInt(20_000) : 0;
       long expiresAtMs = random.nextInt(20) == 0 ? nowMs + random.nextInt(5_000) : 0;
       String problem = random.nextInt(50) == 0 ? "invalid" : "";
-      DeliveryTerms terms = new DeliveryTerms(random.nextInt(8), dueAtMs, expiresAtMs, problem);
+      DeliveryTerms terms =
+          problem.isEmpty()
+              ? new DeliveryTerms(random.nextInt(8), dueAtMs, expiresAtMs, "")
+              : new DeliveryTerms(random.nextInt(8), 0, 0, problem);
       log.add(new Job(terms, random.nextInt(12) == 0));
     }
   }
@@ -170,13 +183,7 @@ final class ShareSimulation {
     leader.onLogStart(logStart);
     reread();
     while (leader.needsRecords(requested) > 0 && leader.cursor() < log.size()) {
-      int offset = (int) leader.cursor();
-      Job job = log.get(offset);
-      if (job.isGap) {
-        leader.skipTo(offset + 1);
-      } else {
-        leader.onRecord(offset, 100, offset % 3 == 0, termsOf(job), now());
-      }
+      readNext(leader);
     }
     if (bug == Bug.EXPIRES_LOCKS_EARLY) {
       leader.advance(new Moment(nowMs + LOCK_MS / 2, nowMs));
@@ -185,8 +192,78 @@ final class ShareSimulation {
     for (AcquiredRange range : leader.acquire(new LockOwner(owner, ""), wanted, now()).ranges()) {
       assertThat(range.deliveryCount()).isBetween(1, config.deliveryCountLimit());
       for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
-        onDelivered((int) offset, owner);
+        if (!leader.needsRecheck(offset)
+            || leader.recheck(offset, termsOf(log.get((int) offset)), now())) {
+          onDelivered((int) offset, owner);
+        }
       }
+    }
+  }
+
+  private void readNext(SharePartition partition) {
+    int offset = (int) partition.cursor();
+    Job job = log.get(offset);
+    if (job.isGap) {
+      partition.skipTo(offset + 1);
+    } else {
+      partition.onRecord(offset, 100, offset % 3 == 0, termsOf(job), now());
+    }
+  }
+
+  /** Skips or retries the failed record of a blocked key. */
+  private void unblock() {
+    leader.onLogStart(logStart);
+    for (long offset : leader.status(log.size(), "").heldOffsets()) {
+      Job job = log.get((int) offset);
+      boolean retries = random.nextBoolean();
+      settle();
+      if (leader.unblock(new Unblock(null, offset, retries), now()) >= 0 && retries) {
+        job.isConfirmed = false;
+        job.notBeforeMs = 0;
+      }
+    }
+  }
+
+  /** Replicates all changes. */
+  private void settle() {
+    do {
+      replicate();
+      beginWrite();
+    } while (inFlight != null);
+  }
+
+  /**
+   * Checks that a new leader would have the same state. Locks are not stored, so they end first.
+   */
+  private void compareWithReload() {
+    if (bug != Bug.NONE && bug != Bug.STORE_DROPS_DELIVERY_COUNTS) {
+      return; // The other checks must find the other bugs.
+    }
+    for (Job job : log) {
+      if (job.owner != null) {
+        leader.releaseAll(job.owner, null, now());
+        job.owner = null;
+      }
+    }
+    leader.onLogStart(logStart);
+    leader.advance(now());
+    do {
+      reread();
+      settle();
+    } while (leader.nextReread(now()) >= 0);
+
+    SharePartition copy = new SharePartition(storedState(), config, limits, now());
+    copy.onLogStart(logStart);
+    while (copy.cursor() < leader.cursor()) {
+      readNext(copy);
+    }
+    // A failed record that retention has deleted keeps its key only until its dead letter is
+    // written.
+    if (leader.startOffset() >= logStart) {
+      assertThat(copy.describeRecords())
+          .as("the reloaded state")
+          .isEqualTo(leader.describeRecords());
+      assertThat(copy.delayUntilNextEventMs(now())).isEqualTo(leader.delayUntilNextEventMs(now()));
     }
   }
 
@@ -243,12 +320,16 @@ final class ShareSimulation {
     for (int other = logStart; other < log.size() && job.terms.key() != 0; other++) {
       Job sibling = log.get(other);
       if (sibling.terms.key() == job.terms.key() && !sibling.isGap) {
+        boolean hasStarted = stored.containsKey((long) other) && other != offset;
+        // A retry keeps its key, even if an earlier record has become due since the first attempt.
         boolean mustPrecede =
-            other < offset && sibling.terms.dueAtMs() == 0 && sibling.terms.problem().isEmpty();
+            hasStarted
+                || (other < offset && sibling.terms.dueAtMs() <= (job.wasDelivered ? 0 : nowMs));
         check(!isLocked(sibling) && (!mustPrecede || isStoredComplete(other)), "overtook", offset);
       }
     }
     job.owner = owner;
+    job.wasDelivered = true;
     job.lockEndMs = nowMs + LOCK_MS;
   }
 
@@ -327,7 +408,13 @@ final class ShareSimulation {
       long dueAtMs = bug == Bug.STORE_DROPS_DUE_TIMES ? 0 : range.dueAtMs();
       for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
         stored.put(
-            offset, new StateRange(offset, offset, range.state(), range.deliveryCount(), dueAtMs));
+            offset,
+            new StateRange(
+                offset,
+                offset,
+                range.state(),
+                bug == Bug.STORE_DROPS_DELIVERY_COUNTS ? 0 : range.deliveryCount(),
+                dueAtMs));
       }
     }
     stored.headMap(storedStart).clear();
@@ -355,8 +442,11 @@ final class ShareSimulation {
 
   private SharePartition load() {
     lastCallMs = nowMs;
-    ShareState state = new ShareState(0, storedStart, List.copyOf(stored.values()));
-    return new SharePartition(state, config, limits, now());
+    return new SharePartition(storedState(), config, limits, now());
+  }
+
+  private ShareState storedState() {
+    return new ShareState(0, storedStart, List.copyOf(stored.values()));
   }
 
   private Moment now() {

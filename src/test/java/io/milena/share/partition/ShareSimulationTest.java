@@ -26,6 +26,7 @@ class ShareSimulationTest {
     "CONFIRMS_BEFORE_REPLICATION, after its acknowledgement",
     "STORE_DROPS_DUE_TIMES, delivered early",
     "STORE_SKIPS_A_RECORD, was lost",
+    "STORE_DROPS_DELIVERY_COUNTS, the reloaded state",
     "IGNORES_KEYS, overtook",
     "IGNORES_DELAYS, delivered early",
     "EXPIRES_LOCKS_EARLY, two locks",

@@ -11,7 +11,8 @@ public enum PauseReason {
           + " for share groups. Let them complete, or give the node more heap."),
   RANGE_LIMIT(
       "New records are not read, because too many incomplete records lie between completed ones."
-          + " Let them complete, add partitions, or use a separate topic for delayed records."),
+          + " Let them complete, add partitions, or raise milena.formats.version if it is below"
+          + " 9."),
   ORDER_CHANGE(
       "The group's settings have changed. To keep the order of keys, delivery resumes when the"
           + " records that are locked have been acknowledged or their locks have expired.");

@@ -1,0 +1,260 @@
+package io.milena.http;
+
+import static io.milena.http.TestWorker.values;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.node.Await;
+import io.milena.node.TestNode;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how the settings of a queue and the headers of its jobs affect delivery. */
+@Timeout(180)
+class QueueRulesTest {
+
+  private static final String EXPIRY = "share.expiry.enable";
+  private static final String DELAY = "share.delay.enable";
+  private static final String DLQ = "errors.deadletterqueue.topic.name";
+
+  @TempDir static Path data;
+  private static TestNode node;
+  private static HttpClients http;
+  private static Admin admin;
+  private static KafkaProducer<String, String> producer;
+
+  @BeforeAll
+  static void start() {
+    node =
+        TestNode.start(
+            data,
+            Map.of(
+                "milena.http",
+                "127.0.0.1:0",
+                "share.coordinator.state.topic.num.partitions",
+                "1",
+                "group.share.record.lock.duration.ms",
+                "600000"));
+    producer = node.producer(Map.of("linger.ms", "60000", "compression.type", "zstd"));
+    admin = node.admin();
+    http = new HttpClients(node.http());
+  }
+
+  @AfterAll
+  static void stop() {
+    http.close();
+    admin.close();
+    producer.close();
+    node.close();
+  }
+
+  private static TestWorker queue(String name, String... settings) throws Exception {
+    TestWorker worker = new TestWorker(http, name, null);
+    worker.configure(admin, settings);
+    admin
+        .createTopics(
+            List.of(
+                new NewTopic(name, 1, (short) 1)
+                    .configs(Map.of("errors.deadletterqueue.group.enable", "true"))))
+        .all()
+        .get();
+    Await.until(() -> node.knows(name), "the topic");
+    return worker;
+  }
+
+  /** Sends jobs with one key. A value of the form NAME=VALUE is also the job's header. */
+  private static void send(TestWorker worker, String... values) {
+    for (String value : values) {
+      var job = new ProducerRecord<>(worker.queue(), "k", value);
+      String[] header = value.split("=", 2);
+      if (header.length == 2) {
+        job.headers().add(header[0], Utils.utf8(header[1]));
+      }
+      var _ = producer.send(job);
+    }
+    producer.flush();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "share.retry.backoff.ms, 100, earliest",
+    "share.delivery.count.limit, 3, earliest",
+    "share.isolation.level, read_committed, latest",
+    "share.auto.offset.reset, latest, latest"
+  })
+  void onlyADeclaredQueueReceivesJobsFromBeforeItsFirstWorker(
+      String setting, String value, String start) throws Exception {
+    TestWorker worker = queue(setting, setting, value);
+    send(worker, "early");
+
+    assertThat(worker.take("timeout=0")).hasSize(start.equals("earliest") ? 1 : 0);
+    ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, setting);
+    assertThat(
+            admin
+                .describeConfigs(List.of(group))
+                .all()
+                .get()
+                .get(group)
+                .get("share.auto.offset.reset")
+                .value())
+        .isEqualTo(start);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"expires-at=soon", "deliver-after-ms=999999999999"})
+  void invalidJobFailsInItsTurnAndBlocksItsKey(String header) throws Exception {
+    TestWorker worker =
+        queue(
+            header.replace('=', '-'),
+            "share.order",
+            "key",
+            "share.order.on.failure",
+            "block",
+            EXPIRY,
+            "true",
+            DELAY,
+            "true");
+    send(worker, "before", header, "after");
+
+    List<JsonNode> first = worker.take(1);
+    assertThat(values(first)).containsExactly("before");
+    worker.accept(first);
+    assertThat(worker.take("timeout=0")).isEmpty();
+
+    worker.configure(admin, "share.order.on.failure", "continue");
+    assertThat(values(worker.take(1))).containsExactly("after");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "key"})
+  void enablingExpiryAndDelaysKeepsLocksAndAppliesToWaitingJobs(String order) throws Exception {
+    TestWorker worker = queue("enable-" + order, "share.order", order);
+    send(worker, "running", "expires-at=1", "deliver-after-ms=86400000", "next");
+    List<JsonNode> running = worker.take(1);
+
+    worker.configure(admin, EXPIRY, "true", DELAY, "true");
+    producer.send(new ProducerRecord<>(worker.queue(), "other", "other"));
+    producer.flush();
+    List<JsonNode> later = new ArrayList<>(worker.take(1));
+    worker.accept(running);
+    later.addAll(worker.take(1));
+
+    assertThat(values(later)).containsExactlyInAnyOrder("next", "other");
+  }
+
+  @Test
+  void expiredJobDoesNotCirculateBetweenDeadLetterTopics() throws Exception {
+    TestWorker left = queue("dlq.left", EXPIRY, "true");
+    TestWorker right = queue("dlq.right", EXPIRY, "true", DLQ, "dlq.left");
+    left.configure(admin, DLQ, "dlq.right");
+    send(left, "expires-at=1");
+
+    assertThat(left.take("timeout=0")).isEmpty();
+    List<JsonNode> letters = right.take(1);
+    right.decide("reject", letters, Map.of());
+    Await.until(
+        () ->
+            admin
+                    .listOffsets(Map.of(new TopicPartition("dlq.left", 0), OffsetSpec.latest()))
+                    .all()
+                    .get()
+                    .values()
+                    .iterator()
+                    .next()
+                    .offset()
+                == 2,
+        "the second letter");
+    assertThat(left.take("timeout=0")).isEmpty();
+
+    assertThat(right.take(1).getFirst().path("headers"))
+        .hasSameSizeAs(letters.getFirst().path("headers"));
+  }
+
+  @Test
+  void jobShowsThatItsTransactionIsAbortedOrPending() throws Exception {
+    TestWorker worker = queue("transactions", "share.auto.offset.reset", "earliest");
+    try (var transactional = node.producer(Map.of("transactional.id", "jobs"))) {
+      transactional.initTransactions();
+      for (Runnable end :
+          List.<Runnable>of(
+              transactional::abortTransaction, transactional::commitTransaction, () -> {})) {
+        transactional.beginTransaction();
+        transactional.send(new ProducerRecord<>(worker.queue(), "job")).get();
+        end.run();
+      }
+
+      assertThat(worker.take(3))
+          .map(job -> job.path("transaction").asText())
+          .containsExactly("aborted", "", "pending");
+    }
+  }
+
+  @Test
+  void jobsInAPartitionThatWasAddedWithoutWorkersCountAsReady() throws Exception {
+    TestWorker worker = queue("grown", "share.auto.offset.reset", "latest");
+    admin.alterShareGroupOffsets("grown", Map.of(new TopicPartition("grown", 0), 0L)).all().get();
+    admin.createPartitions(Map.of("grown", NewPartitions.increaseTo(2))).all().get();
+    for (int i = 0; i < 5; i++) {
+      producer.send(new ProducerRecord<>(worker.queue(), 1, "k", "job"));
+    }
+    producer.flush();
+
+    Await.until(
+        () ->
+            http.get("/metrics")
+                .body()
+                .lines()
+                .anyMatch(line -> line.matches(".*group=.grown.*state=.ready.* 5(\\.0)?")),
+        "five ready jobs");
+  }
+
+  @Test
+  @Tag("extended")
+  void delayedJobsBetweenOthersDoNotStopThePartition() throws Exception {
+    TestWorker worker =
+        queue("reminders", DELAY, "true", "share.filter", "header.deliver-after-ms");
+    send(
+        worker,
+        IntStream.range(0, 900_000)
+            .mapToObj(i -> i % 2 == 0 ? "filtered" : "deliver-after-ms=86400000")
+            .toArray(String[]::new));
+    send(worker, "deliver-after-ms=0");
+    worker.accept(takeAfterSearch(worker));
+
+    worker.configure(admin, "share.isolation.level", "read_committed"); // This reloads the state.
+    send(worker, "deliver-after-ms=1");
+
+    assertThat(values(takeAfterSearch(worker))).containsExactly("deliver-after-ms=1");
+  }
+
+  /** Takes a job, however long the leader needs to reach it in the log. */
+  private static List<JsonNode> takeAfterSearch(TestWorker worker) throws Exception {
+    while (true) {
+      var response = worker.post(worker.takePath("timeout=20000"), "");
+      if (response.statusCode() != 503) {
+        return TestWorker.jobsOf(response);
+      }
+    }
+  }
+}
