@@ -31,8 +31,9 @@ public final class Registration {
   /**
    * A schema as submitted in a request.
    *
-   * @param id the ID in the source registry in IMPORT mode, otherwise -1; the same holds for {@code
-   *     version}
+   * @param id the ID in the source registry in IMPORT mode, otherwise -1
+   * @param version the version that the schema must have, or -1 for any. Outside IMPORT mode, a new
+   *     version must be the next one
    * @param normalize whether to ignore the order of the schema's parts, regardless of the subject's
    *     configuration
    */
@@ -77,7 +78,9 @@ public final class Registration {
             : normalizes ? parsed.normalized() : parsed.text();
     SchemaContent complete = complete(subject, content, text);
     Optional<SchemaVersion> present = find(subject, content, parsed, normalizes, false);
-    if (present.isPresent() && (sent.id() < 0 || sent.id() == present.get().id())) {
+    if (present.isPresent()
+        && (sent.id() < 0 || sent.id() == present.get().id())
+        && (isImport || sent.version() <= 0 || sent.version() == present.get().version())) {
       return new Decision<>(List.of(), present.get());
     }
 
@@ -115,7 +118,7 @@ public final class Registration {
   }
 
   private int nextVersion(String subject, Submission sent) {
-    if (sent.version() > 0 && sent.id() > 0) {
+    if (sent.version() > 0 && registry.mode(subject) == Mode.IMPORT) {
       if (registry.versions(subject, false).stream()
           .anyMatch(each -> each.version() == sent.version() && each.id() != sent.id())) {
         throw new RegistryException(
@@ -126,7 +129,14 @@ public final class Registration {
       return sent.version();
     }
     List<SchemaVersion> all = registry.versions(subject, true);
-    return all.isEmpty() ? 1 : after(all.getLast().version());
+    int next = all.isEmpty() ? 1 : after(all.getLast().version());
+    if (sent.version() > 0 && sent.version() != next) {
+      throw new RegistryException(
+          RegistryException.INVALID_SCHEMA,
+          "Version %d is not the next version of subject %s: specify %d, or omit the version"
+              .formatted(sent.version(), subject, next));
+    }
+    return next;
   }
 
   private static int after(int last) {

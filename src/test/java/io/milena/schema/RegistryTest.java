@@ -420,4 +420,16 @@ class RegistryTest {
         .mapToObj(pattern::formatted)
         .collect(Collectors.joining(between));
   }
+
+  @Test
+  void aRequestedVersionMustBeTheNextOne() {
+    register(EMPTY);
+    for (String schema : List.of(EMPTY, OPTIONAL)) {
+      assertThatThrownBy(() -> register("s", schema, "'version':7"))
+          .isInstanceOfSatisfying(
+              RegistryException.class, e -> assertThat(e.status()).isEqualTo(422));
+    }
+    assertThat(register("s", OPTIONAL, "'version':2").version()).isEqualTo(2);
+    assertThat(register("s", OPTIONAL, "'version':2").version()).as("a retry").isEqualTo(2);
+  }
 }

@@ -43,6 +43,8 @@ final class ProtobufComparison {
     /** The messages that a record can name: those of the file itself, except for map entries. */
     final SortedSet<String> own = new TreeSet<>();
 
+    private final Map<String, String> localNames = new HashMap<>();
+
     Side(ProtobufSchema schema) {
       this.schema = schema;
       List<ProtobufSchema> files = schema.withImports();
@@ -53,6 +55,8 @@ final class ProtobufComparison {
             file.getPackage().isEmpty() ? "" : "." + file.getPackage(),
             file.getMessageTypeList(),
             file.getExtensionList());
+        int packageLength = file.getPackage().isEmpty() ? 0 : file.getPackage().length() + 1;
+        own.forEach(name -> localNames.put(name, name.substring(packageLength)));
       }
     }
 
@@ -68,6 +72,11 @@ final class ProtobufComparison {
         }
         index(name, each.getNestedTypeList(), each.getExtensionList());
       }
+    }
+
+    /** Returns the name of a message without its package, which the encoding does not depend on. */
+    String localName(String name) {
+      return localNames.getOrDefault(name, name);
     }
 
     DescriptorProto message(String name) {
@@ -158,7 +167,7 @@ final class ProtobufComparison {
     if (encoding != encoding(now.getType())
         || (isMessage
             && (isResolved != reader.messages.containsKey(read)
-                || !(isMap || written.equals(read))))) {
+                || !(isMap || writer.localName(written).equals(reader.localName(read)))))) {
       differ(
           "%s: the type changed from %s to %s".formatted(field, describe(before), describe(now)));
     } else if (isMap
@@ -202,6 +211,13 @@ final class ProtobufComparison {
       Map<Integer, FieldDescriptorProto> present) {
     Set<String> remaining = new HashSet<>();
     now.getOneofDeclList().forEach(each -> remaining.add(each.getName()));
+    // A oneof that was renamed is recognized by the members that it has kept.
+    for (FieldDescriptorProto each : before.getFieldList()) {
+      FieldDescriptorProto other = present.get(each.getNumber());
+      if (isInOneof(each) && other != null && isInOneof(other)) {
+        remaining.add(before.getOneofDecl(each.getOneofIndex()).getName());
+      }
+    }
     Map<Integer, String> origins = new HashMap<>();
     for (FieldDescriptorProto each : before.getFieldList()) {
       String oneof = isInOneof(each) ? before.getOneofDecl(each.getOneofIndex()).getName() : null;

@@ -248,6 +248,7 @@ public record ProtobufSchema(
     for (Map.Entry<String, MessageElement> each : messages().entrySet()) {
       check(each.getKey(), each.getValue());
     }
+    ProtobufRules.check(plainDescriptor());
   }
 
   private void check(String name, MessageElement message) throws InvalidSchemaException {

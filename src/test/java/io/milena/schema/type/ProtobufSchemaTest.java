@@ -55,6 +55,8 @@ class ProtobufSchemaTest {
           message A { int32 a = 1; int32 b = 2; }   | message A { oneof o { int32 a = 1; int32 b = 2; } } | fails
           message A { oneof o { int32 a = 1; int32 b = 2; } } | message A { oneof o { int32 a = 1; } } | fails
           message A { oneof o { int32 a = 1; int32 b = 2; } } | message A { oneof o { int32 a = 1; } int32 b = 2; } | reads
+          message A { oneof pay { string card = 1; string iban = 2; } } | message A { oneof payment { string card = 1; } } | fails
+          message A { oneof pay { string card = 1; } } | message A { oneof payment { string card = 1; } } | reads
           message A { oneof o { int32 a = 1; } }    | message A { oneof o { int32 a = 1; int32 b = 2; } } | reads
           """)
   void matchesFieldsByNumber(String writer, String reader, String outcome) throws Exception {
@@ -84,6 +86,13 @@ class ProtobufSchemaTest {
           message A { int32 a = 1; int32 b = 1; }   | shop.A has a duplicate field
           message A { } message A { int32 a = 1; }  | already defined
           message A {                               | schema.proto
+          message A { map<float, string> m = 1; }   | the key of a map
+          message A { map<A, string> m = 1; }       | the key of a map
+          message A { reserved 2; int32 a = 2; }    | number 2 is reserved
+          message A { reserved "a"; int32 a = 2; }  | name is reserved
+          message A { int32 a = 19000; }            | reserved for Protobuf
+          enum E { X = 1; }                         | must be 0
+          enum E { X = 0; Y = 0; }                  | allow_alias
           import "b.proto";                         | not among the references
           """)
   void rejectsInvalidFiles(String parts, String reason) {
@@ -203,6 +212,24 @@ class ProtobufSchemaTest {
         List.of(
             new ReferencedSchema(
                 "money.proto", file("message Money { " + type + " amount = 1; }"))),
+        true);
+  }
+
+  @Test
+  void anImportedTypeMayMoveToAnotherPackage() throws Exception {
+    assertThat(withMoneyIn("b.v2", "int32").incompatibilities(withMoneyIn("a", "int32"))).isEmpty();
+    assertThat(withMoneyIn("b.v2", "string").incompatibilities(withMoneyIn("a", "int32")))
+        .isNotEmpty();
+  }
+
+  private static ParsedSchema withMoneyIn(String scope, String type) throws InvalidSchemaException {
+    return ParsedSchema.of(
+        "PROTOBUF",
+        file("import \"money.proto\"; message Order { %s.Money sum = 1; }".formatted(scope)),
+        List.of(
+            new ReferencedSchema(
+                "money.proto",
+                file("message Money { " + type + " amount = 1; }").replace("shop", scope))),
         true);
   }
 }
