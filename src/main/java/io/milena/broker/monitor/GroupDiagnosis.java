@@ -51,6 +51,7 @@ public record GroupDiagnosis(
     return notReady(group)
         .or(() -> slowRebalance(group))
         .or(() -> frequentRebalances(group))
+        .or(() -> beyondEnd(group))
         .or(() -> stalled(group))
         .or(() -> missedRecords(group))
         .or(() -> noMembers(group, topics))
@@ -168,6 +169,32 @@ public record GroupDiagnosis(
         "Check that member's log and the record at this offset. To skip the record, stop the"
             + " members and reset the offset.",
         sinceMs);
+  }
+
+  private Optional<Finding> beyondEnd(GroupStatus group) {
+    List<Position> suspects =
+        positions(group)
+            .filter(position -> {
+              NodeReport.Partition led = led(position);
+              return led != null && position.committed() > led.logEndOffset();
+            })
+            .toList();
+    // A commit can be newer than the leader's report. The leader has a backlog for such an offset.
+    Map<Position, Backlog> valid = backlogs.apply(suspects);
+    List<Position> invalid = suspects.stream().filter(each -> !valid.containsKey(each)).toList();
+    if (invalid.isEmpty()) {
+      return Optional.empty();
+    }
+    Position first = invalid.getFirst();
+    return finding(
+        Severity.WARNING,
+        group,
+        "has an offset beyond the end of " + first.partition() + andMore(invalid.size()),
+        "Its committed offset is %d, but the partition ends at offset %d. If the partition grows past that offset before a member starts, the group skips the records in between."
+            .formatted(first.committed(), Objects.requireNonNull(led(first)).logEndOffset()),
+        "This can follow a restore or an import of offsets. Stop the members and run `bin/milena"
+            + " groups reset-offsets`.",
+        lastCommitMs(group));
   }
 
   private Optional<Finding> missedRecords(GroupStatus group) {

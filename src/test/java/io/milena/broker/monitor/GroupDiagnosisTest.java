@@ -133,4 +133,15 @@ class GroupDiagnosisTest {
         snapshot(null, 0, new NodeReport.Partition("other", 0, 0, 0, 0, 0, 0), group);
     assertThat(idle.lag(group, Reports.ORDERS, Map.of())).isNull();
   }
+
+  @Test
+  void aCommitThatIsNewerThanTheLeadersReportIsNotBeyondTheEnd() {
+    GroupStatus group = group(GroupState.STABLE, 1, 5_000, 0);
+    assertThat(at(1_000, group)).isEmpty();
+    assertThat(
+            new GroupDiagnosis(snapshot(null, 1_000, led, group), stalledGroups, _ -> Map.of())
+                .of(group, _ -> true)
+                .map(Finding::title))
+        .contains("Group billing has an offset beyond the end of orders-0");
+  }
 }
