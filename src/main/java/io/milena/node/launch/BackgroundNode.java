@@ -25,6 +25,7 @@ record BackgroundNode(DataDirectory data, Process process, long logOffset, long 
   private static final List<String> DETACH =
       List.of("bash", "-c", "exec \"$(command -v setsid || echo nohup)\" \"$@\"", "bash");
 
+  private static final String SETTINGS_LOGGER = "SettingsCheck";
   private static final int LOG_TAIL_LINES = 15;
   private static final int LOG_TAIL_BYTES = 64 * 1024;
 
@@ -63,16 +64,28 @@ record BackgroundNode(DataDirectory data, Process process, long logOffset, long 
 
   /** Returns the last lines that the node has logged since it was started, and then its JVM's. */
   List<String> logTail() throws IOException {
-    List<String> lines = new ArrayList<>(linesSince(data.log(), logOffset));
-    lines.addAll(linesSince(data.jvmOutput(), outputOffset));
+    List<String> lines = new ArrayList<>(linesSince(data.log(), logOffset, LOG_TAIL_LINES));
+    lines.addAll(linesSince(data.jvmOutput(), outputOffset, LOG_TAIL_LINES));
     return lines;
   }
 
-  private static List<String> linesSince(Path file, long offset) throws IOException {
+  /** Returns the warnings about its settings that the node has logged since it was started. */
+  List<String> settingsWarnings() throws IOException {
+    List<String> warnings = new ArrayList<>();
+    for (String line : linesSince(data.log(), logOffset, Integer.MAX_VALUE)) {
+      int logger = line.indexOf(SETTINGS_LOGGER);
+      if (logger >= 0 && line.contains("WARN")) {
+        warnings.add(line.substring(logger + SETTINGS_LOGGER.length()).replaceFirst("^\\W+", ""));
+      }
+    }
+    return warnings;
+  }
+
+  private static List<String> linesSince(Path file, long offset, int linesMax) throws IOException {
     long size = file.toFile().length();
     long writtenBytes = size < offset ? size : size - offset; // a smaller file has been rotated
     byte[] tail = LogTail.lastBytes(file, (int) Math.min(writtenBytes, LOG_TAIL_BYTES));
     List<String> lines = new String(tail, StandardCharsets.UTF_8).lines().toList();
-    return lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size());
+    return lines.subList(Math.max(0, lines.size() - linesMax), lines.size());
   }
 }

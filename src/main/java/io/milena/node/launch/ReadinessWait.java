@@ -5,7 +5,9 @@ import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Waits until nodes are ready, and reports what a slow node is waiting for. The timeout starts when
@@ -27,6 +29,7 @@ final class ReadinessWait {
 
   private final Optional<Duration> explicitTimeout;
   private final long startNanos = System.nanoTime();
+  private final Set<String> reportedWarnings = new HashSet<>();
   private String reportedStep = "";
 
   ReadinessWait(Optional<Duration> explicitTimeout) {
@@ -74,12 +77,22 @@ final class ReadinessWait {
         Progress.report(
             "the node on %1$s is running (pid %2$d) and will be ready when the other nodes have started: check it with 'bin/milena status --data %1$s'"
                 .formatted(data.path(), process.pid()));
+        reportWarnings(node);
         return false;
       }
       Progress.show("starting", elapsed);
     }
     Progress.clear();
+    reportWarnings(node);
     return true;
+  }
+
+  private void reportWarnings(BackgroundNode node) throws IOException {
+    for (String warning : node.settingsWarnings()) {
+      if (reportedWarnings.add(warning)) {
+        Progress.report(warning);
+      }
+    }
   }
 
   private void reportStep(String step) {
