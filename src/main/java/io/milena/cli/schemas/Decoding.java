@@ -143,6 +143,9 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
                 .formatted(decoded.schemaError()));
       } else if (decoded.error() != null) {
         warnOnce("undecoded", "is printed undecoded: " + decoded.error());
+      } else if (format == DataFormat.AUTO && decoded.format() == DataFormat.CONNECT) {
+        warnOnce(
+            "unwrapped", "is printed without its Connect schema; --raw prints the stored JSON");
       } else if (format == DataFormat.AUTO && decoded.text() != null && decoded.schema() == null) {
         warnOnce(
             "guessed",

@@ -12,7 +12,7 @@ import io.milena.schema.SchemaReference;
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.client.RegistryClient;
 import io.milena.schema.payload.Codec;
-import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
@@ -104,8 +104,8 @@ public final class SchemaOptions {
           .ifPresent(id ->
               warnings.accept(
                   ("the subject %s-value has a schema (ID %d), but values are sent as plain text."
-                          + " Use --schema latest to encode them, or --value-serializer string to"
-                          + " confirm")
+                          + " Its consumers may fail on them. --schema latest encodes values, and"
+                          + " --value-serializer string turns this warning off")
                       .formatted(topic, id)));
     }
     if (valueSchema == null && keySchema == null && valueFormat == null && keyFormat == null) {
@@ -128,8 +128,8 @@ public final class SchemaOptions {
     DataFormat format = isKey ? keyFormat : valueFormat;
     if (format != null && (schema != null || format.usesSchemas())) {
       throw CliException.usage(
-          "use either a schema (--schema, --key-schema) or a serializer other than auto and"
-              + " schema");
+          "use either a schema (--schema, --key-schema) or a serializer other than auto, connect"
+              + " and schema");
     }
     if (schema == null) {
       return format == null || format == DataFormat.STRING
@@ -180,7 +180,7 @@ public final class SchemaOptions {
 
   private static byte[] encode(int id, Codec codec, byte[] json, String part) {
     try {
-      return Envelope.write(id, codec, ByteBuffer.wrap(json));
+      return ConnectRows.write(id, codec, ByteBuffer.wrap(json));
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(
           "the %s does not match schema %d: %s".formatted(part, id, wrong.getMessage()));
@@ -200,12 +200,11 @@ public final class SchemaOptions {
     return registered;
   }
 
-  private static SchemaContent read(Path file, List<SchemaReference> referred) {
+  static SchemaContent read(Path file, List<SchemaReference> referred) {
     String name = file.toString();
     String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (type == null) {
-      throw CliException.usage(
-          name + " is not a schema: specify a .avsc, .proto or .json file, a schema id, or latest");
+      throw CliException.usage(name + " is not a schema: specify a .avsc, .proto or .json file");
     }
     try {
       return new SchemaContent(type, Files.readString(file), referred, null, null);

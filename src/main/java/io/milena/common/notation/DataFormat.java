@@ -18,10 +18,12 @@ import org.jspecify.annotations.Nullable;
  * Kafka's own serializers write them.
  */
 public enum DataFormat {
-  /** Decodes by the schema that the data names, or else by {@link #guess}. */
+  /** Decodes by the schema that the data names or contains, or else by {@link #guess}. */
   AUTO(0),
   /** Confluent's wire format, which needs the schema registry. */
   SCHEMA(0),
+  /** The envelope of Connect's JsonConverter, which has a schema next to its payload. */
+  CONNECT(0),
   /** The bytes as they are. */
   STRING(0),
   HEX(0),
@@ -92,7 +94,7 @@ public enum DataFormat {
 
   /** Returns whether this format may need a schema, so that the caller has to apply it. */
   public boolean usesSchemas() {
-    return this == AUTO || this == SCHEMA;
+    return this == AUTO || this == SCHEMA || this == CONNECT;
   }
 
   /**
@@ -109,6 +111,7 @@ public enum DataFormat {
     return switch (this) {
       case AUTO, SCHEMA ->
           throw new InputException("it does not reference a known schema that can decode it");
+      case CONNECT -> throw new InputException("it is not JSON with the fields schema and payload");
       case STRING -> {
         String text = Utf8.decode(in);
         if (text == null) {
@@ -137,7 +140,7 @@ public enum DataFormat {
     ByteBuffer out = ByteBuffer.allocate(sizeBytes);
     try {
       return switch (this) {
-        case AUTO, SCHEMA ->
+        case AUTO, SCHEMA, CONNECT ->
             throw new InputException("format " + this + " cannot serialize without a schema");
         case STRING -> text.getBytes(StandardCharsets.UTF_8);
         case HEX -> HexFormat.of().parseHex(value.replaceAll("\\s", ""));

@@ -97,6 +97,26 @@ public record FieldCondition(
     }
   }
 
+  /** Returns the condition that this condition's field exists. */
+  public FieldCondition existence() {
+    return new FieldCondition(path, Operator.EXISTS, "");
+  }
+
+  /**
+   * Returns the JSON text of the first field that satisfies this condition, or null if there is
+   * none.
+   */
+  public @Nullable ByteBuffer find(@Nullable ByteBuffer value) {
+    byte[] bytes = value == null ? new byte[0] : Utils.toArray(value);
+    try (JsonParser json = StrictJson.parser(bytes)) {
+      return json.nextToken() != null && matches(json, path.isEmpty() ? 1 : 0)
+          ? StrictJson.raw(json, bytes)
+          : null;
+    } catch (IOException | InputException _) {
+      return null;
+    }
+  }
+
   /**
    * @param json positioned at a value; at its end afterwards, unless the condition matches
    * @param at index in the path of the next name; beyond the path once the field is reached

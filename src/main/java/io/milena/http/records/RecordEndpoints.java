@@ -5,6 +5,7 @@ import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.headers.RawHeader;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.notation.FieldCondition;
 import io.milena.common.notation.StartOffset;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
@@ -17,12 +18,15 @@ import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.Positions;
 import io.milena.http.stream.ReadQuery;
+import io.milena.http.view.Columns;
+import io.milena.http.view.DecodedRecord;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordFilter;
 import io.milena.http.view.RecordJson;
 import io.milena.http.view.RecordsBody;
 import io.milena.http.view.Rendering;
 import io.milena.metadata.image.TopicImage;
+import io.milena.storage.batch.OversizedRecordException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,6 +43,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 /** Serves {@code /records}, which pages through a topic. */
 public final class RecordEndpoints {
@@ -139,6 +144,7 @@ public final class RecordEndpoints {
             isBackward,
             (int) exchange.queryLong("limit", LIMIT, 1, RECORDS_MAX),
             query.filter(),
+            Columns.parse(exchange.query("columns").orElse("")),
             RecordJson.of(exchange, false).truncatingOversized(),
             new RecordsBody(exchange));
     List<TopicPartition> partitions =
@@ -201,6 +207,7 @@ public final class RecordEndpoints {
       boolean isBackward,
       int limit,
       RecordFilter filter,
+      Columns columns,
       RecordJson json,
       RecordsBody body) {
 
@@ -221,8 +228,9 @@ public final class RecordEndpoints {
       }
       long all = scans.stream().mapToLong(Scan::remaining).sum();
       ObjectNode response = Responses.object();
+      List<FieldCondition> absent = new ArrayList<>(filter.requiredFields());
       List<byte[]> records =
-          new Search(scans, record -> accepts(record, decoding), System::nanoTime)
+          new Search(scans, record -> accepts(record, decoding, absent), System::nanoTime)
               .page(
                   limit,
                   (partition, record) ->
@@ -242,6 +250,9 @@ public final class RecordEndpoints {
           .put("end", end.toString())
           .put("searched", all - remaining)
           .put("remaining", remaining);
+      if (!absent.isEmpty()) {
+        absent.stream().map(FieldCondition::path).forEach(response.putArray("absent_fields")::add);
+      }
       ArrayNode leftOut = response.putArray("unavailable_partitions");
       requested.stream()
           .filter(each -> !ends.containsKey(each))
@@ -252,17 +263,36 @@ public final class RecordEndpoints {
           .addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
 
-    private boolean accepts(Record record, Decoding decoding) {
+    /** Tests a record, and removes the fields that it has from {@code absent}. */
+    private boolean accepts(Record record, Decoding decoding, List<FieldCondition> absent) {
       try (var _ = Rendering.admit(record.sizeInBytes(), decoding.usesSchemas())) {
-        return filter.accepts(decoding.show(record));
+        DecodedRecord shown = decoding.show(record);
+        try {
+          absent.removeIf(shown::matches);
+        } catch (OversizedRecordException _) {
+          absent.clear(); // The record may have any field.
+        }
+        return filter.accepts(shown);
       }
     }
 
     private byte[] write(FeedLog log, Record record, Decoding decoding) {
       try (var _ = Rendering.admit(record.sizeInBytes(), decoding.usesSchemas())) {
-        return json.write(
-            log.feed().partition(), decoding.show(record), () -> "", log.transaction().get());
+        return write(log.feed().partition(), decoding.show(record), log.transaction().get());
       }
+    }
+
+    private byte[] write(
+        TopicPartition partition, DecodedRecord record, @Nullable String transaction) {
+      return json.write(
+          partition,
+          record,
+          fields -> {
+            if (transaction != null) {
+              fields.writeStringField("transaction", transaction);
+            }
+            columns.write(record, fields);
+          });
     }
   }
 }

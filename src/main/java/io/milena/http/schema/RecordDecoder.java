@@ -47,7 +47,10 @@ public final class RecordDecoder {
           .map(known -> {
             Codec codec = store.get().codecs().of(registry, known.content());
             return new DataDecoder.Schema(
-                known.id(), known.content().type(), isReadable ? codec.readable() : codec);
+                known.id(),
+                known.content().type(),
+                isReadable ? codec.readable() : codec,
+                isReadable);
           });
     });
   }

@@ -8,6 +8,7 @@ import io.milena.http.HttpNode;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.store.SchemaChoice;
@@ -152,7 +153,10 @@ public final class RecordEncoder {
       long beginNanos = clock.monotonicNanos();
       try {
         Codec codec = store.codecs().of(store.known(), schema.content());
-        byte[] bytes = Envelope.write(schema.id(), isReadable ? codec.readable() : codec, json);
+        byte[] bytes =
+            isReadable
+                ? ConnectRows.write(schema.id(), codec.readable(), json)
+                : Envelope.write(schema.id(), codec, json);
         growthBytes += bytes.length - json.remaining();
         return ByteBuffer.wrap(bytes);
       } catch (InvalidPayloadException wrong) {

@@ -15,6 +15,8 @@ import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.Subjects;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.payload.Template;
 import io.milena.schema.store.SchemaStore;
 import io.milena.schema.store.SubjectPermissions;
 import java.util.List;
@@ -49,6 +51,7 @@ final class SubjectEndpoints {
         referable(VERSION, this::version),
         endpoint("DELETE", VERSION, AclOperation.DELETE, this::deleteVersion),
         referable(VERSION + "/schema", this::versionText),
+        endpoint("GET", VERSION + "/template", AclOperation.DESCRIBE, this::template),
         endpoint("GET", VERSION + "/referencedby", AclOperation.DESCRIBE, this::referencedBy),
         withSchema("/compatibility" + SUBJECT + "/versions", AclOperation.DESCRIBE, this::test),
         withSchema("/compatibility" + VERSION, AclOperation.DESCRIBE, this::test));
@@ -174,6 +177,25 @@ final class SubjectEndpoints {
         subject,
         (registry, version) ->
             SchemaJson.text(SchemaRequest.formatted(exchange, registry, version.content())));
+  }
+
+  private CompletionStage<HttpResponse> template(Exchange exchange, String subject) {
+    return store
+        .get()
+        .work(registry -> {
+          SchemaContent content =
+              registry.version(subject, exchange.path("version"), false).content();
+          try {
+            return Responses.json(
+                200,
+                Responses.object()
+                    .put("template", Template.of(store.get().codecs().of(registry, content))));
+          } catch (InvalidPayloadException unusable) {
+            throw new RegistryException(
+                RegistryException.INVALID_SCHEMA,
+                "Cannot build a template: " + unusable.getMessage());
+          }
+        });
   }
 
   private CompletionStage<HttpResponse> referencedBy(Exchange exchange, String subject) {

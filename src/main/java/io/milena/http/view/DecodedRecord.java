@@ -1,11 +1,15 @@
 package io.milena.http.view;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.milena.common.notation.CsvRecord;
 import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.FieldCondition;
 import io.milena.schema.client.DataDecoder;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** A record as displayed to a reader. Its key and value are decoded lazily, at most once. */
@@ -52,6 +56,16 @@ public final class DecodedRecord {
       value = decoding.decode(stored.value(), stored, false);
     }
     return value;
+  }
+
+  /** Tests a field of the value. In Connect's envelope, its path may begin with {@code payload}. */
+  public boolean matches(FieldCondition condition) {
+    ByteBuffer shown = value().bytes();
+    return condition.matches(shown)
+        || (shown != null
+            && value().format() == DataFormat.CONNECT
+            && condition.path().startsWith("payload")
+            && condition.matches(UTF_8.encode("{\"payload\":" + Utils.utf8(shown) + "}")));
   }
 
   /** Returns the record as a row of CSV, with the state of its transaction in the last column. */

@@ -66,6 +66,6 @@ public record Decoding(DataFormat keys, DataFormat values, DataDecoder decoder) 
         text == null ? bytes : ByteBuffer.wrap(Utils.utf8(text)),
         decoded.format(),
         decoded.schema(),
-        decoded.error());
+        text == null && decoded.schemaError() != null ? decoded.schemaError() : decoded.error());
   }
 }

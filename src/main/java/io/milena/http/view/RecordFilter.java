@@ -2,6 +2,7 @@ package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.FieldCondition;
 import io.milena.common.notation.FieldFilterParser;
@@ -133,6 +134,11 @@ public final class RecordFilter {
     }
   }
 
+  /** Returns, for each field that this filter tests, the condition that it exists. */
+  public List<FieldCondition> requiredFields() {
+    return fields.stream().map(FieldCondition::existence).distinct().toList();
+  }
+
   /**
    * Returns whether a record matches. The cheapest conditions are checked first. A record that is
    * too large to be checked matches, so that the reader learns of it.
@@ -155,7 +161,7 @@ public final class RecordFilter {
       }
     }
     for (FieldCondition field : fields) {
-      if (!field.matches(record.value().bytes())) {
+      if (!record.matches(field)) {
         return false;
       }
     }
@@ -168,10 +174,25 @@ public final class RecordFilter {
     }
     // A decoded key such as 12.50 is spelled differently from the canonical 12.5.
     ByteBuffer json = record.key().bytes();
-    try {
-      return json != null && record.key().schema() != null && keys.contains(JsonKey.of(json));
-    } catch (InputException _) {
+    if (json == null
+        || (record.key().schema() == null && record.key().format() != DataFormat.CONNECT)) {
       return false;
+    }
+    try {
+      return keys.contains(JsonKey.of(json)) || hasOnlyField(Utils.toArray(json));
+    } catch (IOException | InputException _) {
+      return false;
+    }
+  }
+
+  /** Users know the key of a row as the value of its only column. */
+  private boolean hasOnlyField(byte[] key) throws IOException {
+    try (JsonParser json = StrictJson.parser(key)) {
+      return json.nextToken() == JsonToken.START_OBJECT
+          && json.nextFieldName() != null
+          && json.nextToken().isScalarValue()
+          && keys.contains(JsonKey.of(StrictJson.raw(json, key)))
+          && json.nextToken() == JsonToken.END_OBJECT;
     }
   }
 

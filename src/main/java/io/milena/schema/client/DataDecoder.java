@@ -3,6 +3,7 @@ package io.milena.schema.client;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.InputException;
 import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;
@@ -31,10 +32,11 @@ public record DataDecoder(Schemas schemas) {
    * A schema with the codec that produces the text.
    *
    * @param type AVRO, PROTOBUF or JSON
+   * @param isReadable whether the text is meant for people, which requires a readable codec
    */
-  public record Schema(int id, String type, Codec codec) {
+  public record Schema(int id, String type, Codec codec, boolean isReadable) {
     public static Schema of(LoadedSchema resolved) {
-      return new Schema(resolved.id(), resolved.type(), resolved.codec());
+      return new Schema(resolved.id(), resolved.type(), resolved.codec(), true);
     }
   }
 
@@ -70,16 +72,33 @@ public record DataDecoder(Schemas schemas) {
     }
     String schemaError = null;
     Envelope envelope =
-        chosen.usesSchemas() ? Envelope.of(bytes, headers, isKey).orElse(null) : null;
+        chosen.usesSchemas() && chosen != DataFormat.CONNECT
+            ? Envelope.of(bytes, headers, isKey).orElse(null)
+            : null;
     if (envelope != null) {
       try {
         Schema schema = schemas.find(envelope).orElse(null);
         if (schema != null) {
+          Envelope.Payload payload = envelope.open(schema.codec());
           return new Decoded(
-              envelope.open(schema.codec()).json(), DataFormat.SCHEMA, schema, null, null);
+              schema.isReadable() ? ConnectRows.read(payload) : payload.json(),
+              DataFormat.SCHEMA,
+              schema,
+              null,
+              null);
         }
       } catch (InvalidPayloadException failure) {
         schemaError = "schema %s: %s".formatted(envelope.schema(), failure.getMessage());
+      }
+    }
+    if (chosen == DataFormat.AUTO || chosen == DataFormat.CONNECT) {
+      try {
+        String row = ConnectRows.unwrap(bytes);
+        if (row != null) {
+          return new Decoded(row, DataFormat.CONNECT, null, null, null);
+        }
+      } catch (InvalidPayloadException tooLarge) {
+        return new Decoded(null, null, null, tooLarge.getMessage(), null);
       }
     }
     DataFormat format = chosen == DataFormat.AUTO ? DataFormat.guess(bytes) : chosen;

@@ -54,23 +54,15 @@ sealed interface AvroLogicalType {
     }
   }
 
-  /** Debezium marks its temporal types in the property {@code connect.name}. */
-  Map<String, Temporal> DEBEZIUM_TEMPORALS =
-      Map.of(
-          "io.debezium.time.Date", new Temporal(Temporal.Kind.DATE, ChronoUnit.DAYS),
-          "io.debezium.time.Time", new Temporal(Temporal.Kind.TIME, ChronoUnit.MILLIS),
-          "io.debezium.time.MicroTime", new Temporal(Temporal.Kind.TIME, ChronoUnit.MICROS),
-          "io.debezium.time.NanoTime", new Temporal(Temporal.Kind.TIME, ChronoUnit.NANOS),
-          "io.debezium.time.Timestamp", new Temporal(Temporal.Kind.LOCAL, ChronoUnit.MILLIS),
-          "io.debezium.time.MicroTimestamp", new Temporal(Temporal.Kind.LOCAL, ChronoUnit.MICROS),
-          "io.debezium.time.NanoTimestamp", new Temporal(Temporal.Kind.LOCAL, ChronoUnit.NANOS));
-
   /** Returns the logical type of a schema, or null if it has none that needs a conversion. */
   static @Nullable AvroLogicalType of(Schema schema) {
     LogicalType type = schema.getLogicalType();
     if (type == null) {
       return switch (schema.getType()) {
-        case INT, LONG -> DEBEZIUM_TEMPORALS.get(String.valueOf(schema.getProp("connect.name")));
+        case INT, LONG -> {
+          ConnectType named = ConnectType.named(schema.getProp("connect.name"));
+          yield named == null ? null : named.temporal();
+        }
         case BYTES -> Decimal.ofUnvalidated(schema);
         case RECORD -> VariableScaleDecimal.matches(schema) ? new VariableScaleDecimal() : null;
         default -> null;
@@ -339,7 +331,7 @@ sealed interface AvroLogicalType {
       }
     }
 
-    private @Nullable String format(long count) {
+    @Nullable String format(long count) {
       try {
         LocalDateTime time = EPOCH.plus(count, unit);
         return switch (kind) {
@@ -367,7 +359,7 @@ sealed interface AvroLogicalType {
       }
     }
 
-    private long parse(String text) {
+    long parse(String text) {
       Instant time =
           switch (kind) {
             case DATE -> LocalDate.parse(text).atStartOfDay().toInstant(ZoneOffset.UTC);

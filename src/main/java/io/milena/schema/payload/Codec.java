@@ -24,9 +24,8 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
     try {
       return switch (schema) {
         case AvroSchema avro -> new AvroCodec(avro.schema(), false);
-        case JsonSchema json ->
-            new JsonCodec(json.root().path("title").asText(), new JsonValidator(json), clock);
-        case ProtobufSchema protobuf -> ProtobufCodec.of(protobuf.descriptor());
+        case JsonSchema json -> new JsonCodec(json.root(), new JsonValidator(json), clock);
+        case ProtobufSchema protobuf -> ProtobufCodec.of(protobuf);
       };
     } catch (InvalidSchemaException wrong) {
       throw new InvalidPayloadException("its schema cannot be used: " + wrong.getMessage());

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * The codec for a JSON Schema. Payloads are converted to JSON without being validated against the
  * schema.
  */
-record JsonCodec(String name, JsonValidator validator, Clock clock) implements Codec {
+record JsonCodec(JsonNode schema, JsonValidator validator, Clock clock) implements Codec {
 
   /** The validation timeout. Nested alternatives take exponential time. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
@@ -38,6 +38,11 @@ record JsonCodec(String name, JsonValidator validator, Clock clock) implements C
     } catch (CharacterCodingException _) {
       throw new InvalidPayloadException("a string is not valid UTF-8");
     }
+  }
+
+  @Override
+  public String name() {
+    return schema.path("title").asText();
   }
 
   @Override

@@ -10,31 +10,42 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.UninitializedMessageException;
 import com.google.protobuf.util.JsonFormat;
+import io.milena.schema.type.InvalidSchemaException;
+import io.milena.schema.type.ProtobufParameters;
+import io.milena.schema.type.ProtobufSchema;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
  * The codec for a Protobuf message type.
  *
  * @param types the types that an {@code Any} can hold: the messages of the file and of its imports
+ * @param parameters the {@link ProtobufParameters} of the fields
  * @param isReadable whether the JSON is that of {@link ReadableProtobuf}
  * @param hasDeclaredNames whether the JSON has the names of the fields instead of their JSON names
  */
 record ProtobufCodec(
-    Descriptor type, TypeRegistry types, boolean isReadable, boolean hasDeclaredNames)
+    Descriptor type,
+    TypeRegistry types,
+    Map<String, Map<String, String>> parameters,
+    boolean isReadable,
+    boolean hasDeclaredNames)
     implements Codec {
 
-  static ProtobufCodec of(FileDescriptor file) {
+  static ProtobufCodec of(ProtobufSchema schema) throws InvalidSchemaException {
+    FileDescriptor file = schema.descriptor();
     if (file.getMessageTypes().isEmpty()) {
       throw new InvalidPayloadException("its schema has no message");
     }
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
-        TypeRegistry.newBuilder().add(file.getMessageTypes()).build(),
+        TypeRegistry.newBuilder().add(file.getMessageTypes()).add(UnknownAny.TYPE).build(),
+        schema.text().contains("connect.name") ? ProtobufParameters.of(schema) : Map.of(),
         false,
         false);
   }
@@ -51,7 +62,7 @@ record ProtobufCodec(
         .map(types::find)
         .filter(each -> each != null && each.getFile().equals(file))
         .findFirst()
-        .map(each -> new ProtobufCodec(each, types, isReadable, hasDeclaredNames))
+        .map(each -> new ProtobufCodec(each, types, parameters, isReadable, hasDeclaredNames))
         .orElseThrow(() ->
             new InvalidPayloadException(
                 "the schema has no message %s; its messages are %s"
@@ -73,7 +84,7 @@ record ProtobufCodec(
         choices = chosen.getNestedTypes();
       }
       in.position(in.position() + indexes.getTotalBytesRead());
-      return new ProtobufCodec(chosen, types, isReadable, hasDeclaredNames);
+      return new ProtobufCodec(chosen, types, parameters, isReadable, hasDeclaredNames);
     } catch (IOException | IndexOutOfBoundsException _) {
       throw new InvalidPayloadException(
           "the message indexes do not match any message of the schema");
@@ -104,12 +115,13 @@ record ProtobufCodec(
 
   @Override
   public Codec readable() {
-    return new ProtobufCodec(type, types, ReadableProtobuf.appliesTo(types), hasDeclaredNames);
+    return new ProtobufCodec(
+        type, types, parameters, ReadableProtobuf.appliesTo(types), hasDeclaredNames);
   }
 
   @Override
   public Codec withDeclaredNames() {
-    return new ProtobufCodec(type, types, isReadable, true);
+    return new ProtobufCodec(type, types, parameters, isReadable, true);
   }
 
   @Override
@@ -122,11 +134,13 @@ record ProtobufCodec(
     JsonFormat.Printer printer =
         hasDeclaredNames ? JsonFormat.printer().preservingProtoFieldNames() : JsonFormat.printer();
     try {
-      return printer
-          .usingTypeRegistry(types)
-          .alwaysPrintFieldsWithNoPresence()
-          .omittingInsignificantWhitespace()
-          .print(DynamicMessage.parseFrom(type, payload));
+      return new UnknownAny(types)
+          .print(
+              printer
+                  .usingTypeRegistry(types)
+                  .alwaysPrintFieldsWithNoPresence()
+                  .omittingInsignificantWhitespace(),
+              DynamicMessage.parseFrom(type, payload));
     } catch (InvalidProtocolBufferException | RuntimeException wrong) {
       // For example, a timestamp after the year 9999, or a message that only shares its name with a
       // well-known type.

@@ -4,62 +4,44 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.LongNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import io.milena.schema.payload.ConnectRows;
+import io.milena.schema.payload.ConnectType;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.ExactJson;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.util.Base64;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * The envelope of Connect's JsonConverter, which has a {@code schema} next to the {@code payload}.
  * Only the schema shows that a string is a decimal in Base64, or that a number counts microseconds.
  */
 final class ConnectJson {
-  private static final String CONNECT = "org.apache.kafka.connect.data.";
-  private static final String DEBEZIUM = "io.debezium.time.";
-  private static final String DECIMAL = CONNECT + "Decimal";
-  private static final String VARIABLE_DECIMAL = "io.debezium.data.VariableScaleDecimal";
-  private static final int DECIMAL_CHARACTERS_MAX = 200;
-
-  /** A temporal type, and the number of its units in one day of a date or in one millisecond. */
-  private record Temporal(SqlType type, long divisor) {}
-
-  private static final Map<String, Temporal> TEMPORALS =
-      Map.ofEntries(
-          Map.entry(CONNECT + "Date", new Temporal(Primitive.DATE, 1)),
-          Map.entry(CONNECT + "Time", new Temporal(Primitive.TIME, 1)),
-          Map.entry(CONNECT + "Timestamp", new Temporal(Primitive.TIMESTAMP, 1)),
-          Map.entry(DEBEZIUM + "Date", new Temporal(Primitive.DATE, 1)),
-          Map.entry(DEBEZIUM + "Time", new Temporal(Primitive.TIME, 1)),
-          Map.entry(DEBEZIUM + "MicroTime", new Temporal(Primitive.TIME, 1_000)),
-          Map.entry(DEBEZIUM + "NanoTime", new Temporal(Primitive.TIME, 1_000_000)),
-          Map.entry(DEBEZIUM + "Timestamp", new Temporal(Primitive.TIMESTAMP, 1)),
-          Map.entry(DEBEZIUM + "MicroTimestamp", new Temporal(Primitive.TIMESTAMP, 1_000)),
-          Map.entry(DEBEZIUM + "NanoTimestamp", new Temporal(Primitive.TIMESTAMP, 1_000_000)),
-          Map.entry(DEBEZIUM + "ZonedTimestamp", new Temporal(Primitive.TIMESTAMP, 1)));
-
   private ConnectJson() {}
 
   /** Returns the type that a schema describes. */
   static SqlType type(JsonNode schema) {
     String name = schema.path("name").asText();
-    Temporal temporal = TEMPORALS.get(name);
-    if (temporal != null) {
-      return temporal.type();
-    } else if (name.equals(DECIMAL) || name.equals(VARIABLE_DECIMAL)) {
-      JsonNode parameters = schema.path("parameters");
-      return SchemaTypes.decimal(
-          parameters.path("connect.decimal.precision").asText(), parameters.path("scale").asText());
-    }
+    JsonNode parameters = schema.path("parameters");
+    return switch (ConnectType.named(name)) {
+      case DATE -> Primitive.DATE;
+      case TIME, MICRO_TIME, NANO_TIME -> Primitive.TIME;
+      case INSTANT, TIMESTAMP, MICRO_TIMESTAMP, NANO_TIMESTAMP -> Primitive.TIMESTAMP;
+      case DECIMAL, VARIABLE_DECIMAL ->
+          SchemaTypes.decimal(
+              parameters.path("connect.decimal.precision").asText(),
+              parameters.path("scale").asText());
+      case null, default ->
+          name.equals("io.debezium.time.ZonedTimestamp")
+              ? Primitive.TIMESTAMP
+              : encodedType(schema);
+    };
+  }
+
+  private static SqlType encodedType(JsonNode schema) {
     return switch (schema.path("type").asText()) {
       case "boolean" -> Primitive.BOOLEAN;
       case "int8", "int16", "int32" -> Primitive.INTEGER;
@@ -95,11 +77,7 @@ final class ConnectJson {
       if (!root.has("payload")) {
         throw new InvalidPayloadException("it has no field 'payload'");
       }
-      JsonNode payload = decode(root.path("schema"), root.path("payload"));
-      return JsonNodeFactory.instance
-          .objectNode()
-          .set("payload", payload)
-          .toString()
+      return ("{\"payload\":" + ConnectRows.payload(root, ConnectJson::convert) + "}")
           .getBytes(UTF_8);
     } catch (JsonProcessingException malformed) {
       throw new InvalidPayloadException(
@@ -107,44 +85,20 @@ final class ConnectJson {
     }
   }
 
-  private static JsonNode decode(JsonNode schema, JsonNode value) {
-    String name = schema.path("name").asText();
-    Temporal temporal = TEMPORALS.get(name);
-    if (temporal != null && value.isIntegralNumber() && value.canConvertToLong()) {
-      return new LongNode(Math.floorDiv(value.longValue(), temporal.divisor()));
-    } else if (name.equals(DECIMAL) && value.isTextual()) {
-      return decimal(value, schema.path("parameters").path("scale"));
-    } else if (name.equals(VARIABLE_DECIMAL) && value.isObject()) {
-      return decimal(value.path("value"), value.path("scale"));
-    } else if (value instanceof ArrayNode array) {
-      for (int i = 0; i < array.size(); i++) {
-        array.set(i, decode(schema.path("items"), array.get(i)));
-      }
-    } else if (value instanceof ObjectNode object) {
-      Map<String, JsonNode> fields = new HashMap<>();
-      schema.path("fields").forEach(field -> fields.put(field.path("field").asText(), field));
-      object
-          .properties()
-          .forEach(entry ->
-              entry.setValue(
-                  decode(
-                      fields.getOrDefault(entry.getKey(), schema.path("values")),
-                      entry.getValue())));
-    }
-    return value;
+  private static JsonNode convert(
+      ConnectType type, JsonNode value, UnaryOperator<String> parameters) {
+    return switch (type) {
+      case DECIMAL, VARIABLE_DECIMAL ->
+          JsonNodeFactory.instance.rawValueNode(new RawValue(type.digits(value, parameters)));
+      case MICRO_TIME, MICRO_TIMESTAMP -> inMilliseconds(value, 1_000);
+      case NANO_TIME, NANO_TIMESTAMP -> inMilliseconds(value, 1_000_000);
+      default -> value;
+    };
   }
 
-  private static JsonNode decimal(JsonNode unscaled, JsonNode scale) {
-    try {
-      if (unscaled.asText().length() > DECIMAL_CHARACTERS_MAX) {
-        throw new NumberFormatException("too many digits");
-      }
-      return new DecimalNode(
-          new BigDecimal(
-              new BigInteger(Base64.getDecoder().decode(unscaled.asText())),
-              Integer.parseInt(scale.asText())));
-    } catch (IllegalArgumentException invalid) {
-      throw new InvalidPayloadException("a decimal is invalid: " + invalid.getMessage());
-    }
+  private static JsonNode inMilliseconds(JsonNode count, long unitsPerMs) {
+    return count.isIntegralNumber() && count.canConvertToLong()
+        ? new LongNode(Math.floorDiv(count.longValue(), unitsPerMs))
+        : count;
   }
 }

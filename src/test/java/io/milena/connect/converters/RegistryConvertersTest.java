@@ -14,7 +14,9 @@ import io.milena.connect.transforms.PlainJson;
 import io.milena.node.TestNode;
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.Envelope;
+import io.milena.schema.payload.Template;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetSocketAddress;
@@ -34,7 +36,9 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.data.Timestamp;
 import org.apache.kafka.connect.errors.DataException;
+import org.apache.kafka.connect.json.JsonConverter;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -104,6 +108,80 @@ class RegistryConvertersTest {
             .isEqualTo(describe(schema, type));
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "AVRO,",
+    "PROTOBUF,",
+    "PROTOBUF, wrapper.for.nullables=true",
+    "JSON,",
+    "JSON, decimal.format=BASE64"
+  })
+  void logicalTypesAreShownAlikeInEveryFormatAndCanBeWrittenBack(String type, String settings) {
+    Schema day = SchemaBuilder.int32().name("io.debezium.time.Date").build();
+    Schema numeric =
+        SchemaBuilder.struct()
+            .name("io.debezium.data.VariableScaleDecimal")
+            .field("scale", Schema.INT32_SCHEMA)
+            .field("value", Schema.BYTES_SCHEMA)
+            .optional()
+            .build();
+    Schema schema =
+        SchemaBuilder.struct()
+            .name("db.Value")
+            .field("unit_price", Decimal.schema(2))
+            .field("n", numeric)
+            .field("days", SchemaBuilder.array(day).build())
+            .field("at", Timestamp.SCHEMA)
+            .field(
+                "time", SchemaBuilder.int64().name("io.debezium.time.MicroTime").optional().build())
+            .field("until", SchemaBuilder.int64().name("io.debezium.time.MicroTimestamp").build())
+            .field("span", SchemaBuilder.int64().name("io.debezium.time.MicroDuration").build())
+            .field(
+                "bits",
+                SchemaBuilder.bytes()
+                    .name("io.debezium.data.Bits")
+                    .parameter("length", "10")
+                    .build())
+            .build();
+    Struct row =
+        new Struct(schema)
+            .put("unit_price", new BigDecimal("12.50"))
+            .put("n", new Struct(numeric).put("scale", 9).put("value", new byte[] {-1}))
+            .put("days", List.of(19_965, -1))
+            .put("at", new java.util.Date(0))
+            .put("time", -90_000_500_000L)
+            .put("until", 9223372036825200000L)
+            .put("span", 61_000_000L)
+            .put("bits", new byte[] {-127, 1});
+    String expected =
+        """
+        {"unit_price":12.50,"n":-0.000000001,"days":["2024-08-30","1969-12-31"],"at":"1970-01-01T00:00:00Z",\
+        "time":"-25:00:00.5","until":"infinity","span":"PT1M1S","bits":"0110000001"}\
+        """;
+    JsonConverter embedding = new JsonConverter();
+    embedding.configure(Map.of(), false);
+    assertThat(ConnectRows.unwrap(ByteBuffer.wrap(embedding.fromConnectData("t", schema, row))))
+        .isEqualTo(expected);
+
+    String topic = "logical-" + type + String.valueOf(settings).hashCode();
+    RegistryConverter converter = converter(type, settings);
+    Envelope envelope =
+        Envelope.of(
+                ByteBuffer.wrap(converter.fromConnectData(topic, schema, row)),
+                new Header[0],
+                false)
+            .orElseThrow();
+    Codec codec = client(type).of(envelope).codec().readable();
+    assertThat(ConnectRows.read(envelope.open(codec))).isEqualTo(expected);
+    SchemaAndValue copy =
+        converter.toConnectData(
+            topic, ConnectRows.write(envelope.id(), codec, UTF_8.encode(expected)));
+    assertThat(new PlainJson().readable(copy.schema(), copy.value())).isEqualTo(expected);
+    assertThat(ConnectRows.write(envelope.id(), codec, UTF_8.encode(Template.of(codec))))
+        .as("the template is valid")
+        .isNotEmpty();
   }
 
   /** Lists what a format preserves of a schema. */

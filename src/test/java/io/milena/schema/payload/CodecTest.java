@@ -3,6 +3,9 @@ package io.milena.schema.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Any;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Option;
 import io.milena.common.Clock;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ReferencedSchema;
@@ -245,5 +248,29 @@ class CodecTest {
         .get()
         .asString()
         .contains("work limit");
+  }
+
+  @Test
+  void anUnknownAnyIsShownAsItsUrlAndBytes() throws Exception {
+    Codec codec =
+        codec(
+            "PROTOBUF",
+            "syntax = \"proto3\"; import \"google/protobuf/any.proto\"; message A { string name ="
+                + " 1; repeated google.protobuf.Any more = 2; }");
+    // The library's message Option has the same encoding.
+    Option inner =
+        Option.newBuilder()
+            .setName("b")
+            .setValue(
+                Any.newBuilder().setTypeUrl("x/Other").setValue(ByteString.copyFromUtf8("abc")))
+            .build();
+    Option outer =
+        Option.newBuilder()
+            .setName("a")
+            .setValue(Any.newBuilder().setTypeUrl("x/A").setValue(inner.toByteString()))
+            .build();
+    assertThat(codec.toJson(outer.toByteArray()).replace('"', '\''))
+        .isEqualTo(
+            "{'name':'a','more':[{'@type':'x/A','name':'b','more':[{'@type':'x/Other','value':'YWJj'}]}]}");
   }
 }
