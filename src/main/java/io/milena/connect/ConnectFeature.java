@@ -1,12 +1,19 @@
 package io.milena.connect;
 
+import static java.util.Objects.requireNonNull;
+
+import io.milena.broker.monitor.Finding;
 import io.milena.connect.cli.ConnectCommand;
+import io.milena.connect.http.PipelineDiagnosis;
 import io.milena.connect.http.PipelineEndpoints;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.http.Endpoint;
+import io.milena.http.live.ViewContext;
 import io.milena.http.port.HttpServices;
+import io.milena.metadata.image.MetadataImage;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /** Manages Connect workers and their pipelines. The workers are separate processes. */
@@ -20,9 +27,22 @@ public final class ConnectFeature implements Feature {
   @Override
   public Service create(NodeServices node) {
     return new Service() {
+      private volatile @Nullable PipelineDiagnosis diagnosis;
+
       @Override
       public List<Endpoint> endpoints(HttpServices http) {
+        diagnosis = new PipelineDiagnosis(http);
         return new PipelineEndpoints(http).endpoints();
+      }
+
+      @Override
+      public List<Finding> findings(ViewContext view) {
+        return requireNonNull(diagnosis).findings(view.snapshot());
+      }
+
+      @Override
+      public boolean isInternal(String topic, MetadataImage image) {
+        return PipelineDiagnosis.ownerOf(topic, image).isPresent();
       }
     };
   }

@@ -9,9 +9,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,6 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Pipelines from real PostgreSQL and MariaDB servers into OpenSearch, in a secured cluster. Each
@@ -50,6 +58,7 @@ class ChangeCaptureIT {
     Chain.assumeMariaDb();
     postgres = new Postgres();
     chain = new Chain(directory);
+    chain.node.setting("milena.http=127.0.0.1:0");
     chain.start();
     chain.scripts.run(
         0, "bin/milena connect install debezium-postgres debezium-mysql --plugins " + PLUGINS);
@@ -306,6 +315,183 @@ class ChangeCaptureIT {
         .contains("transformation io.milena.connect.MarkerTransform", "installed: marker");
     Files.delete(plugins.resolve("marker/coordinates.txt"));
     assertThat(chain.scripts.run(ExitCode.CONFLICT, install)).contains("is not replaced");
+  }
+
+  /** A column's type, a literal, and the JSON that users must see. */
+  private static final String MARIADB_COLUMNS =
+      """
+      BIGINT UNSIGNED | 18446744073709551615         | 18446744073709551615
+      TINYINT UNSIGNED | 255                         | 255
+      SMALLINT UNSIGNED | 65535                      | 65535
+      MEDIUMINT UNSIGNED | 16777215                  | 16777215
+      INT UNSIGNED    | 4294967295                   | 4294967295
+      DECIMAL(10,2)   | 12.50                        | 12.50
+      DECIMAL(20,10)  | 0                            | 0.0000000000
+      DECIMAL(30,0)   | -123456789012345678901234    | -123456789012345678901234
+      DATE            | '2024-08-30'                 | 2024-08-30
+      DATE            | '0024-08-30'                 | 0024-08-30
+      DATETIME        | '2024-08-30 09:00:00'        | 2024-08-30T09:00:00
+      DATETIME(6)     | '1969-08-30 09:00:00.000001' | 1969-08-30T09:00:00.000001
+      TIMESTAMP NULL  | FROM_UNIXTIME(1725008400)    | 2024-08-30T09:00:00Z
+      TIME            | '838:59:59'                  | 838:59:59
+      TIME            | '-12:30:00'                  | -12:30:00
+      YEAR            | 2024                         | 2024
+      BIT(10)         | b'0100000011'                | 0100000011
+      """;
+
+  private static final String POSTGRES_COLUMNS =
+      """
+      numeric       | 12.125                       | 12.125
+      numeric(10,2) | -0.50                        | -0.50
+      money         | 12.5                         | 12.50
+      date          | '2024-08-30'                 | 2024-08-30
+      date          | 'infinity'                   | infinity
+      date          | '-infinity'                  | -infinity
+      date[]        | '{2024-08-30}'               | ["2024-08-30"]
+      time          | '24:00:00'                   | 24:00:00
+      time(3)       | '09:00:00.5'                 | 09:00:00.5
+      timetz        | '11:00:00+02'                | 09:00:00Z
+      timestamp     | '2024-08-30 09:00:00.123456' | 2024-08-30T09:00:00.123456
+      timestamp     | 'infinity'                   | infinity
+      timestamp(3)  | '-infinity'                  | -infinity
+      timestamptz   | '2024-08-30 11:00:00+02'     | 2024-08-30T09:00:00.000000Z
+      interval      | '1 year 2 months 3 days'     | P1Y2M3DT0H0M0S
+      bit(10)       | '0100000011'                 | 0100000011
+      """;
+
+  @ParameterizedTest
+  @CsvSource({
+    "mariadb, Json",
+    "mariadb, Avro",
+    "mariadb, Protobuf",
+    "postgres, Json",
+    "postgres, Avro",
+    "postgres, Protobuf"
+  })
+  void valuesReachTheIndexAndTheScreenAsTheDatabaseShowsThem(String database, String format)
+      throws Exception {
+    boolean isPostgres = database.equals("postgres");
+    String name = (database + "_" + format).toLowerCase(Locale.ROOT);
+    List<String[]> columns =
+        (isPostgres ? POSTGRES_COLUMNS : MARIADB_COLUMNS)
+            .lines()
+            .map(line -> line.split(" +\\| "))
+            .toList();
+    String create =
+        IntStream.range(0, columns.size())
+            .mapToObj(i -> "c_%d %s".formatted(i, columns.get(i)[0]))
+            .collect(
+                Collectors.joining(", ", "CREATE TABLE " + name + " (id int PRIMARY KEY, ", ");"));
+    String insert =
+        columns.stream()
+            .map(column -> column[1])
+            .collect(Collectors.joining(", ", "INSERT INTO " + name + " VALUES (%d, ", ");"));
+    Path files = pipelines(name, name);
+    if (isPostgres) {
+      postgres.sql(create + insert.formatted(1) + "ALTER TABLE " + name + " REPLICA IDENTITY FULL");
+    } else {
+      chain.sql(create + insert.formatted(1));
+      Files.writeString(
+          files.resolve(name + ".properties"),
+          KnownConnector.named("debezium-mariadb")
+              .orElseThrow()
+              .example()
+              .replace("3306", "" + chain.shopPort)
+              .replace("DATABASE_PASSWORD", "SHOP_PASSWORD")
+              .replace("shop.products", "shop." + name)
+              .replace("prefix = db", "prefix = " + name));
+    }
+    for (String file : List.of(name, name + "-sink")) {
+      Files.writeString(
+          files.resolve(file + ".properties"),
+          "value.converter = %sConverter\n".formatted(format),
+          StandardOpenOption.APPEND);
+    }
+    chain.grant(files);
+    chain.milena(0, "connect apply " + files);
+    awaitDocument(name + "/_doc/1", row -> row.has("id"));
+    // The snapshot and the change log are converted by different code.
+    var _ = isPostgres ? postgres.sql(insert.formatted(2)) : chain.sql(insert.formatted(2));
+    awaitDocument(name + "/_doc/2", row -> row.has("id"));
+    removeAll(files);
+
+    List<String> rows =
+        new ArrayList<>(
+            chain
+                .scripts
+                .run(
+                    0,
+                    "bin/milena consume %1$s.%2$s.%1$s --timeout 60 --isolation read_committed --command-config %3$s"
+                        .formatted(
+                            name,
+                            isPostgres ? "public" : "shop",
+                            chain.node.data().resolve("client.properties")))
+                .lines()
+                .filter(line -> line.startsWith("{"))
+                .toList());
+    for (int id = 1; id <= 2; id++) {
+      rows.add(
+          chain
+              .http("GET", "127.0.0.1:%d/%s/_source/%d".formatted(chain.searchPort, name, id), "")
+              .body());
+    }
+    // Quotes are ignored, because Protobuf's JSON has them around 64-bit integers.
+    String expected =
+        IntStream.range(0, columns.size())
+            .mapToObj(i -> "c_%d:%s".formatted(i, columns.get(i)[2]))
+            .collect(Collectors.joining(",", "", "}"));
+    assertThat(rows)
+        .hasSize(4)
+        .allSatisfy(row -> assertThat(row.replace("\"", "")).endsWith(expected.replace("\"", "")));
+  }
+
+  @Test
+  void aTransformThatFailsOnTombstonesIsFoundByTheDryRunAndNamedByTheStatus() throws Exception {
+    postgres.sql("CREATE TABLE prompts (id int PRIMARY KEY); INSERT INTO prompts VALUES (1)");
+    Path files = pipelines("prompts", "prompts");
+    Path file = files.resolve("prompts.properties");
+    String text =
+        Files.readString(file).replace("transforms = unwrap", "transforms = unwrap, rekey")
+            + "transforms.rekey.type = org.apache.kafka.connect.transforms.ValueToKey\n"
+            + "transforms.rekey.fields = id\n";
+    Files.writeString(file, text);
+    assertThat(chain.milena(ExitCode.USAGE, "connect apply --dry-run " + file))
+        .contains("transform rekey fails at a simulated delete", "RecordIsTombstone");
+
+    chain.milena(0, "connect apply " + files);
+    awaitDocument("prompts/_doc/1", row -> row.has("id"));
+    postgres.sql("DELETE FROM prompts");
+    assertThat(awaitFailure("prompts", "in transform rekey"))
+        .contains("is a tombstone", "transforms.rekey.negate = true");
+
+    Files.writeString(
+        file,
+        text
+            + """
+            predicates = tombstone
+            predicates.tombstone.type = org.apache.kafka.connect.transforms.predicates.RecordIsTombstone
+            transforms.rekey.predicate = tombstone
+            transforms.rekey.negate = true
+            """);
+    postgres.sql("INSERT INTO prompts VALUES (2)");
+    assertThat(chain.milena(0, "connect apply --dry-run " + file))
+        .contains("  update ", "  delete ", "  tombstone ");
+    chain.milena(0, "connect apply " + files);
+    awaitDocument("prompts/_doc/1", JsonNode::isMissingNode);
+    removeAll(files);
+  }
+
+  @Test
+  void aDataStreamIsRejectedBeforeAndAfterItsCreation() throws Exception {
+    Path sink = pipelines("stream", "unused").resolve("stream-sink.properties");
+    chain.search(
+        "PUT", "/_index_template/stream", "{\"index_patterns\": [\"stre*\"], \"data_stream\": {}}");
+    assertThat(chain.milena(ExitCode.USAGE, "connect apply " + sink))
+        .contains("stream is a data stream");
+    assertThat(chain.search("PUT", "/_data_stream/stream", "").path("acknowledged").asBoolean())
+        .isTrue();
+    assertThat(chain.milena(ExitCode.USAGE, "connect apply --dry-run " + sink))
+        .contains("stream is a data stream");
   }
 
   /** Writes the two quick-start files for one table, and grants what they need. */

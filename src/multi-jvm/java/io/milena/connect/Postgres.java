@@ -33,7 +33,8 @@ final class Postgres implements AutoCloseable {
     asServer("initdb --no-sync --auth trust -U postgres");
     asServer(
         "pg_ctl start -l " + directory.resolve("log") + " -o",
-        "-p %d -k '' -h 127.0.0.1 -c wal_level=logical -c fsync=off".formatted(port));
+        "-p %d -k '' -h 127.0.0.1 -c wal_level=logical -c fsync=off -c max_replication_slots=30"
+            .formatted(port));
     psql("postgres", "postgres", "CREATE USER debezium REPLICATION CREATEDB");
     psql("debezium", "postgres", "CREATE DATABASE shop");
   }

@@ -63,6 +63,8 @@ class StandaloneWorkerIT {
     Path file = Files.writeString(worker.pipelines.resolve("followed.properties"), text);
     await("followed", status -> status.path("records").asInt() == 1);
     assertThat(connect(ExitCode.CONFLICT, "remove followed")).contains("delete its file");
+    assertThat(put("followed", Map.of("text", text, "revision", "any")).body())
+        .contains("the worker watches");
     Files.writeString(file, text + "batch.sise = 1");
     await(
         "followed",
@@ -79,6 +81,8 @@ class StandaloneWorkerIT {
   void taskRecoversFromTransientFailureAndResetCopiesAgain() throws Exception {
     Path copy = directory.resolve("later/copy");
     assertThat(put("in", source("in", "one\n")).statusCode()).isEqualTo(200);
+    assertThat(put("in", Map.of("text", "a = b", "revision", "outdated")).body())
+        .contains("was changed after you loaded");
     put("out", "connector.class = FileStreamSink\ntopics = in\nfile = " + copy);
     await(
         "out",
@@ -194,11 +198,15 @@ class StandaloneWorkerIT {
   }
 
   private static HttpResponse<String> put(String name, String text) throws Exception {
+    return put(name, Map.of("text", text));
+  }
+
+  private static HttpResponse<String> put(String name, Map<String, String> body) throws Exception {
     try (HttpClient http = HttpClient.newHttpClient()) {
       return http.send(
           HttpRequest.newBuilder(URI.create(node.http() + "/pipelines/" + name))
               .header("Content-Type", "application/json")
-              .PUT(HttpRequest.BodyPublishers.ofByteArray(Messages.bytes(Map.of("text", text))))
+              .PUT(HttpRequest.BodyPublishers.ofByteArray(Messages.bytes(body)))
               .build(),
           HttpResponse.BodyHandlers.ofString());
     }

@@ -100,6 +100,7 @@ class HttpPermissionsTest {
       POST /records:resend                                    | | {"topic": "guarded", "records": [{"partition": 0, "offset": 0}], "to": "same"} | READ TOPIC, WRITE TOPIC
       GET /pipelines                                          | | | READ TOPIC connect-reports
       GET /pipelines:examples                                 | | | READ TOPIC connect-reports
+      GET /pipelines/{name}                                   | | | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
       PUT /pipelines/{name}                                   | | {"text": "a=b"} | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
       POST /pipelines/{name}                                  | | {"action": "pause"} | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
       DELETE /pipelines/{name}                                | | | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
@@ -132,6 +133,7 @@ class HttpPermissionsTest {
       DELETE /subjects/{subject}/versions/{version}           | | | DELETE TOPIC
       GET /subjects/{subject}/versions/{version}/schema       | | | DESCRIBE TOPIC
       GET /subjects/{subject}/versions/{version}/referencedby | | | DESCRIBE TOPIC
+      GET /subjects/{subject}/versions/{version}/template     | | | DESCRIBE TOPIC
       GET /schemas                                            | | | DESCRIBE TOPIC -> NOTHING
       GET /schemas/types                                      | | | LOGIN
       GET /schemas/ids/{id}                                   | | | DESCRIBE TOPIC

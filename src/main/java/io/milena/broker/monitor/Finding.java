@@ -44,6 +44,7 @@ public record Finding(
   public enum Subject {
     NODE,
     TOPIC,
+    PIPELINE,
     GROUP
   }
 

@@ -57,7 +57,7 @@ final class PipelineDryRun {
     this.running = new HashMap<>(running);
     this.worker = worker;
     this.pipeline = pipeline;
-    settings = ConnectorSettings.of(pipeline, worker.group(), worker.credentials());
+    settings = ConnectorSettings.of(pipeline, worker.group(), worker.credentials(), running);
     findings.addAll(pipeline.findings());
     connector = worker.newConnector(setting(Pipeline.CONNECTOR));
   }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
@@ -35,11 +36,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Step 5: passes real records through the converters and transforms, and captures each record
- * before and after every transform.
+ * before and after every transform. It then does the same with {@link SimulatedChanges}.
  */
 final class RecordsStep {
 
   private static final int COUNT = 3;
+  private static final String READ = "read";
   private static final int SHOWN_CHARACTERS_MAX = 2_000;
   private static final Duration READ_WAIT = Duration.ofSeconds(10);
 
@@ -89,18 +91,48 @@ final class RecordsStep {
           "the source returned no records: check that the data to read is named correctly and is"
               + " not empty");
     }
+    Map<String, SourceRecord> changes =
+        records.stream()
+            .filter(SimulatedChanges::isChangeEvent)
+            .findFirst()
+            .map(sample -> SimulatedChanges.of(sample, dryRun.settings))
+            .orElse(Map.of());
     for (SourceRecord read : records) {
-      SourceRecord record = transform(read);
+      SourceRecord record = transform(READ, read, Severity.ERROR);
       if (record != null) {
-        wouldBeWritten.add(
-            new ConsumerRecord<>(
-                record.topic(),
-                0,
-                wouldBeWritten.size(),
-                write("key", record.topic(), record.keySchema(), record.key()),
-                write("value", record.topic(), record.valueSchema(), record.value())));
+        wouldBeWritten.add(serialize(record));
       }
     }
+    for (SourceRecord change : simulate(changes, Severity.ERROR)) {
+      // A sink simulates its own changes, but must know whether it will receive tombstones.
+      if (change.value() == null) {
+        wouldBeWritten.add(serialize(change));
+      }
+    }
+  }
+
+  private ConsumerRecord<byte[], byte[]> serialize(SourceRecord record) throws Exception {
+    return new ConsumerRecord<>(
+        record.topic(),
+        0,
+        wouldBeWritten.size(),
+        write("key", record.topic(), record.keySchema(), record.key()),
+        record.value() == null
+            ? null
+            : write("value", record.topic(), record.valueSchema(), record.value()));
+  }
+
+  /** Returns the changes that pass the transforms. */
+  private <R extends ConnectRecord<R>> List<R> simulate(Map<String, R> changes, Severity onFailure)
+      throws ClassNotFoundException {
+    List<R> passed = new ArrayList<>();
+    for (Map.Entry<String, R> change : changes.entrySet()) {
+      if (!dryRun.hasFault(RECORDS)) {
+        Optional.ofNullable(transform(change.getKey(), change.getValue(), onFailure))
+            .ifPresent(passed::add);
+      }
+    }
+    return passed;
   }
 
   /** Returns an empty array if the converter cannot produce bytes without registering a schema. */
@@ -141,6 +173,7 @@ final class RecordsStep {
           wouldBeWritten.stream()
               .filter(record ->
                   isRead(record.topic())
+                      && record.value() != null
                       && isConverted(record.key())
                       && isConverted(record.value()))
               .limit(COUNT)
@@ -149,6 +182,10 @@ final class RecordsStep {
     if (records.isEmpty()) {
       skip("its topics have no records yet");
     }
+    Map<String, SinkRecord> changes = Map.of();
+    boolean expectsDeletes =
+        wouldBeWritten.stream()
+            .anyMatch(record -> isRead(record.topic()) && record.value() == null);
     for (ConsumerRecord<byte[], byte[]> bytes : records) {
       SchemaAndValue key = read("key", bytes, bytes.key());
       SchemaAndValue value = read("value", bytes, bytes.value());
@@ -174,9 +211,14 @@ final class RecordsStep {
                     .add(
                         header.key(),
                         headers.toConnectHeader(bytes.topic(), header.key(), header.value())));
-        checkForTables(transform(record));
+        if (changes.isEmpty()) {
+          changes = SimulatedChanges.of(record, Map.of());
+          expectsDeletes |= SimulatedChanges.isChangeEvent(record);
+        }
+        checkForTables(transform(READ, record, Severity.ERROR));
       }
     }
+    var _ = simulate(changes, expectsDeletes ? Severity.ERROR : Severity.WARNING);
   }
 
   private static boolean isConverted(byte @Nullable [] bytes) {
@@ -271,8 +313,9 @@ final class RecordsStep {
   }
 
   /** Applies the transforms. Returns null if one of them drops the record or fails. */
-  private <R extends ConnectRecord<R>> @Nullable R transform(R read) throws ClassNotFoundException {
-    List<Stage> stages = new ArrayList<>(List.of(stage("read", read)));
+  private <R extends ConnectRecord<R>> @Nullable R transform(
+      String label, R read, Severity onFailure) throws ClassNotFoundException {
+    List<Stage> stages = new ArrayList<>(List.of(stage(label, read)));
     dryRun.samples.add(stages);
     R record = read;
     for (String alias : Pipeline.items(dryRun.settings, "transforms")) {
@@ -284,14 +327,22 @@ final class RecordsStep {
       if (dryRun.setting(prefix + "type").matches("(org\\.apache\\..*\\.)?Flatten\\$Value")) {
         warnOfReplacedNulls(prefix, record.value());
       }
+      boolean isTombstone = record.value() == null;
       try {
         record = isChosen(prefix, record) ? apply(prefix, record) : record;
       } catch (RuntimeException failure) {
-        dryRun.fault(
-            RECORDS,
-            prefix + "type",
-            "transform %s fails at record %d: %s"
-                .formatted(alias, dryRun.samples.size(), Causes.summary(failure)));
+        String text =
+            "transform %s fails at %s: %s%s"
+                .formatted(
+                    alias,
+                    label.equals(READ) ? "record " + dryRun.samples.size() : "a simulated " + label,
+                    Causes.summary(failure),
+                    isTombstone ? ". " + Causes.tombstoneRemedy(alias) : "");
+        if (onFailure == Severity.ERROR) {
+          dryRun.fault(RECORDS, prefix + "type", text);
+        } else {
+          dryRun.add(RECORDS, onFailure, prefix + "type", text);
+        }
         return null;
       }
       if (record == null) {
@@ -355,7 +406,8 @@ final class RecordsStep {
     return new Stage(
         name,
         String.valueOf(record.topic()),
-        Causes.shortened(json.of(record.keySchema(), record.key()), SHOWN_CHARACTERS_MAX),
-        Causes.shortened(json.of(record.valueSchema(), record.value()), SHOWN_CHARACTERS_MAX));
+        Causes.shortened(json.readable(record.keySchema(), record.key()), SHOWN_CHARACTERS_MAX),
+        Causes.shortened(
+            json.readable(record.valueSchema(), record.value()), SHOWN_CHARACTERS_MAX));
   }
 }

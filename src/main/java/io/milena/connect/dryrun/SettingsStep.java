@@ -5,6 +5,7 @@ import static io.milena.connect.pipeline.Finding.Step.SETTINGS;
 
 import io.milena.common.Spelling;
 import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.KnownConnector;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.UrlPasswords;
@@ -78,6 +79,17 @@ final class SettingsStep {
       dryRun.fault(SETTINGS, Pipeline.CONNECTOR, noConnector());
       return;
     }
+    ConnectorSettings.exactValues(written)
+        .forEach((setting, value) -> {
+          if (!dryRun.settings.containsKey(setting)) {
+            dryRun.add(
+                SETTINGS,
+                WARNING,
+                setting,
+                "this pipeline was created without %s = %s, so some values may differ from those in the database: add the setting once its schemas and indexes accept the changed types"
+                    .formatted(setting, value));
+          }
+        });
     known.addAll(dryRun.connector().config().names());
     known.addAll(
         (dryRun.isSink() ? SinkConnectorConfig.configDef() : SourceConnectorConfig.configDef())

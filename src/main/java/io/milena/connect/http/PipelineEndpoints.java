@@ -10,6 +10,7 @@ import io.milena.connect.pipeline.message.Messages;
 import io.milena.connect.pipeline.message.Verdict;
 import io.milena.connect.pipeline.message.WorkerRequest;
 import io.milena.connect.pipeline.message.WorkerRequest.Action;
+import io.milena.connect.pipeline.message.WorkerResponse;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
@@ -47,6 +48,7 @@ public final class PipelineEndpoints {
     return List.of(
         new Endpoint("GET", "/pipelines", this::list),
         new Endpoint("GET", "/pipelines:examples", this::examples),
+        new Endpoint("GET", "/pipelines/{name}", this::describe),
         new Endpoint("PUT", "/pipelines/{name}", this::apply),
         new Endpoint("POST", "/pipelines/{name}", this::act),
         new Endpoint("DELETE", "/pipelines/{name}", exchange -> done(exchange, Action.REMOVE)));
@@ -78,16 +80,28 @@ public final class PipelineEndpoints {
         });
   }
 
+  private CompletionStage<HttpResponse> describe(Exchange exchange) {
+    return workers
+        .call(exchange, WorkerRequest.of(Action.DESCRIBE, exchange.path("name"), List.of()))
+        .thenApply(response -> Responses.json(200, Messages.tree(response.settings().getFirst())));
+  }
+
   private CompletionStage<HttpResponse> apply(Exchange exchange) {
-    Action action = exchange.queryFlag("dry_run", false) ? Action.DRY_RUN : Action.APPLY;
+    boolean isDryRun = exchange.queryFlag("dry_run", false);
+    Action replace = isDryRun ? Action.DRY_RUN : Action.APPLY;
+    Action edit = isDryRun ? Action.EDIT_DRY_RUN : Action.EDIT;
     return bodies
         .object(exchange)
         .thenCompose(body ->
             workers.call(
-                exchange, WorkerRequest.of(action, "", List.of(file(exchange.path("name"), body)))))
-        .thenApply(verdicts -> {
-          Verdict verdict = verdicts.getFirst();
-          if (action == Action.APPLY && !verdict.errors().isEmpty()) {
+                exchange,
+                WorkerRequest.of(
+                    body.has("revision") ? edit : replace,
+                    body.path("revision").asText(),
+                    List.of(file(exchange.path("name"), body)))))
+        .thenApply(response -> {
+          Verdict verdict = response.pipelines().getFirst();
+          if (!isDryRun && !verdict.errors().isEmpty()) {
             throw new HttpFailure(422, 422, verdict.errorSummary());
           }
           return Responses.json(200, Messages.tree(verdict));
@@ -96,9 +110,11 @@ public final class PipelineEndpoints {
 
   private static PipelineFile file(String name, JsonNode body) {
     String text = body.path("text").asText();
-    if (body.size() != 1 || text.isBlank() || text.length() > PipelineFile.BYTES_MAX) {
+    if (body.size() != (body.has("revision") ? 2 : 1)
+        || text.isBlank()
+        || text.length() > PipelineFile.BYTES_MAX) {
       throw HttpFailure.badRequest(
-          "the body must be exactly {\"text\": the pipeline file}, with at most %d characters"
+          "the body must be {\"text\": the pipeline file}, with at most %d characters and an optional revision"
               .formatted(PipelineFile.BYTES_MAX));
     }
     return new PipelineFile(
@@ -120,6 +136,7 @@ public final class PipelineEndpoints {
   private CompletionStage<HttpResponse> done(Exchange exchange, Action action) {
     return workers
         .call(exchange, WorkerRequest.of(action, exchange.path("name"), List.of()))
+        .thenApply(WorkerResponse::pipelines)
         .thenApply(verdicts ->
             verdicts.isEmpty() || verdicts.getFirst().findings().isEmpty()
                 ? HttpResponse.create().withStatus(204)

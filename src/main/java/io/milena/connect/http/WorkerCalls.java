@@ -7,13 +7,13 @@ import io.milena.common.notation.StartOffset;
 import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.connect.pipeline.message.Overview;
-import io.milena.connect.pipeline.message.Verdict;
 import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.connect.pipeline.message.WorkerRequest;
 import io.milena.connect.pipeline.message.WorkerResponse;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.KafkaApis;
 import io.milena.http.PartitionOffsets;
 import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
@@ -59,19 +59,23 @@ final class WorkerCalls {
   }
 
   CompletionStage<Overview> overview(Exchange exchange) {
-    TopicPartition reports = group(exchange).reports();
-    exchange.client().require(AclOperation.READ, ResourceType.TOPIC, reports.topic());
+    return overview(exchange.apis(), group(exchange));
+  }
+
+  CompletionStage<Overview> overview(KafkaApis apis, WorkerGroup group) {
+    TopicPartition reports = group.reports();
+    apis.client().require(AclOperation.READ, ResourceType.TOPIC, reports.topic());
     TopicImage topic = node.metadata().image().topic(reports.topic());
     if (topic == null) {
       return CompletableFuture.completedFuture(Overview.of(List.of()));
     }
     StartOffset since =
         new StartOffset.AtTime(node.clock().wallClockMs() - WorkerReport.LIFETIME.toMillis());
-    return new PartitionOffsets(exchange.apis())
+    return new PartitionOffsets(apis)
         .at(List.of(reports), since, false)
         .thenCompose(offsets ->
             tails.read(
-                exchange,
+                apis,
                 topic,
                 reports.partition(),
                 offsets.getOrDefault(reports, Long.MAX_VALUE),
@@ -82,7 +86,7 @@ final class WorkerCalls {
   /**
    * Sends a request. Fails with the worker's error, 409 if there is no worker, or 504 on timeout.
    */
-  CompletionStage<List<Verdict>> call(Exchange exchange, WorkerRequest request) {
+  CompletionStage<WorkerResponse> call(Exchange exchange, WorkerRequest request) {
     String requests = group(exchange).requests().topic();
     exchange.client().require(AclOperation.WRITE, ResourceType.TOPIC, requests);
     exchange.client().require(AclOperation.READ, ResourceType.TOPIC, requests);
@@ -119,7 +123,7 @@ final class WorkerCalls {
       partition = group(exchange).requests().partition();
     }
 
-    CompletionStage<List<Verdict>> send(String worker) {
+    CompletionStage<WorkerResponse> send(String worker) {
       NewRecord record =
           new NewRecord(
               partition,
@@ -139,7 +143,7 @@ final class WorkerCalls {
           });
     }
 
-    private CompletionStage<List<Verdict>> await(long from) {
+    private CompletionStage<WorkerResponse> await(long from) {
       if (node.clock().monotonicNanos() - deadlineNanos > 0) {
         throw new HttpFailure(
             504,
@@ -152,7 +156,7 @@ final class WorkerCalls {
       return paused
           .thenCompose(_ ->
               tails.read(
-                  exchange,
+                  exchange.apis(),
                   topic,
                   partition,
                   from,
@@ -163,13 +167,13 @@ final class WorkerCalls {
           .thenCompose(tail ->
               tail.found().isEmpty()
                   ? await(tail.next())
-                  : CompletableFuture.completedFuture(verdicts(tail.found().getFirst())));
+                  : CompletableFuture.completedFuture(successful(tail.found().getFirst())));
     }
   }
 
-  private static List<Verdict> verdicts(WorkerResponse response) {
+  private static WorkerResponse successful(WorkerResponse response) {
     return switch (response.status()) {
-      case 200 -> response.pipelines();
+      case 200 -> response;
       case 400, 404, 409, 503 ->
           throw new HttpFailure(response.status(), response.status(), response.errorMessage());
       default -> throw new HttpFailure(502, 502, response.errorMessage());

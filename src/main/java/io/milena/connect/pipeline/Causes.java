@@ -54,6 +54,10 @@ public final class Causes {
                   + " alter TOPIC --config max.message.bytes=N'), then"
                   + " producer.override.max.request.size in the pipeline's file. If the file needs"
                   + " no change, run 'bin/milena connect restart NAME'"),
+          new Remedy(
+              "only write ops with",
+              "The search sink cannot write to a data stream: set index to the name of a regular"
+                  + " index"),
           new Remedy("check the logs", "'bin/milena connect logs NAME' prints them"),
           new Remedy(
               "InvalidTopicException",
@@ -125,6 +129,15 @@ public final class Causes {
    */
   public static boolean isTooLarge(String trace) {
     return causes(trace).stream().anyMatch(cause -> cause.contains(TOO_LARGE));
+  }
+
+  /** Returns the remedy for a transform that fails on a record without a value. */
+  public static String tombstoneRemedy(String alias) {
+    return ("To let tombstones bypass the transform, add 'tombstone' to predicates, and set"
+                + " predicates.tombstone.type ="
+                + " org.apache.kafka.connect.transforms.predicates.RecordIsTombstone,"
+                + " transforms.%1$s.predicate = tombstone and transforms.%1$s.negate = true")
+        .formatted(alias);
   }
 
   /**

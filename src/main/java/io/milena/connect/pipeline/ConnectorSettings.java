@@ -1,6 +1,7 @@
 package io.milena.connect.pipeline;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import java.util.List;
 import java.util.Locale;
@@ -9,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -81,6 +83,16 @@ public final class ConnectorSettings {
    */
   public static Map<String, String> of(
       Pipeline pipeline, WorkerGroup group, Set<String> credentials) {
+    return of(pipeline, group, credentials, Map.of());
+  }
+
+  /**
+   * Returns the complete configuration of a connector that replaces another one.
+   *
+   * @param running the current configuration, which is empty for a new pipeline
+   */
+  public static Map<String, String> of(
+      Pipeline pipeline, WorkerGroup group, Set<String> credentials, Map<String, String> running) {
     Map<String, String> own = pipeline.settings();
     Map<String, String> all = new TreeMap<>();
     String qualified = group.qualified(pipeline.name());
@@ -116,6 +128,12 @@ public final class ConnectorSettings {
     }
     debeziumDatabase(own)
         .ifPresent(database -> addForDebezium(all, database, pipeline, group, credentials));
+    exactValues(own)
+        .forEach((setting, value) -> {
+          if (running.isEmpty() || running.containsKey(setting)) {
+            all.put(setting, value);
+          }
+        });
     all.putAll(own);
     qualifyConverters(all);
     all.put("name", pipeline.name());
@@ -134,6 +152,54 @@ public final class ConnectorSettings {
     all.put(DIRECTORY, pipeline.file().directory());
     all.put(CHECKSUM, checksum(all));
     return all;
+  }
+
+  /**
+   * Returns the settings with which a connector delivers values as the database shows them. They
+   * change the types of fields, which existing schemas and indexes may reject, so they are not
+   * added to a pipeline that already runs without them.
+   */
+  public static Map<String, String> exactValues(Map<String, String> settings) {
+    if (KnownConnector.ofClass(settings.getOrDefault(Pipeline.CONNECTOR, ""))
+        .equals(KnownConnector.named("search"))) {
+      return Map.of("logical.types", "readable");
+    }
+    return switch (debeziumDatabase(settings).orElse("")) {
+      case "MySql", "MariaDb" ->
+          Map.of("bigint.unsigned.handling.mode", "precise", "enable.time.adjuster", "false");
+      case "Postgres" -> Map.of("interval.handling.mode", "string");
+      default -> Map.of();
+    };
+  }
+
+  /**
+   * Returns the settings that a file needs in order to produce a configuration, which omits the
+   * defaults.
+   */
+  public static Map<String, String> withoutDefaults(
+      Map<String, String> running, WorkerGroup group, Set<String> credentials) {
+    Pipeline empty = new Pipeline(new PipelineFile("", running.get("name") + ".properties", ""));
+    Map<String, String> own = new TreeMap<>(running);
+    own.values().removeIf(Objects::isNull);
+    own.keySet().removeAll(Set.of("name", DIRECTORY, CHECKSUM, UNCOPIED_TABLES));
+    Function<Map<String, String>, Map<String, String>> completed =
+        settings -> of(empty.with(settings), group, credentials, running);
+    Map<String, String> complete = completed.apply(own);
+    // Some defaults apply only while another setting is absent, which takes a second pass.
+    for (int pass = 0; pass < 2; pass++) {
+      for (String setting : List.copyOf(own.keySet())) {
+        String value = requireNonNull(own.remove(setting));
+        if (!completed.apply(own).equals(complete)) {
+          own.put(setting, value);
+        }
+      }
+    }
+    return own;
+  }
+
+  /** Records that a configuration differs from the file that it came from. */
+  public static void markEdited(Map<String, String> settings) {
+    settings.remove(CHECKSUM);
   }
 
   /** Returns the database of a Debezium source, as it is spelled in the connector's class name. */
@@ -274,7 +340,8 @@ public final class ConnectorSettings {
   }
 
   /** Returns one line for each setting that would change, with secrets hidden. */
-  public static List<String> differences(Map<String, String> running, Map<String, String> wanted) {
+  public static List<String> differences(
+      Map<String, String> running, Map<String, String> wanted, Secrets secrets) {
     return Stream.concat(running.keySet().stream(), wanted.keySet().stream())
         .distinct()
         .sorted()
@@ -283,14 +350,14 @@ public final class ConnectorSettings {
                 && !setting.equals(UNCOPIED_TABLES)
                 && !Objects.equals(running.get(setting), wanted.get(setting)))
         .map(setting ->
-            Pipeline.isSecret(setting)
+            secrets.isSecret(setting, running.get(setting))
+                    || secrets.isSecret(setting, wanted.get(setting))
                 ? setting + " changes"
                 : "%s: %s -> %s"
                     .formatted(
                         setting,
                         running.getOrDefault(setting, "(not set)"),
                         wanted.getOrDefault(setting, "(not set)")))
-        .map(UrlPasswords::hidden)
         .toList();
   }
 

@@ -9,6 +9,7 @@ import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -18,6 +19,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -34,6 +36,9 @@ public final class Pipeline {
   private static final Pattern SECRET =
       Pattern.compile(
           "(?i).*(password|secret|token|(api|access|private|keystore)\\.key|jaas\\.config|user\\.info)");
+
+  /** The characters that would be lost when a line is parsed. */
+  private static final Pattern UNPRINTABLE = Pattern.compile("\\p{Cc}|^\\p{Z}|\\p{Z}$");
 
   private final PipelineFile file;
   private final Map<String, String> settings = new LinkedHashMap<>();
@@ -91,6 +96,35 @@ public final class Pipeline {
     RenamedSettings.translate(translation);
     ElasticsearchSettings.translate(translation, isInstalled);
     return new Pipeline(this, translation);
+  }
+
+  /** Returns a copy in which some settings are added or replaced. */
+  public Pipeline with(Map<String, String> values) {
+    Translation changed = new Translation(settings, lines);
+    changed.settings.putAll(values);
+    changed.explained.addAll(explained);
+    return new Pipeline(this, changed);
+  }
+
+  /** Returns settings in the format of a properties file, with the connector first. */
+  public static String format(Map<String, String> settings) {
+    return settings.entrySet().stream()
+        .sorted(
+            Comparator.comparing(
+                    (Map.Entry<String, String> each) -> !each.getKey().equals(CONNECTOR))
+                .thenComparing(Map.Entry::getKey))
+        .map(each ->
+            escaped(each.getKey()).replaceAll("[ :=#!]", "\\\\$0")
+                + " = "
+                + escaped(each.getValue())
+                + "\n")
+        .collect(Collectors.joining());
+  }
+
+  private static String escaped(String text) {
+    return UNPRINTABLE
+        .matcher(text.replace("\\", "\\\\"))
+        .replaceAll(found -> "\\\\u%04x".formatted((int) found.group().charAt(0)));
   }
 
   /** Returns the value of the setting {@code name}, or the pipeline's name if it is not set. */

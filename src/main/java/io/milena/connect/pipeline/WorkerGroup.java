@@ -1,6 +1,8 @@
 package io.milena.connect.pipeline;
 
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /** A group of workers that share pipelines, and the topics in which they store their state. */
@@ -8,6 +10,17 @@ public record WorkerGroup(String name) {
 
   /** The default group name. */
   public static final String DEFAULT = "connect";
+
+  private static final Set<String> TOPIC_SUFFIXES =
+      Set.of("-configs", "-offsets", "-status", "-reports", "-requests");
+
+  /** Returns the group that would use a topic of this name for its state. */
+  public static Optional<WorkerGroup> ofTopic(String topic) {
+    int hyphen = topic.lastIndexOf('-');
+    return hyphen > 0 && TOPIC_SUFFIXES.contains(topic.substring(hyphen))
+        ? Optional.of(new WorkerGroup(topic.substring(0, hyphen)))
+        : Optional.empty();
+  }
 
   /**
    * Returns the partition to which workers write status reports. Read access to it reveals the

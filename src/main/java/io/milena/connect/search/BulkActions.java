@@ -25,12 +25,14 @@ final class BulkActions {
   private final String index;
   private final boolean isKeyIgnored;
   private final boolean isMerged;
+  private final boolean isReadable;
   private final String onTombstone;
 
   BulkActions(SearchSettings settings) {
     index = settings.getString(SearchSettings.INDEX);
     isKeyIgnored = settings.getBoolean(SearchSettings.KEY_IGNORE);
     isMerged = settings.getString(SearchSettings.WRITE_METHOD).equalsIgnoreCase("upsert");
+    isReadable = settings.isReadable();
     onTombstone = settings.getString(SearchSettings.NULL_VALUES);
   }
 
@@ -71,7 +73,10 @@ final class BulkActions {
   }
 
   private String document(SinkRecord record) {
-    String document = json.of(record.valueSchema(), record.value());
+    String document =
+        isReadable
+            ? json.readable(record.valueSchema(), record.value())
+            : json.of(record.valueSchema(), record.value());
     if (!document.startsWith("{")) {
       throw new DataException(
           "the value has no fields, so it cannot be a document: read JSON with JsonConverter, or"

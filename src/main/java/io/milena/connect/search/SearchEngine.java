@@ -25,6 +25,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -156,6 +157,50 @@ final class SearchEngine implements AutoCloseable {
     return response.statusCode() == 404 || response.statusCode() == 403
         ? MissingNode.getInstance()
         : read(response).path("_source");
+  }
+
+  /**
+   * Creates an index, unless it exists, the user lacks the permission, or the engine rejects its
+   * definition.
+   */
+  void createIfPossible(String index, JsonNode definition) {
+    HttpResponse<String> response =
+        send(
+            request("/" + encoded(index))
+                .timeout(BULK_TIMEOUT)
+                .header("Content-Type", "application/json")
+                .PUT(HttpRequest.BodyPublishers.ofString(definition.toString())));
+    if (response.statusCode() != 400 && response.statusCode() != 403) {
+      var _ = read(response);
+    }
+  }
+
+  /**
+   * Returns whether a name is a data stream or would become one, as far as the user may see that.
+   */
+  boolean isDataStream(String name) {
+    JsonNode found = lookUp("/_resolve/index/" + encoded(name));
+    if (found.valueStream().anyMatch(each -> !each.isEmpty())) {
+      return !found.path("data_streams").isEmpty();
+    }
+    return lookUp("/_index_template")
+        .path("index_templates")
+        .valueStream()
+        .map(each -> each.path("index_template"))
+        .filter(template ->
+            template
+                .path("index_patterns")
+                .valueStream()
+                .anyMatch(pattern ->
+                    name.matches(Pattern.quote(pattern.asText()).replace("*", "\\E.*\\Q"))))
+        .max(Comparator.comparingLong(template -> template.path("priority").asLong()))
+        .filter(template -> template.has("data_stream"))
+        .isPresent();
+  }
+
+  private JsonNode lookUp(String path) {
+    HttpResponse<String> response = send(request(path).timeout(CONNECT_TIMEOUT));
+    return response.statusCode() == 200 ? read(response) : MissingNode.getInstance();
   }
 
   private static String encoded(String segment) {

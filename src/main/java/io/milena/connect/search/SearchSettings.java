@@ -18,9 +18,14 @@ final class SearchSettings extends AbstractConfig {
   static final String KEY_IGNORE = "key.ignore";
   static final String WRITE_METHOD = "write.method";
   static final String NULL_VALUES = "behavior.on.null.values";
+  static final String LOGICAL_TYPES = "logical.types";
 
   SearchSettings(Map<String, String> settings) {
     super(definition(), settings, false);
+  }
+
+  boolean isReadable() {
+    return getString(LOGICAL_TYPES).equals("readable");
   }
 
   static ConfigDef definition() {
@@ -84,7 +89,15 @@ final class SearchSettings extends AbstractConfig {
             "delete",
             ConfigDef.CaseInsensitiveValidString.in("delete", "ignore", "fail"),
             Importance.LOW,
-            "Whether a tombstone deletes its document, is filtered out, or is an error.");
+            "Whether a tombstone deletes its document, is filtered out, or is an error.")
+        .define(
+            LOGICAL_TYPES,
+            ConfigDef.Type.STRING,
+            "encoded",
+            ConfigDef.ValidString.in("readable", "encoded"),
+            Importance.MEDIUM,
+            "Whether dates, times and similar types are written as a database shows them, or in"
+                + " Connect's encoding. New pipelines set it to readable.");
   }
 
   private static ConfigDef.Validator matching(String pattern, String remedy) {

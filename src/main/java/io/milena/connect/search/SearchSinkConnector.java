@@ -2,10 +2,13 @@ package io.milena.connect.search;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.connect.pipeline.Pipeline;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.connect.connector.Task;
@@ -36,11 +39,32 @@ public final class SearchSinkConnector extends SinkConnector {
       credentials.keySet().removeIf(setting -> !setting.startsWith("connection."));
       try (SearchEngine engine = new SearchEngine(new SearchSettings(credentials))) {
         engine.checkConnection();
+        rejectDataStreams(engine, given, requireNonNull(values.get(SearchSettings.INDEX)));
       } catch (ConnectException | IllegalArgumentException failure) {
         url.addErrorMessage(failure.getMessage());
       }
     }
     return new org.apache.kafka.common.config.Config(List.copyOf(values.values()));
+  }
+
+  private static void rejectDataStreams(
+      SearchEngine engine, Map<String, String> given, ConfigValue index) {
+    String pattern = String.valueOf(index.value());
+    boolean isRouted =
+        given.values().stream().anyMatch(value -> value != null && value.endsWith("Router"));
+    Stream<String> names =
+        pattern.contains("{topic}")
+            ? Pipeline.items(given, "topics").stream()
+                .filter(_ -> !isRouted)
+                .map(topic -> pattern.replace("{topic}", topic.toLowerCase(Locale.ROOT)))
+            : Stream.of(pattern);
+    names
+        .filter(engine::isDataStream)
+        .findFirst()
+        .ifPresent(name ->
+            index.addErrorMessage(
+                "%s is a data stream, in which documents cannot be replaced or deleted: set index to the name of a regular index"
+                    .formatted(name)));
   }
 
   @Override

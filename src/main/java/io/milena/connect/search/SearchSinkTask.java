@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.metrics.Gauge;
 import org.apache.kafka.common.metrics.PluginMetrics;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
@@ -49,6 +50,7 @@ public final class SearchSinkTask extends SinkTask {
   private final OwnershipLease lease;
   private @Nullable SearchEngine engine;
   private @Nullable BulkActions actions;
+  private @Nullable NumberMappings mappings;
   private long pauseMs = FIRST_PAUSE_MS;
 
   private record Write(SinkRecord record, BulkAction action) {}
@@ -80,6 +82,7 @@ public final class SearchSinkTask extends SinkTask {
     SearchSettings settings = new SearchSettings(given);
     engine = new SearchEngine(settings);
     actions = new BulkActions(settings);
+    mappings = settings.isReadable() ? new NumberMappings(engine) : null;
     PluginMetrics metrics = context.pluginMetrics();
     metrics.addMetric(
         metrics.metricName(
@@ -124,6 +127,9 @@ public final class SearchSinkTask extends SinkTask {
         BulkAction action = requireNonNull(actions).of(record).orElse(null);
         if (action == null) {
           continue;
+        }
+        if (mappings != null && record.value() instanceof Struct row) {
+          mappings.prepare(action.document().index(), row.schema());
         }
         String source = Objects.toString(action.source(), "");
         boolean isIncomplete = UnavailableValues.occurIn(source);

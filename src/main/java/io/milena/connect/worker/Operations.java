@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.common.notation.InputException;
 import io.milena.connect.dryrun.DryRun;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.Causes;
@@ -7,6 +8,7 @@ import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.PipelineFile;
+import io.milena.connect.pipeline.Secrets;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.cdc.PostgresRules;
 import io.milena.connect.pipeline.message.Verdict;
@@ -55,6 +57,12 @@ final class Operations {
           verdicts.addAll(removeOthers(request.subject(), request.files(), isDryRun));
           return WorkerResponse.success(verdicts);
         }
+        case DESCRIBE -> {
+          return new WorkerResponse(200, "", List.of(), List.of(stored(name).describe()));
+        }
+        case EDIT, EDIT_DRY_RUN -> {
+          return WorkerResponse.success(List.of(edit(request)));
+        }
         case RESTART -> rest.call("POST", existing(name), "/restart?includeTasks=true", null);
         case PAUSE -> herder.pauseConnector(existing(name));
         case RESUME -> herder.resumeConnector(existing(name));
@@ -86,7 +94,7 @@ final class Operations {
           files.stream().filter(file -> file.name().equals(pipeline.name())).count() == 1;
       verdicts.add(
           isOnly
-              ? apply(pipeline, dryRun, isDryRun)
+              ? apply(pipeline, dryRun, isDryRun, false)
               : rejected(
                   pipeline,
                   "another file defines a pipeline with the same name: rename one of them"));
@@ -94,8 +102,29 @@ final class Operations {
     return verdicts;
   }
 
-  private Verdict apply(Pipeline pipeline, DryRun dryRun, boolean isDryRun)
+  private StoredPipeline stored(String name) {
+    return new StoredPipeline(worker, running(existing(name)));
+  }
+
+  private Verdict edit(WorkerRequest request) throws InterruptedException {
+    PipelineFile file = request.files().getFirst();
+    boolean isDryRun = request.action() == WorkerRequest.Action.EDIT_DRY_RUN;
+    try {
+      Pipeline edited = stored(file.name()).edit(file, request.subject());
+      return apply(
+          edited.translated(worker::hasConnector), new DryRun(worker, isDryRun), isDryRun, true);
+    } catch (InputException denied) {
+      return rejected(new Pipeline(file), String.valueOf(denied.getMessage()));
+    }
+  }
+
+  private Verdict apply(Pipeline pipeline, DryRun dryRun, boolean isDryRun, boolean isEdit)
       throws InterruptedException {
+    if (pipeline.settings().containsValue(Secrets.HIDDEN)) {
+      return rejected(
+          pipeline,
+          "replace each %s with the actual value of the secret".formatted(Secrets.HIDDEN));
+    }
     Map<String, String> running = running(pipeline.name());
     String home = running.getOrDefault(ConnectorSettings.DIRECTORY, "");
     if (pipeline.file().directory().isEmpty() && !home.isEmpty()) {
@@ -112,8 +141,11 @@ final class Operations {
               .formatted(pipeline.declaredName()));
     }
     Map<String, String> wanted =
-        ConnectorSettings.of(pipeline, worker.group(), worker.credentials());
+        ConnectorSettings.of(pipeline, worker.group(), worker.credentials(), running);
     addUncopied(wanted, Pipeline.items(running, ConnectorSettings.UNCOPIED_TABLES));
+    if (isEdit && !home.isEmpty() && !running.equals(wanted)) {
+      ConnectorSettings.markEdited(wanted);
+    }
     boolean isSame = running.equals(wanted) && pipeline.errors().isEmpty();
     DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
     addUncopied(wanted, result.uncopiedTables());
@@ -135,7 +167,10 @@ final class Operations {
         pipeline.name(),
         pipeline.file().fileName(),
         change,
-        change == Change.CHANGED ? ConnectorSettings.differences(running, wanted) : List.of(),
+        change == Change.CHANGED
+            ? ConnectorSettings.differences(
+                running, wanted, new StoredPipeline(worker, running).secrets())
+            : List.of(),
         change == Change.CHANGED
             ? Stream.concat(result.findings().stream(), leftovers(running, wanted).stream())
                 .toList()
@@ -201,7 +236,12 @@ final class Operations {
         pipeline.file().fileName(),
         Change.REJECTED,
         List.of(),
-        List.of(new Finding(Finding.Step.SETTINGS, Finding.Severity.ERROR, 0, fault)),
+        Stream.of(Finding.Step.values())
+            .map(step ->
+                step == Finding.Step.SETTINGS
+                    ? new Finding(step, Finding.Severity.ERROR, 0, fault)
+                    : new Finding(step, Finding.Severity.SKIPPED, 0, "the settings were rejected"))
+            .toList(),
         List.of());
   }
 

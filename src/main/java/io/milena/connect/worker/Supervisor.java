@@ -147,8 +147,8 @@ final class Supervisor {
   private static String note(ConnectorInfo connector, boolean hasSeenNothing) {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
-      return "created or changed through the REST API: 'bin/milena connect apply FILE --dry-run'"
-          + " shows how it differs from a file";
+      return "created or changed through the REST API or the console: 'bin/milena connect apply"
+                 + " FILE --dry-run' shows how it differs from a file";
     }
     String uncopied = settings.get(ConnectorSettings.UNCOPIED_TABLES);
     if (uncopied != null) {

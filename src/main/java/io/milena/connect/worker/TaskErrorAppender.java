@@ -40,9 +40,21 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
    */
   private static final Duration RECENT = Duration.ofSeconds(20);
 
+  private static final Pattern TRANSFORM =
+      Pattern.compile("stage 'TRANSFORMATION' with class '([^']+)'");
+
+  /**
+   * The transform that rejected a record.
+   *
+   * @param type its class name
+   * @param isTombstone whether the record is known to have had no value
+   */
+  record FailedTransform(String type, boolean isTombstone) {}
+
   private record RecentError(String cause, long atNanos) {}
 
   private final Map<Origin, String> records = new ConcurrentHashMap<>();
+  private final Map<Origin, FailedTransform> transforms = new ConcurrentHashMap<>();
   private final Map<Origin, RecentError> errors = new ConcurrentHashMap<>();
 
   @Override
@@ -56,6 +68,14 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
     if (event.getLoggerName().equals(LogReporter.class.getName())) {
       String record = record(event.getFormattedMessage());
       records.put(origin, record);
+      Matcher transform = TRANSFORM.matcher(event.getFormattedMessage());
+      boolean isTombstone =
+          event.getFormattedMessage().contains(", value=null, valueSchema=")
+              || trace.contains("found: null")
+              || trace.contains("Record.value()\" is null");
+      transforms.compute(
+          origin,
+          (_, _) -> transform.find() ? new FailedTransform(transform.group(1), isTombstone) : null);
       LOG.warn("Failed at {}: {}", record.isEmpty() ? "a record" : record, Causes.summary(trace));
     } else if (Causes.isTransient(trace)) {
       errors.put(origin, new RecentError(Causes.summary(trace), System.nanoTime()));
@@ -101,6 +121,11 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
     return records.getOrDefault(origin, "");
   }
 
+  /** Returns the transform that rejected the {@link #lastRecord}, if one did. */
+  Optional<FailedTransform> lastTransform(Origin origin) {
+    return Optional.ofNullable(transforms.get(origin));
+  }
+
   /** Returns the recent transient error of a connector or task, if any. */
   Optional<String> recent(Origin origin) {
     return Optional.ofNullable(errors.get(origin))
@@ -115,6 +140,7 @@ final class TaskErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
 
   /** Discards the state of all pipelines except the given ones. */
   void retain(Collection<String> pipelines) {
+    transforms.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
     records.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
     errors.keySet().removeIf(origin -> !pipelines.contains(origin.pipeline()));
   }

@@ -1,10 +1,12 @@
 package io.milena.connect.worker;
 
 import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.RestartBackoff;
 import io.milena.connect.pipeline.message.PipelineStatus.Part;
 import io.milena.connect.pipeline.message.PipelineStatus.State;
 import io.milena.connect.worker.WorkerLogs.Origin;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -14,6 +16,7 @@ import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.connect.runtime.AbstractStatus;
 import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
 import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffsets;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 import org.apache.kafka.connect.util.FutureCallback;
@@ -146,6 +149,18 @@ final class TaskMonitor {
     if (Causes.isIncompatibleSchema(trace) || Causes.isTooLarge(trace)) {
       return failure.replace("restart NAME", "restart " + origin.pipeline());
     }
+    TaskErrorAppender.FailedTransform transform = taskErrors.lastTransform(origin).orElse(null);
+    if (transform != null) {
+      List<String> aliases = aliasesOf(transform.type());
+      failure +=
+          " (in transform %s)"
+              .formatted(aliases.isEmpty() ? transform.type() : String.join(" or ", aliases));
+      if (transform.isTombstone()) {
+        return failure
+            + ". The record is a tombstone, which marks a deleted row. "
+            + Causes.tombstoneRemedy(aliases.size() == 1 ? aliases.getFirst() : "NAME");
+      }
+    }
     // A source has no dead-letter topic, so a record that it skips is lost.
     return "%s. Fix that and run 'bin/milena connect restart %s'%s"
         .formatted(
@@ -154,6 +169,15 @@ final class TaskMonitor {
             trace.contains("WorkerSinkTask")
                 ? ", or set errors.tolerance = all to move such records to a dead-letter topic"
                 : "");
+  }
+
+  /** Connect logs only the class of a transform. */
+  private List<String> aliasesOf(String type) {
+    ConnectorInfo connector = herder.connectorInfo(origin.pipeline());
+    Map<String, String> settings = connector == null ? Map.of() : connector.config();
+    return Pipeline.items(settings, "transforms").stream()
+        .filter(alias -> type.endsWith(settings.getOrDefault("transforms." + alias + ".type", "")))
+        .toList();
   }
 
   private static boolean isToleranceExceeded(String trace) {

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,14 +41,20 @@ public final class LiveEndpoints {
   private static final int OPEN_MAX = 100;
 
   private final ClusterSnapshotCollector collector;
+  private final Predicate<String> isFeatureTopic;
   private final AtomicInteger open = new AtomicInteger();
 
   /**
    * Creates the endpoints.
    *
    * @param featureFindings returns the findings that features add to the diagnostics
+   * @param isFeatureTopic whether a feature keeps its own state in a topic
    */
-  public LiveEndpoints(HttpNode node, Function<ViewContext, List<Finding>> featureFindings) {
+  public LiveEndpoints(
+      HttpNode node,
+      Function<ViewContext, List<Finding>> featureFindings,
+      Predicate<String> isFeatureTopic) {
+    this.isFeatureTopic = isFeatureTopic;
     this.collector = new ClusterSnapshotCollector(node, featureFindings);
   }
 
@@ -56,7 +63,7 @@ public final class LiveEndpoints {
     return List.of(
         endpoint("/live/cluster", ClusterView::new),
         endpoint("/live/findings", FindingsView::new),
-        endpoint("/live/topics", TopicsView::new),
+        endpoint("/live/topics", exchange -> new TopicsView(exchange, isFeatureTopic)),
         endpoint("/live/topics/{topic}", TopicView::new),
         endpoint("/live/groups", GroupsView::new),
         endpoint("/live/groups/{group}", GroupView::new),

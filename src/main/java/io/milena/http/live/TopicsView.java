@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
@@ -17,9 +18,12 @@ import org.apache.kafka.common.resource.ResourceType;
 /**
  * The topics that the client may describe.
  *
- * @param withInternal whether to include topics whose name starts with an underscore
+ * @param withInternal whether to include topics whose name starts with an underscore, and those of
+ *     features
  */
-record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) implements View {
+record TopicsView(
+    Client client, boolean withInternal, Predicate<String> isOfFeature, Paging<TopicRow> paging)
+    implements View {
 
   private static final Comparator<TopicRow> BY_NAME = Comparator.comparing(TopicRow::name);
   private static final Map<String, Comparator<TopicRow>> COLUMNS =
@@ -32,10 +36,11 @@ record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) 
           "bytes_in", Paging.by(TopicRow::bytesIn),
           "bytes_out", Paging.by(TopicRow::bytesOut));
 
-  TopicsView(Exchange exchange) {
+  TopicsView(Exchange exchange, Predicate<String> isOfFeature) {
     this(
         exchange.client(),
         exchange.queryFlag("internal", false),
+        isOfFeature,
         Paging.of(exchange, BY_NAME, COLUMNS));
   }
 
@@ -62,7 +67,7 @@ record TopicsView(Client client, boolean withInternal, Paging<TopicRow> paging) 
   }
 
   private boolean isWanted(String topic) {
-    return (withInternal || !topic.startsWith("_"))
+    return (withInternal || !(topic.startsWith("_") || isOfFeature.test(topic)))
         && paging.matches(topic)
         && client.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
   }

@@ -3,6 +3,7 @@ package io.milena.http.port;
 import io.milena.broker.monitor.Finding;
 import io.milena.http.Endpoint;
 import io.milena.http.live.ViewContext;
+import io.milena.metadata.image.MetadataImage;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.List;
 
@@ -28,5 +29,13 @@ public interface HttpExtension {
    */
   default List<Finding> findings(ViewContext view) {
     return List.of();
+  }
+
+  /**
+   * Returns whether the feature keeps its own state in a topic, which the console then lists as
+   * internal.
+   */
+  default boolean isInternal(String topic, MetadataImage image) {
+    return false;
   }
 }

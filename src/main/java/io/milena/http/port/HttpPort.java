@@ -156,7 +156,14 @@ public final class HttpPort {
       whenReady.addAll(extension.endpoints(services));
       extension.metrics(services).forEach(metrics.registry().getPrometheusRegistry()::register);
     }
-    whenReady.addAll(new LiveEndpoints(node, view -> findings(extensions, view)).endpoints());
+    whenReady.addAll(
+        new LiveEndpoints(
+                node,
+                view -> findings(extensions, view),
+                topic ->
+                    extensions.stream()
+                        .anyMatch(each -> each.isInternal(topic, node.metadata().image())))
+            .endpoints());
     whenReady.addAll(new ProduceSocket(topics, producer, materializer).endpoints());
     whenReady.addAll(new Transactions(node, apis, bodies, topics, producer).endpoints());
     whenReady.addAll(new AclEndpoint(node).endpoints());

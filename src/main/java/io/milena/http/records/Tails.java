@@ -1,6 +1,6 @@
 package io.milena.http.records;
 
-import io.milena.http.Exchange;
+import io.milena.http.KafkaApis;
 import io.milena.http.stream.Feeds;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
@@ -39,18 +39,14 @@ public final class Tails {
    * @throws HttpFailure if the client may not read the topic
    */
   public <T> CompletionStage<Tail<T>> read(
-      Exchange exchange,
+      KafkaApis apis,
       TopicImage topic,
       int partition,
       long from,
       Function<Record, Optional<T>> reader) {
-    exchange.client().require(AclOperation.READ, ResourceType.TOPIC, topic.name());
+    apis.client().require(AclOperation.READ, ResourceType.TOPIC, topic.name());
     return FeedLog.of(
-            exchange.apis(),
-            feeds,
-            topic,
-            List.of(new TopicPartition(topic.name(), partition)),
-            false)
+            apis, feeds, topic, List.of(new TopicPartition(topic.name(), partition)), false)
         .thenCompose(logs ->
             searchers.run(
                 () -> read(logs.getFirst(), Math.max(from, logs.getFirst().start()), reader)));

@@ -200,7 +200,7 @@ class PipelineTest {
     assertThat(ConnectorSettings.isAsApplied(running)).isTrue();
     running.putAll(Map.of("errors.retry.timeout", "6", "connection.password", "sesame"));
     assertThat(ConnectorSettings.isAsApplied(running)).isFalse();
-    assertThat(ConnectorSettings.differences(running, applied))
+    assertThat(ConnectorSettings.differences(running, applied, new Secrets(Set.of())))
         .containsExactly("connection.password changes", "errors.retry.timeout: 6 -> 5");
   }
 

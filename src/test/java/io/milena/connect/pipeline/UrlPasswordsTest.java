@@ -3,6 +3,7 @@ package io.milena.connect.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,8 +20,8 @@ class UrlPasswordsTest {
     String url = form.formatted("ses@me");
     String shown = form.formatted("[hidden]");
     assertThat(Causes.summary("No driver for " + url)).isEqualTo("No driver for " + shown);
-    assertThat(ConnectorSettings.differences(Map.of("url", url), Map.of()))
-        .containsExactly("url: " + shown + " -> (not set)");
+    assertThat(ConnectorSettings.differences(Map.of("url", url), Map.of(), new Secrets(Set.of())))
+        .containsExactly("url changes");
     assertThat(UrlPasswords.hasLiteralPassword(url)).isTrue();
     assertThat(UrlPasswords.hasLiteralPassword(form.formatted("${env:PASSWORD}"))).isFalse();
   }

@@ -30,7 +30,8 @@ public record Verdict(
   /**
    * A sample record after one processing stage.
    *
-   * @param name "read", or the name of the transform that was applied
+   * @param name "read" for a real record; "update", "delete" or "tombstone" for a simulated one; or
+   *     the name of the transform that was applied
    * @param topic the record's topic, or empty if the record was dropped
    * @param key the key as JSON, truncated if long
    * @param value the value as JSON, truncated if long

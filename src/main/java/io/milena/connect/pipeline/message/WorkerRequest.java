@@ -23,7 +23,7 @@ public record WorkerRequest(String id, Action action, String subject, List<Pipel
   /** The time to wait for a response. Workers ignore requests that are older than this. */
   public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** The actions, which correspond to the commands of the same names. */
+  /** The actions. Most correspond to the commands of the same names. */
   public enum Action {
     APPLY,
     DRY_RUN,
@@ -31,7 +31,14 @@ public record WorkerRequest(String id, Action action, String subject, List<Pipel
     PAUSE,
     RESUME,
     RESET,
-    REMOVE
+    REMOVE,
+    /** Returns the {@link PipelineSettings}. */
+    DESCRIBE,
+    /**
+     * Applies one file that may have hidden secrets. The subject is the revision that was edited.
+     */
+    EDIT,
+    EDIT_DRY_RUN
   }
 
   /** Returns the response if the record with this key and value is the response to this request. */
