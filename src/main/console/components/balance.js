@@ -9,7 +9,11 @@ import { actions, figure, Table } from './table.js';
 
 const NODE_COLUMNS = [
   { label: 'Node', cell: ({ node }) => `Node ${node}` },
-  { label: 'Mode', cell: ({ mode }) => html`<${Badge} tone=${mode === 'active' ? '' : 'warning'}>${mode}<//>` },
+  {
+    label: 'Mode',
+    cell: ({ mode, live }) =>
+      html`${!live && html`<${Badge} tone="critical">fenced<//> `}${(live || mode !== 'active') && html`<${Badge} tone=${mode === 'active' ? '' : 'warning'}>${mode}<//>`}`,
+  },
   figure('Replicas', 'replicas'),
   figure('Planned replicas', 'planned_replicas'),
   figure('Size', 'bytes', bytes),

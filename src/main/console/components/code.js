@@ -22,6 +22,12 @@ function markInvisible(text) {
   return text.split(INVISIBLE).map((part, i) => (i % 2 ? html`<mark>${codePoint(part)}</mark>` : part));
 }
 
+/** Replaces escapes such as \u00e9 in JSON with their characters, except for ASCII and unpaired surrogates. */
+export const unescaped = json =>
+  json.replace(/\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u(?!00[0-7]|d[89a-f])[\da-f]{4}|\\./gi, found =>
+    found.length > 2 && isJson(`"${found}"`) ? JSON.parse(`"${found}"`) : found,
+  );
+
 function highlight(text) {
   return (text.match(TOKEN) ?? []).map((token, i, tokens) => {
     const kind = token[0] === '"' ? (tokens[i + 1] === ':' ? 'name' : 'string') : /^[-\w]/.test(token) && 'literal';
@@ -48,7 +54,7 @@ export function indented(text) {
     if (token === '}' || token === ']') depth--;
     if (/^[{[,]$/.test(token)) return token + line();
     if (/^[}\]]$/.test(token)) return line() + token;
-    return token === ':' ? ': ' : token.trim();
+    return token === ':' ? ': ' : unescaped(token.trim());
   });
 }
 

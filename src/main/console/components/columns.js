@@ -6,7 +6,7 @@ import { path } from '../lib/route.js';
 import { Badge } from './layout.js';
 import { figure, sorted } from './table.js';
 
-export const topicLink = name => html`<a href=${path`#/topics/${name}`}>${name}</a>`;
+export const topicLink = name => html`<a href=${path`#/topics/${name}/records`}>${name}</a>`;
 
 export const NODE = [
   { label: 'Node', cell: ({ node }) => html`<a href=${path`#/cluster/${node}`}>Node ${node}</a>` },

@@ -79,11 +79,14 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
     </dialog>`;
 }
 
-/** A button that opens a {@link Form} in a dialog. If `onSubmit` returns a string, it is shown as a notification. `onOpen` is awaited first. */
-export function Action({ label, variant, title = label, submit = label, onOpen, ...form }) {
+/**
+ * A button that opens a {@link Form} in a dialog. If `onSubmit` returns a string, it is shown as a notification. `onOpen` is awaited first.
+ * A read-only console shows the button only if `isReadOnly` is set.
+ */
+export function Action({ label, variant, title = label, submit = label, onOpen, isReadOnly, ...form }) {
   const [isOpen, setOpen] = useState(false);
   return (
-    !session.read_only &&
+    (isReadOnly || !session.read_only) &&
     html`
     <button class=${variant} onClick=${() => (onOpen ? onOpen().then(() => setOpen(true)) : setOpen(true))}>${label}</button>
     ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`

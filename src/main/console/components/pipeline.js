@@ -7,7 +7,7 @@ import { useAsync } from '../lib/live.js';
 import { navigate, path, search } from '../lib/route.js';
 import { Code } from './code.js';
 import { Action, Field } from './form.js';
-import { Badge, Failure, TextWithCode } from './layout.js';
+import { Badge, Failure, Section, TextWithCode } from './layout.js';
 import { figure } from './table.js';
 
 const TONES = {
@@ -71,16 +71,51 @@ function Settings({ group }) {
       hint="Use the format of a NAME.properties file. A dry run writes nothing and may take a few seconds." />`;
 }
 
+const dryRunOf = put => ({
+  label: 'Dry run',
+  run: fields => put(fields, true),
+  show: dryRun,
+  isRejected: ({ change }) => change === 'REJECTED',
+});
+
+/** Shows and edits the settings of a pipeline. The worker hides their secrets, so none reaches the browser. */
+export function PipelineSettings({ name, group }) {
+  const [version, reload] = useState();
+  const { result, failure } = useAsync(() => get(path`/pipelines/${name}`, { group }), [group, version]);
+  const put = ({ text }, dry_run) =>
+    requestJson('PUT', path`/pipelines/${name}`, { query: { group, dry_run }, body: { text, revision: result.revision } });
+  const submit = async fields => {
+    await put(fields);
+    reload({});
+    return `Applied ${name}`;
+  };
+  const edit =
+    result &&
+    !result.watched &&
+    html`
+    <${Action} label="Edit" title="Edit ${name}" submit="Apply" preview=${dryRunOf(put)} onSubmit=${submit}>
+      ${result.directory && html`<p class="notice warning">Change its file in ${result.directory} too. Applying that file again reverts this edit.</p>`}
+      <${Field} label="Settings" name="text" value=${result.text} rows="12" required
+        hint="Leave [hidden] in place to keep a secret. If you change a connection setting, you must enter the secret again." />
+    <//>`;
+  return html`
+    <${Section} title="Settings" actions=${edit}>
+      ${failure?.status === 403 ? html`<p class="muted">Only users who may change pipelines can see their settings.</p>` : html`<${Failure} of=${failure} />`}
+      ${result && html`<${Code} of=${result.text} />`}
+      ${result?.watched && html`<p class="muted">To change these settings, edit the pipeline's file in <code>${result.directory}</code>, which the worker watches.</p>`}
+    <//>`;
+}
+
 export function NewPipeline({ group }) {
   const put = ({ name, text }, dry_run) => requestJson('PUT', path`/pipelines/${name}`, { query: { group, dry_run }, body: { text } });
-  const preview = { label: 'Dry run', run: fields => put(fields, true), show: dryRun, isRejected: ({ change }) => change === 'REJECTED' };
+
   const submit = async fields => {
     await put(fields);
     navigate(pipelineUrl(fields.name, group));
     return `Applied ${fields.name}`;
   };
   return html`
-    <${Action} label="New pipeline" variant="primary" submit="Apply" preview=${preview} onSubmit=${submit}>
+    <${Action} label="New pipeline" variant="primary" submit="Apply" preview=${dryRunOf(put)} onSubmit=${submit}>
       <${Field} label="Name" name="name" required />
       <${Settings} group=${group} />
     <//>`;

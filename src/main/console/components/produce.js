@@ -2,9 +2,9 @@
 
 import { get, requestJson, v3 } from '../lib/api.js';
 import { count, toBase64 } from '../lib/format.js';
-import { html, useState } from '../lib/html.js';
+import { html, useRef, useState } from '../lib/html.js';
 import { path } from '../lib/route.js';
-import { isJson } from './code.js';
+import { indented, isJson } from './code.js';
 import { Action, announce, Field } from './form.js';
 import { Table } from './table.js';
 
@@ -101,15 +101,24 @@ async function produce(topic, { partition, key, value, headers = [] }) {
 export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
   const [subjects, setSubjects] = useState([]);
   const [chosen, setChosen] = useState({});
+  const [template, setTemplate] = useState('');
+  const isPartitionTyped = useRef(false);
   const open = async () => {
     setChosen({});
-    await get('/subjects', { subjectPrefix: `${topic}-` }).then(setSubjects, failure =>
-      announce(`Could not load the topic's schemas: ${failure.message}`),
-    );
+    isPartitionTyped.current = false;
+    try {
+      const found = await get('/subjects', { subjectPrefix: `${topic}-` });
+      setSubjects(found);
+      const needsTemplate = !raw.topic && found.includes(`${topic}-value`);
+      setTemplate(needsTemplate ? indented((await get(path`/subjects/${topic}-value/versions/latest/template`)).template) : '');
+    } catch (failure) {
+      announce(`Could not load the topic's schemas: ${failure.message}`);
+    }
   };
   const [key, value] = ['key', 'value'].map(part => {
     const schemas = schemasOf(part, topic, subjects, decoded);
-    const [format, text] = editable(part, decoded, schemas);
+    // Connect's envelope is edited as a whole, because its consumers need the schema.
+    const [format, text] = editable(part, decoded[`${part}Format`] === 'connect' ? raw : decoded, schemas);
     return { part, schemas, format, text };
   });
   // An unedited key or value keeps its bytes, which also distinguishes an empty key from none.
@@ -121,9 +130,18 @@ export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
   // A header whose line is not edited keeps its name, even one with a line break or an equals sign.
   const originalHeaders = (raw.headers ?? []).map(header => [headerLine(header), { name: header.key, value: base64Of(header, 'value') }]);
   const header = line => new Map(originalHeaders).get(line) ?? parseHeader(line);
+  // The original partition belongs to the original key. Another key in it would escape compaction and ordering.
+  const onKeyEdited = ({
+    target: {
+      form: { elements },
+    },
+  }) => {
+    const isOriginal = elements.key.value === key.text && elements.keyFormat.value === key.format;
+    if (!isPartitionTyped.current) elements.partition.value = isOriginal ? (raw.partition ?? '') : '';
+  };
   const formatField = ({ part, schemas, format }) => html`
     <${Field} label="Format of the ${part}" name="${part}Format" value=${format} options=${[...schemas, ...FORMATS]}
-      onChange=${event => setChosen({ ...chosen, [part]: event.target.value })} />`;
+      onInput=${onKeyEdited} onChange=${event => setChosen({ ...chosen, [part]: event.target.value })} />`;
   const warning = ({ part, schemas, format }) =>
     schemas.length > 0 &&
     !isSchema(chosen[part] ?? format) &&
@@ -138,12 +156,12 @@ export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
     });
   return html`
     <${Action} label=${label} variant=${variant} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>
-      <${Field} label="Key" name="key" value=${key.text} placeholder="none" />
-      <${Field} label="Value" name="value" value=${value.text} rows="7" />
+      <${Field} label="Key" name="key" value=${key.text} placeholder="none" onInput=${onKeyEdited} />
+      <${Field} label="Value" name="value" value=${value.text || template} rows="7" onInput=${({ target }) => (target.form.elements.tombstone.checked = false)} />
       <label class="check"><input type="checkbox" name="tombstone" defaultChecked=${raw.value === null} />Null value (tombstone)</label>
       <div class="fields">
         ${[key, value].map(formatField)}
-        <${Field} label="Partition" name="partition" value=${raw.partition} type="number" min="0" placeholder="by key" />
+        <${Field} label="Partition" name="partition" value=${raw.partition} type="number" min="0" placeholder="by key" onInput=${() => (isPartitionTyped.current = true)} />
       </div>
       ${[key, value].map(warning)}
       <${Field} label="Headers" name="headers" value=${originalHeaders.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one per line" />

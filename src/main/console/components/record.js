@@ -5,7 +5,7 @@ import { html, useMemo, useState } from '../lib/html.js';
 import { useAsync } from '../lib/live.js';
 import { path } from '../lib/route.js';
 import { fetchRecord } from '../lib/search.js';
-import { asHex, Bytes, Code, HIGHLIGHT_MAX, indented, isJson, Text } from './code.js';
+import { asHex, Bytes, Code, HIGHLIGHT_MAX, indented, isJson, Text, unescaped } from './code.js';
 import { Badge, Failure } from './layout.js';
 import { isDeadLetter, Produce, ProduceAgain, Resend, Tombstone } from './produce.js';
 
@@ -22,7 +22,8 @@ export function InlineValue({ of, part, length = LINE_MAX }) {
   const base64 = of[`${part}Base64`];
   if (base64 !== undefined) return html`<span class="literal">${asHex(fromBase64(base64).subarray(0, length / 3))}</span>`;
   if (of[part] === null) return html`<i class="muted">null</i>`;
-  return of[part] ? html`<${Text} of=${of[part].slice(0, length)} />` : html`<i class="muted">empty</i>`;
+  const text = /^\s*[{["]/.test(of[part]) ? unescaped(of[part]) : of[part];
+  return text ? html`<${Text} of=${text.slice(0, length)} />` : html`<i class="muted">empty</i>`;
 }
 
 const bytesOf = (record, part) =>
@@ -30,7 +31,7 @@ const bytesOf = (record, part) =>
 
 /** Renders a key or value in the summary line, with the name of its deserializer or a badge if deserialization failed. */
 const LabelledValue = ({ of, part }) => html`
-  ${of[`${part}Error`] && html`<${Badge} tone="warning">not decoded<//> `}<${InlineValue} of=${of} part=${part} />${of[`${part}Format`] && html` <small>${of[`${part}Format`]}</small>`}`;
+  ${of[`${part}Error`] && html`<${Badge} tone="warning">not decoded<//> `}<${InlineValue} of=${of} part=${part} />${of[`${part}Format`] && of[`${part}Format`] !== 'connect' && html` <small>${of[`${part}Format`]}</small>`}`;
 
 /** Renders a header value. Binary integers are detected by the same rule that the node applies to keys and values. */
 function HeaderValue({ of }) {
@@ -54,7 +55,9 @@ function Part({ part, raw, decoded }) {
       all.length,
       [
         schema && [schema.type === 'JSON' ? 'JSON Schema' : words(schema.type), html`<${Code} of=${indented(decoded[part])} />`],
-        format && [words(format.toUpperCase()), html`<${Code} of=${decoded[part]} />`],
+        format === 'connect'
+          ? ['Row', html`<${Code} of=${indented(decoded[part])} />`]
+          : format && [words(format.toUpperCase()), html`<${Code} of=${decoded[part]} />`],
         !schema && isJson(text) && ['JSON', html`<${Code} of=${indented(text)} />`],
         text !== undefined && ['Text', html`<${Code} of=${text} />`],
         ['Bytes', html`<${Bytes} of=${all} />`],
@@ -67,7 +70,7 @@ function Part({ part, raw, decoded }) {
       <span><b>${part === 'key' ? 'Key' : 'Value'}</b> <span class="muted">${bytes(size)}${schema && `, schema ${schema.id}`}</span></span>
       <span class="choice">${views.map(([label], i) => html`<button aria-pressed=${i === chosen} onClick=${() => choose(i)}>${label}</button>`)}</span>
     </div>
-    ${decoded[`${part}Error`] && html`<p class="notice warning">The chosen deserializer failed: ${decoded[`${part}Error`]}</p>`}
+    ${decoded[`${part}Error`] && html`<p class="notice warning">Not decoded: ${decoded[`${part}Error`]}</p>`}
     ${views[chosen][1]}`;
 }
 
@@ -99,21 +102,29 @@ function RecordDetails({ record, decoding }) {
     </div>`;
 }
 
-export function Record({ record, decoding, onOpen }) {
-  const [isOpen, setOpen] = useState(false);
-  const line = useMemo(
-    () => html`
+/** Renders a chosen field. An absent field is left empty, and a string loses its quotes. */
+function Cell({ name, json }) {
+  const text = json?.startsWith('"') && isJson(json) ? JSON.parse(json) : unescaped(json ?? '').replace(/^"/, '');
+  return html`<code class="cell" data-label=${name} title=${text}>${json === 'null' ? html`<i class="muted">null</i>` : html`<${Text} of=${text} />`}</code>`;
+}
+
+function Summary({ record, columns }) {
+  const hasCells = record.columns?.some(json => json !== null);
+  const transaction =
+    record.transaction && html`<${Badge} tone=${record.transaction === 'aborted' ? 'critical' : 'warning'}>${record.transaction}<//> `;
+  const value = record.value === null ? html`<${Badge}>tombstone<//>` : html`<${LabelledValue} of=${record} part="value" />`;
+  return html`
     <summary>
       <span class="muted">${timestamp(record.timestamp)}</span>
       <span class="muted">${record.partition} · ${record.offset}</span>
-      <code><${LabelledValue} of=${record} part="key" /></code>
-      <code>
-        ${record.transaction && html`<${Badge} tone=${record.transaction === 'aborted' ? 'critical' : 'warning'}>${record.transaction}<//> `}
-        ${record.value === null ? html`<${Badge}>tombstone<//>` : html`<${LabelledValue} of=${record} part="value" />`}
-      </code>
-    </summary>`,
-    [record],
-  );
+      <code>${hasCells && transaction}<${LabelledValue} of=${record} part="key" /></code>
+      ${hasCells ? html`<span class="cells">${record.columns.map((json, i) => html`<${Cell} name=${columns[i]} json=${json} />`)}</span>` : html`<code>${transaction}${value}</code>`}
+    </summary>`;
+}
+
+export function Record({ record, decoding, columns, onOpen }) {
+  const [isOpen, setOpen] = useState(false);
+  const line = useMemo(() => html`<${Summary} record=${record} columns=${columns} />`, [record]);
   const onToggle = ({ target, currentTarget }) => {
     if (target !== currentTarget) return;
     setOpen(target.open);

@@ -29,15 +29,33 @@ const UNITS_MS = { ms: 1, seconds: 1000, minutes: 6e4, hours: 36e5 };
 /** Formats a duration or size with its unit, for example 604800000 as "7 days". */
 function inUnits({ name, value }) {
   const amount = value * (UNITS_MS[name.split('.').at(-1)] ?? 1);
+  if (name.endsWith('.ms') && amount > 0 && amount < 1000) return `${amount} ms`;
   if (!(amount >= 1000 && amount < Number.MAX_SAFE_INTEGER)) return null;
   return name.split('.').at(-1) in UNITS_MS ? duration(amount) : name.endsWith('.bytes') && bytes(amount);
+}
+
+/** The settings that users change most often. They follow those that have been set. */
+const COMMON = ['retention.ms', 'retention.bytes', 'cleanup.policy', 'min.insync.replicas', 'max.message.bytes', 'durability'];
+
+const rank = ({ name, source }, scopes) => (scopes.some(scope => scope.source === source) ? 0 : COMMON.includes(name) ? 1 : 2);
+
+/** Shows the first sentence, and the rest on demand. */
+function Documentation({ name, text }) {
+  const [isOpen, setOpen] = useState(false);
+  const [first] = text.split(/(?<=\.)\s+(?=[A-Z])/);
+  const toggle = isOpen ? 'Less' : 'More';
+  return html`
+    <p class="muted">
+      <${TextWithCode} of=${isOpen ? text : first} />
+      ${first !== text && html`<button class="plain" aria-label="${toggle} about ${name}" onClick=${() => setOpen(!isOpen)}>${toggle}</button>`}
+    </p>`;
 }
 
 function Setting({ setting, scopes }) {
   const { name, value, source } = setting;
   const [isEdited, setEdited] = useState(null);
   const element = useRef();
-  useLayoutEffect(() => void (isEdited !== null && element.current.querySelector('input, button').focus()), [isEdited]);
+  useLayoutEffect(() => void (isEdited !== null && element.current.querySelector('input, .value button').focus()), [isEdited]);
   const setIn = scopes.find(scope => scope.source === source);
   const inherited = setting.synonyms.find(each => each.source !== source);
   const change = async (method, scope, body) => {
@@ -48,14 +66,14 @@ function Setting({ setting, scopes }) {
   const form = html`
     <${Form} submit="Save" onCancel=${() => setEdited(false)} onSubmit=${fields => change('PUT', fields.scope ?? scopes[0].path, { value: fields.value })}>
       <${Field} label="New value" name="value" value=${value} type=${setting.is_sensitive ? 'password' : 'text'}
-        hint=${name.endsWith('.ms') && 'Milliseconds, or a duration such as 30s, 15m, 12h, 3d'} />
+        hint=${name.endsWith('.ms') ? 'Milliseconds, or a duration such as 30s, 15m, 12h, 3d' : name.endsWith('.bytes') && 'Bytes, or a size such as 2MB, 512MiB, 1.5GB'} />
       ${scopes.length > 1 && html`<${Field} label="Apply to" name="scope" value=${setIn?.path} options=${scopes.map(scope => [scope.path, scope.label])} />`}
     <//>`;
   return html`
     <li ref=${element} onKeyDown=${event => event.key === 'Escape' && isEdited && setEdited(false)}>
       <div>
         <p><b>${name}</b> ${SOURCES[source] && html`<${Badge} tone=${setIn && 'good'}>${SOURCES[source]}<//>`}</p>
-        <p class="muted"><${TextWithCode} of=${plain(setting.documentation)} /></p>
+        <${Documentation} name=${name} text=${plain(setting.documentation)} />
       </div>
       ${
         isEdited
@@ -84,7 +102,9 @@ function Setting({ setting, scopes }) {
  */
 export function Settings({ scopes, version, query, applies = () => true }) {
   const { result, failure } = useAsync(() => get(v3(scopes[0].path), { include_documentation: true }), [version]);
-  const shown = result?.data.filter(each => applies(each.name) && matches(each.name, query) && !(query.set && each.is_default));
+  const shown = result?.data
+    .filter(each => applies(each.name) && matches(each.name, query) && !(query.set && each.is_default))
+    .sort((one, other) => rank(one, scopes) - rank(other, scopes));
   return html`
     <div class="toolbar"><${Filter} label="Filter settings" query=${query} /><${Switch} name="set" query=${query}>Hide defaults<//></div>
     <${Failure} of=${failure} />

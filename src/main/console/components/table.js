@@ -65,14 +65,16 @@ export function Pager({ page: { total, offset, rows } }) {
  */
 export function Table({ label, columns, page, rows = page.rows, id, order, children }) {
   if (!rows.length) return html`<div class="card empty">${children}</div>`;
+  // On a phone, each row of a wide table becomes a block of labelled values. That needs labels that are plain text.
+  const isStacked = columns.length > 4 && typeof columns[0].label === 'string';
   return html`
-    <div class="card scrollable" role="group" aria-label=${label} tabindex="0">
+    <div class="card scrollable ${isStacked ? 'stacked' : ''}" role="group" aria-label=${label} tabindex="0">
       <table>
         <thead><tr>${columns.map(column => html`<${Heading} column=${column} order=${order} />`)}</tr></thead>
         <tbody>
           ${rows.map(
             row => html`
-            <tr key=${id(row)}>${columns.map(column => html`<td class=${column.isNumber && 'number'}>${column.cell(row)}</td>`)}</tr>`,
+            <tr key=${id(row)}>${columns.map(column => html`<td class=${column.isNumber && 'number'} data-label=${typeof column.label === 'string' ? column.label : undefined}>${column.cell(row)}</td>`)}</tr>`,
           )}
         </tbody>
       </table>

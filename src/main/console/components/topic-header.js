@@ -5,8 +5,8 @@ import { Findings } from './findings.js';
 import { Header, Status } from './layout.js';
 
 const TABS = [
-  ['', 'Partitions and clients'],
   ['/records', 'Records'],
+  ['', 'Partitions and clients'],
   ['/settings', 'Settings'],
 ];
 

@@ -26,6 +26,7 @@ export class Search {
   unavailablePartitions = [];
   failure = null;
   #end = null;
+  #absentFields = null;
   #last = Promise.resolve();
   #searchedInEvicted = 0;
   #abortController = new AbortController();
@@ -41,6 +42,11 @@ export class Search {
 
   get searched() {
     return this.ranges.reduce((sum, range) => sum + range.searched, this.#searchedInEvicted);
+  }
+
+  /** The fields of the filter that none of the searched records has. */
+  get absentFields() {
+    return this.#absentFields ?? [];
   }
 
   get remaining() {
@@ -97,14 +103,17 @@ export class Search {
     this.#abortController.abort();
   }
 
-  #read(direction, position, limit) {
+  async #read(direction, position, limit) {
     const options = {
       query: { ...this.query, direction, limit, truncate: SHOWN_BYTES, from: position ? null : this.from },
       signal: this.#abortController.signal,
     };
-    return position?.length > HEADER_MAX
+    const page = await (position?.length > HEADER_MAX
       ? requestJson('POST', '/records:search', { ...options, body: { position } })
-      : requestJson('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } });
+      : requestJson('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } }));
+    const { absent_fields = [] } = page;
+    this.#absentFields = (this.#absentFields ?? absent_fields).filter(field => absent_fields.includes(field));
+    return page;
   }
 
   /** Runs operations one at a time, because each starts at the positions where the previous one ended. */

@@ -1,7 +1,7 @@
 // Shows the nodes, their partition leadership, their balance and the reassignments in progress.
 
 import { Balance } from '../components/balance.js';
-import { NODE, REPLICAS, topicLink } from '../components/columns.js';
+import { NODE, REPLICAS } from '../components/columns.js';
 import { Action } from '../components/form.js';
 import { Header, Section, Status } from '../components/layout.js';
 import { actions, figure, Table } from '../components/table.js';
@@ -27,7 +27,7 @@ const nodeColumns = (metadata, nowMs) => [
 ];
 
 const REASSIGNMENT_COLUMNS = [
-  { label: 'Topic', cell: row => topicLink(row.topic) },
+  { label: 'Topic', cell: row => html`<a href=${path`#/topics/${row.topic}`}>${row.topic}</a>` },
   { label: 'Partition', cell: row => row.partition },
   REPLICAS,
   actions(

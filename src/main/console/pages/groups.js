@@ -9,12 +9,13 @@ import { useLive } from '../lib/live.js';
 
 const columns = nowMs => [
   ...GROUP,
-  {
-    label: 'Topics',
-    cell: ({ topics, topics_count: all }) => topics.join(', ') + (all > topics.length ? ` and ${all - topics.length} more` : ''),
-  },
   sorted(figure('Members', 'members')),
   ...lagColumns(nowMs),
+  {
+    label: 'Topics',
+    cell: ({ topics, topics_count: all }) =>
+      html`<span class="wrap-text">${topics.join(', ')}${all > topics.length && ` and ${all - topics.length} more`}</span>`,
+  },
 ];
 
 export default function Groups({ query }) {

@@ -2,7 +2,7 @@
 
 import { Action, Delete } from '../components/form.js';
 import { Failure, Figures, Header, Section, Status } from '../components/layout.js';
-import { CAUSE, STATUS_COLUMNS, WorkerMessage } from '../components/pipeline.js';
+import { CAUSE, PipelineSettings, STATUS_COLUMNS, WorkerMessage } from '../components/pipeline.js';
 import { Resend } from '../components/produce.js';
 import { actions, figure, Table } from '../components/table.js';
 import { get, requestJson } from '../lib/api.js';
@@ -93,8 +93,9 @@ export default function Pipeline({ name, query: { group } }) {
       ${
         pipeline.topics.length > 0 &&
         html`
-        <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}`}>${topic}</a>`)}</p><//>`
+        <${Section} title="Topics"><p class="links">${pipeline.topics.map(topic => html`<a href=${path`#/topics/${topic}/records`}>${topic}</a>`)}</p><//>`
       }
-      ${pipeline.dead_letter_topic && html`<${DeadLetters} of=${pipeline} />`}`
+      ${pipeline.dead_letter_topic && html`<${DeadLetters} of=${pipeline} />`}
+      ${pipeline.connector && html`<${PipelineSettings} name=${name} group=${group} />`}`
     }`;
 }

@@ -1,5 +1,6 @@
 // Browses a topic's records, either live or from a given offset or time. The node applies the filters.
 
+import { ColumnChooser, chosenColumns } from '../components/column-chooser.js';
 import { announce, Field } from '../components/form.js';
 import { Badge, Failure } from '../components/layout.js';
 import { BINARY_FORMATS, isDeadLetter, Produce, Resend } from '../components/produce.js';
@@ -13,7 +14,13 @@ import { useLive } from '../lib/live.js';
 import { search as asText, path, setQuery } from '../lib/route.js';
 import { Search } from '../lib/search.js';
 
-const DESERIALIZERS = [['', 'Automatic'], ['schema', 'Schema registry'], ['string', 'Text'], ...BINARY_FORMATS];
+const DESERIALIZERS = [
+  ['', 'Automatic'],
+  ['schema', 'Schema registry'],
+  ['connect', 'Connect JSON'],
+  ['string', 'Text'],
+  ...BINARY_FORMATS,
+];
 
 /** The search fields. Each name is both a URL parameter of this page and a parameter of GET /records. */
 const FIELDS = [
@@ -66,7 +73,7 @@ const UnavailablePartitions = ({ of }) =>
 function SearchResults({ topic, criteria, query, view }) {
   const [, redraw] = useState();
   const [isPaused, setPaused] = useState(false);
-  const search = useMemo(() => new Search({ topic, ...criteria }, () => redraw({})), []);
+  const search = useMemo(() => new Search({ topic, ...criteria, columns: query.columns }, () => redraw({})), []);
   const followed = useRef(view.topic.written);
   useEffect(() => {
     search.more();
@@ -84,7 +91,8 @@ function SearchResults({ topic, criteria, query, view }) {
     }
   }, [view.at_ms, isPaused]);
 
-  const { records, remaining, unavailablePartitions } = search;
+  const { records, remaining, unavailablePartitions, absentFields } = search;
+  const columns = chosenColumns(query);
   const decoding = { decode: true, keyDeserializer: criteria.keyDeserializer, valueDeserializer: criteria.valueDeserializer };
   const deadLetters = records.filter(isDeadLetter);
   const save = async as => {
@@ -104,6 +112,7 @@ function SearchResults({ topic, criteria, query, view }) {
       <${Badge} tone=${criteria.from || isPaused ? '' : 'good'}>${criteria.from ? 'oldest first' : isPaused ? 'paused' : 'live'}<//>
       <p class="muted grow">${describeProgress(search, records.length)}</p>
       <${Switch} name="committed" query=${query}>Committed only<//>
+      <${ColumnChooser} records=${records} query=${query} />
       ${!criteria.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
       ${deadLetters.length > 0 && html`<${Resend} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
       ${[
@@ -116,12 +125,13 @@ function SearchResults({ topic, criteria, query, view }) {
     </div>
     <${Failure} of=${search.failure} />
     <${UnavailablePartitions} of=${unavailablePartitions} />
+    ${search.searched > 0 && absentFields.map(field => html`<p class="notice warning" role="status">No searched record has the field <code>${field}</code>.</p>`)}
     ${
       records.length > 0 &&
       html`
       <div class="card records">
-        <div aria-hidden="true"><span>Time (${ZONE})</span><span>Partition · offset</span><span>Key</span><span>Value</span></div>
-        ${records.map(record => html`<${Record} key="${record.partition} ${record.offset}" record=${record} decoding=${decoding} onOpen=${() => setPaused(true)} />`)}
+        <div aria-hidden="true"><span>Time (${ZONE})</span><span>Partition · offset</span><span>Key</span>${columns.length ? html`<span class="cells">${columns.map(name => html`<span class="cell">${name}</span>`)}</span>` : html`<span>Value</span>`}</div>
+        ${records.map(record => html`<${Record} key="${record.partition} ${record.offset}" record=${record} decoding=${decoding} columns=${columns} onOpen=${() => setPaused(true)} />`)}
       </div>`
     }
     ${
@@ -147,5 +157,5 @@ export default function Records({ name, query }) {
   };
   return html`
     <${TopicHeader} name=${name} tab="/records" live=${live}><${Produce} label="Produce" variant="primary" topic=${name} /><//>
-    ${live.view && html`<${SearchForm} query=${query} /><${SearchResults} key=${live.view.topic.id + asText(criteria)} topic=${name} criteria=${criteria} query=${query} view=${live.view} />`}`;
+    ${live.view && html`<${SearchForm} query=${query} /><${SearchResults} key=${live.view.topic.id + asText(criteria) + query.columns} topic=${name} criteria=${criteria} query=${query} view=${live.view} />`}`;
 }

@@ -5,7 +5,7 @@ import { Action, Field } from '../components/form.js';
 import { Badge, Header, Status } from '../components/layout.js';
 import { Filter, figure, paging, Switch, sorted, Table } from '../components/table.js';
 import { requestJson, v3 } from '../lib/api.js';
-import { byteRate, bytes, count, number, rate } from '../lib/format.js';
+import { byteRate, bytes, count, rate } from '../lib/format.js';
 import { html } from '../lib/html.js';
 import { useLive } from '../lib/live.js';
 import { navigate, path } from '../lib/route.js';
@@ -16,7 +16,7 @@ const COLUMNS = [
   { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${issueBadge(row.issue)}` },
   sorted(figure('Partitions', 'partitions')),
   figure('Replicas', 'replication_factor'),
-  { ...sorted(figure('Records', 'records')), cell: row => html`<a href=${path`#/topics/${row.name}/records`}>${number(row.records)}</a>` },
+  sorted(figure('Records', 'records')),
   sorted(figure('Size', 'size_bytes', bytes)),
   sorted(figure('Records in', 'records_in', rate)),
   sorted(figure('In', 'bytes_in', byteRate)),

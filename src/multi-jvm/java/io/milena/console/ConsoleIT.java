@@ -186,6 +186,8 @@ class ConsoleIT {
     visitor.inspect("topics");
 
     visitor.press("returns");
+    visitor.sees("8 records shown");
+    visitor.press("Partitions and clients");
     visitor.press("Delete");
     visitor.type("Type its name to confirm", "return");
     visitor.enter();
@@ -314,7 +316,7 @@ class ConsoleIT {
         count += consumer.poll(Duration.ofMillis(100)).count();
       }
       consumer.commitSync();
-      visitor.open("/groups", "billing/eu classic Stable invoices 1 0 0 s");
+      visitor.open("/groups", "billing/eu classic Stable 1 0 0 s invoices");
       producer
           .send(
               new ProducerRecord<>(
@@ -324,7 +326,7 @@ class ConsoleIT {
                   null,
                   "old"))
           .get();
-      visitor.sees("invoices 1 1 30 h");
+      visitor.sees("1 1 30 h invoices");
       visitor.inspect("groups");
       visitor.press("billing/eu");
       visitor.sees("billing-1 127.0.0.1 invoices 0-2", "billing-1 at 127.0.0.1 joined");
@@ -358,7 +360,7 @@ class ConsoleIT {
       Await.until(
           () -> slow.poll(Duration.ofMillis(100)).isEmpty() && slow.assignment().size() == 3,
           "the assignment");
-      visitor.open("/groups", "packing consumer Stable pallets 1");
+      visitor.open("/groups", "packing consumer Stable 1", "pallets");
       visitor.press("packing");
       visitor.sees("consumer group, epoch", "pallets 0-2");
       joining.subscribe(List.of("pallets"));
@@ -440,7 +442,7 @@ class ConsoleIT {
     visitor.enter();
     visitor.sees("Changed share.order");
     visitor.inspect("group-settings");
-    visitor.open("/groups", "mailer share Empty newsletters 0 35");
+    visitor.open("/groups", "mailer share Empty 0 35", "newsletters");
     visitor.press("mailer");
     visitor.openDialog("Reset offsets");
     visitor.type("To", "latest");
@@ -473,6 +475,9 @@ class ConsoleIT {
     producer.send(new ProducerRecord<>("payments", "\0\0\0\0\1\2")).get();
     visitor.sees("{\"cents\":1}");
     visitor.openDialog("Produce");
+    assertThat(visitor.evaluate("document.querySelector('[name=value]').value").asText())
+        .isEqualToIgnoringWhitespace("{\"cents\":0}");
+    visitor.inspect("produce-template");
     visitor.type("Value", "{\"cents\": 9007199254740993}");
     visitor.press("Produce");
     visitor.sees("{\"cents\":9007199254740993}");
@@ -602,7 +607,7 @@ class ConsoleIT {
         consumer.poll(Duration.ofMillis(100));
       }
       consumer.commitSync(Map.of(new TopicPartition("refunds", 0), new OffsetAndMetadata(10)));
-      visitor.open("/groups", "refunding classic Stable refunds 1 unknown –");
+      visitor.open("/groups", "refunding classic Stable 1 unknown – refunds");
       visitor.press("refunding");
       visitor.sees("Lag unknown 2 partitions", "has no committed offset in refunds-1 and 1 more");
       visitor.inspect("group-unknown");
@@ -656,6 +661,9 @@ class ConsoleIT {
         "only node 3 has all records",
         "a replica is missing");
     visitor.inspect("diagnostics");
+    visitor.open("/cluster", "Planned replicas", "Node 3 fenced");
+    visitor.seesNo("Node 3 active");
+    visitor.inspect("cluster-fenced");
     visitor.open("/topics/audit", "Records – in 1 partition");
     visitor.open(
         "/topics/audit/records",

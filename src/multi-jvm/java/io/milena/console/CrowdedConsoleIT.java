@@ -70,9 +70,7 @@ class CrowdedConsoleIT {
       visitor.type("Filter topics", "C-123");
       visitor.sees("10 topics", "topic-1239");
       visitor.open(
-          "/groups?sort=-lag",
-          "10,000 groups",
-          "Time lag group-7777 classic Empty topic-7777 0 1 ");
+          "/groups?sort=-lag", "10,000 groups", "Time lag Topics group-7777 classic Empty 0 1 ");
       visitor.press("Next");
       visitor.sees("51–100 of 10,000", "group-0049");
       visitor.inspect("crowded");

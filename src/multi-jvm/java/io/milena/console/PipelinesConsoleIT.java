@@ -71,9 +71,46 @@ class PipelinesConsoleIT {
         visitor.sees("continues from where it stopped");
         visitor.press("Resume");
         visitor.sees("State Running");
+        editWithoutSeeingTheSecret(visitor, sink, copy);
       }
       assertThat(copy).hasContent("{id=1}\n{id=2}\n{id=3}\noops\nouch");
     }
+  }
+
+  private static void editWithoutSeeingTheSecret(Visitor visitor, String sink, Path copy)
+      throws Exception {
+    String settings = sink + "value.converter = StringConverter\n";
+    edit(visitor, settings + "api.token = sesame");
+    visitor.press("Apply");
+    visitor.sees("api.token = [hidden]");
+    edit(visitor, settings + "api.token = [hidden]\ntasks.max = 1");
+    visitor.sees("tasks.max: (not set) -> 1");
+    assertThat(visitor.text()).doesNotContain("api.token changes", "sesame", "errors.log.enable");
+    visitor.press("Apply");
+    visitor.sees("tasks.max = 1");
+
+    String elsewhere = settings.replace(copy.toString(), copy + "/no/such/file");
+    edit(visitor, elsewhere + "api.token = [hidden]");
+    visitor.sees("enter api.token again", "the change of file");
+    visitor.inspect("pipeline-edit");
+    visitor.type("Settings", elsewhere);
+    visitor.press("Dry run");
+    visitor.press("Apply");
+    visitor.sees("State Retrying");
+    visitor.open("/pipelines", "Retrying");
+    visitor.seesWholeTables();
+    visitor.inspect("pipelines-retrying");
+    visitor.open("/diagnostics", "Pipeline archive is retrying");
+    visitor.inspect("diagnostics-pipeline");
+    visitor.open("/topics", "archive-errors");
+    assertThat(visitor.text()).doesNotContain("connect-");
+    visitor.open("/topics?internal=true", "connect-reports");
+  }
+
+  private static void edit(Visitor visitor, String settings) throws Exception {
+    visitor.openDialog("Edit");
+    visitor.type("Settings", settings);
+    visitor.press("Dry run");
   }
 
   private static void fillIn(Visitor visitor, String settings) throws Exception {

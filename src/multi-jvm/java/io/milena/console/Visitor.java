@@ -52,7 +52,7 @@ public final class Visitor implements AutoCloseable {
         Map.of("behavior", "allow", "downloadPath", downloads.toString()));
     // A zone other than UTC exposes times that are shown in one zone and parsed in another.
     browser.call("Emulation.setTimezoneOverride", Map.of("timezoneId", "Europe/Berlin"));
-    look(1280, "light");
+    look(1366, "light");
   }
 
   private void on(String event, JsonNode response) {
@@ -184,7 +184,7 @@ public final class Visitor implements AutoCloseable {
       evaluate(axe());
     }
     inspect(screenshot + "-phone", 390, "dark");
-    inspect(screenshot, 1280, "light");
+    inspect(screenshot, 1366, "light");
     assertThat(takeErrors()).isEmpty();
   }
 
@@ -209,6 +209,19 @@ public final class Visitor implements AutoCloseable {
     Files.write(
         Files.createDirectories(SCREENSHOTS).resolve(screenshot + ".png"),
         Base64.getDecoder().decode(png));
+  }
+
+  /** Asserts that no table hides columns behind a scroll bar, on a phone or on a laptop. */
+  void seesWholeTables() throws Exception {
+    for (int width : List.of(390, 1366)) {
+      look(width, "light");
+      assertThat(
+              evaluate(
+                  "[...document.querySelectorAll('.scrollable')].filter(it => it.scrollWidth >"
+                      + " it.clientWidth).map(it => it.ariaLabel)"))
+          .as("tables that scroll at %d pixels", width)
+          .isEmpty();
+    }
   }
 
   private static String axe() throws IOException {
