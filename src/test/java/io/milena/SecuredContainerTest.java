@@ -121,7 +121,8 @@ class SecuredContainerTest {
         .contains("the default user-principal, client-id 'app' are request_percentage=5.0");
     assertThat(tool(2, ana + " --alter --add-config SCRAM-SHA-1=[password=hidden]"))
         .doesNotContain("hidden");
-    tool(2, configs + " --describe --entity-type brokers");
+    tool(0, configs + " --describe --entity-type brokers --entity-default");
+    tool(2, configs + " --describe --entity-type client-metrics");
   }
 
   private static void managesAcls(String acls) {

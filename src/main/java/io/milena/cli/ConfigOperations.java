@@ -1,8 +1,15 @@
 package io.milena.cli;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.SettingText;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 
@@ -14,12 +21,75 @@ public final class ConfigOperations {
   /** Returns the operations that set some configurations and reset others to their defaults. */
   public static List<AlterConfigOp> of(Map<String, String> configs, List<String> deletedConfigs) {
     List<AlterConfigOp> operations = new ArrayList<>();
-    DurationConverter.inMilliseconds(configs)
+    withoutUnits(configs)
         .forEach((key, value) ->
             operations.add(
                 new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET)));
     deletedConfigs.forEach(key ->
         operations.add(new AlterConfigOp(new ConfigEntry(key, ""), AlterConfigOp.OpType.DELETE)));
     return operations;
+  }
+
+  /** Converts the values with units, such as {@code retention.ms=3d}. */
+  public static Map<String, String> withoutUnits(Map<String, String> configs) {
+    Map<String, String> converted = new LinkedHashMap<>();
+    configs.forEach((name, value) -> {
+      try {
+        converted.put(name, SettingText.parse(name, value));
+      } catch (InputException e) {
+        throw CliException.usage(name + ": " + e.getMessage());
+      }
+    });
+    return converted;
+  }
+
+  /** Prints the durations and sizes that were set, so that the user notices a forgotten unit. */
+  public static void echo(Map<String, String> configs, Output output) {
+    withoutUnits(configs)
+        .forEach((name, value) -> {
+          if (!output.isJson() && name.matches(".*\\.(ms|bytes)")) {
+            output.note("  " + name + "=" + SettingText.describe(name, value));
+          }
+        });
+  }
+
+  /**
+   * Prints the settings that are overridden, and optionally all others with their sources.
+   *
+   * @param report the JSON document to which the settings are added
+   * @param own the source of the settings that were set for this resource
+   */
+  public static void print(
+      Collection<ConfigEntry> entries,
+      ConfigEntry.ConfigSource own,
+      boolean withInherited,
+      ObjectNode report,
+      Output output) {
+    ObjectNode values = report.putObject("configs");
+    List<String> lines = new ArrayList<>();
+    for (ConfigEntry entry :
+        entries.stream().sorted(Comparator.comparing(ConfigEntry::name)).toList()) {
+      if (entry.source() == own || withInherited) {
+        values.put(entry.name(), entry.value());
+        String value =
+            entry.isSensitive()
+                ? "[hidden]"
+                : SettingText.describe(entry.name(), Objects.requireNonNullElse(entry.value(), ""));
+        String source =
+            switch (entry.source()) {
+              case STATIC_BROKER_CONFIG -> " (set at startup)";
+              case DYNAMIC_DEFAULT_BROKER_CONFIG -> " (set for all nodes)";
+              default -> " (default)";
+            };
+        lines.add(entry.name() + "=" + value + (entry.source() == own ? "" : source));
+      }
+    }
+    if (output.isJson()) {
+      output.json(report);
+    } else if (lines.isEmpty()) {
+      output.note("there are only default settings: add --all to show them");
+    } else {
+      lines.forEach(output::line);
+    }
   }
 }

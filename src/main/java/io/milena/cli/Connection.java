@@ -50,12 +50,21 @@ public final class Connection {
   @Option(
       names = {"-b", "--bootstrap"},
       paramLabel = "HOST:PORT",
-      defaultValue = "${env:MILENA_BOOTSTRAP:-" + DEFAULT_BOOTSTRAP + "}",
       description =
-          "Comma-separated list of brokers. Default: MILENA_BOOTSTRAP, or "
+          "Comma-separated list of brokers. Default: those of --profile, MILENA_BOOTSTRAP, those of"
+              + " the current profile, or "
               + DEFAULT_BOOTSTRAP
               + ".")
-  private String bootstrap = DEFAULT_BOOTSTRAP;
+  private @Nullable String givenBootstrap;
+
+  @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      description = "Use the address and credentials of a profile. See 'profiles'.")
+  private @Nullable String givenProfile;
+
+  /** The profile is read once, so that a running command does not switch clusters. */
+  private @Nullable Map<String, String> profileProperties;
 
   @Option(
       names = "--command-config",
@@ -82,12 +91,39 @@ public final class Connection {
 
   /** Returns the bootstrap addresses in the format of {@code bootstrap.servers}. */
   public String bootstrap() {
-    return bootstrap;
+    return givenBootstrap != null
+        ? givenBootstrap
+        : profileProperties()
+            .getOrDefault(
+                CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG,
+                System.getenv().getOrDefault("MILENA_BOOTSTRAP", DEFAULT_BOOTSTRAP));
+  }
+
+  /** Returns whether an option or the environment names the cluster. */
+  public boolean isSpecified() {
+    return givenBootstrap != null
+        || givenProfile != null
+        || System.getenv("MILENA_BOOTSTRAP") != null;
+  }
+
+  /**
+   * Returns the profile in effect. The current profile's credentials are never sent to another
+   * address.
+   */
+  public Optional<String> profile() {
+    return isSpecified() ? Optional.ofNullable(givenProfile) : Profiles.ofUser().current();
+  }
+
+  private synchronized Map<String, String> profileProperties() {
+    if (profileProperties == null) {
+      profileProperties = profile().map(Profiles.ofUser()::read).orElse(Map.of());
+    }
+    return profileProperties;
   }
 
   /** Returns the parsed bootstrap addresses. */
   public List<InetSocketAddress> addresses() {
-    return parseAll(bootstrap);
+    return parseAll(bootstrap());
   }
 
   /** Parses a comma-separated list of HOST:PORT. */
@@ -97,12 +133,13 @@ public final class Connection {
 
   /** Returns the caller's client properties, including the credentials. */
   public Map<String, String> userProperties() {
-    return Utils.propsToStringMap(givenProperties(bootstrap));
+    return Utils.propsToStringMap(givenProperties(bootstrap()));
   }
 
   /** Overrides the bootstrap address from the options. */
-  public void bootstrap(String address) {
-    bootstrap = address;
+  public synchronized void bootstrap(String address) {
+    givenBootstrap = address;
+    profileProperties = null;
   }
 
   public Duration timeout() {
@@ -121,7 +158,7 @@ public final class Connection {
   /** Returns whether a broker responds at an address that the cluster advertised. */
   public boolean isReachable(String host, int port, Duration timeout) {
     boolean isPlaintext =
-        protocol(givenProperties(bootstrap)) == SecurityProtocol.PLAINTEXT
+        protocol(givenProperties(bootstrap())) == SecurityProtocol.PLAINTEXT
             && protocol(givenProperties(host + ":" + port)) == SecurityProtocol.PLAINTEXT;
     return BootstrapProbe.fault(new InetSocketAddress(host, port), isPlaintext, timeout).isEmpty();
   }
@@ -175,9 +212,9 @@ public final class Connection {
     // timeout.
     client.put(CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG, "3000");
     client.putAll(settings);
-    Properties given = givenProperties(bootstrap);
+    Properties given = givenProperties(bootstrap());
     client.putAll(given);
-    client.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
+    client.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrap());
     requireReachable(protocol(given) == SecurityProtocol.PLAINTEXT);
     return client;
   }
@@ -188,9 +225,11 @@ public final class Connection {
    */
   private Properties givenProperties(String addresses) {
     Properties given = new Properties();
+    given.putAll(profileProperties());
+    given.remove(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG);
     if (commandConfig != null) {
       given.putAll(load(commandConfig));
-    } else {
+    } else if (!given.containsKey(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG)) {
       localNodeProperties(addresses).ifPresent(file -> given.putAll(known(file)));
     }
     given.putAll(properties);
@@ -271,9 +310,9 @@ public final class Connection {
     if (!isEncrypted(protocol(given))) {
       throw CliException.usage(
           "the cluster at %s is not secured (start --secure), so nodes join it without a token"
-              .formatted(bootstrap));
+              .formatted(bootstrap()));
     }
-    InetSocketAddress address = parse(bootstrap.split(",")[0].strip());
+    InetSocketAddress address = parse(bootstrap().split(",")[0].strip());
     try (Socket connected = new Socket()) {
       connected.connect(address, timeoutMs());
       connected.setSoTimeout(timeoutMs());
@@ -303,7 +342,7 @@ public final class Connection {
     List<String> reasons;
     do {
       reasons = new ArrayList<>();
-      for (String address : bootstrap.split(",")) {
+      for (String address : bootstrap().split(",")) {
         Optional<String> fault =
             BootstrapProbe.fault(parse(address.strip()), isPlaintext, timeout());
         if (fault.isEmpty()) {
@@ -317,7 +356,7 @@ public final class Connection {
     throw new CliException(
         ExitCode.UNREACHABLE,
         "no broker is reachable at %s (%s): start one with 'bin/milena start --data DIR' or specify another with --bootstrap"
-            .formatted(bootstrap, String.join("; ", reasons)));
+            .formatted(bootstrap(), String.join("; ", reasons)));
   }
 
   /** Sleeps briefly, then returns whether there is time for another attempt. */
@@ -333,6 +372,11 @@ public final class Connection {
 
   /** Reads {@code HOST:PORT}, with an IPv6 host in brackets. */
   static InetSocketAddress parse(String address) {
+    if (address.contains("://")) {
+      throw CliException.usage(
+          "--bootstrap: remove %s from '%s', and specify the HOST:PORT of a Kafka listener"
+              .formatted(address.replaceFirst("://.*", "://"), address));
+    }
     int colon = address.lastIndexOf(':');
     String port = address.substring(colon + 1);
     if (colon <= 0 || !port.matches("\\d{1,5}") || Integer.parseInt(port) > 65_535) {

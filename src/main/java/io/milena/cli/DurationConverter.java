@@ -3,8 +3,6 @@ package io.milena.cli;
 import io.milena.common.notation.DurationText;
 import io.milena.common.notation.InputException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -19,18 +17,5 @@ public final class DurationConverter implements ITypeConverter<Duration> {
     } catch (InputException e) {
       throw new TypeConversionException(String.valueOf(e.getMessage()));
     }
-  }
-
-  /** Converts the values with units among Kafka settings, such as {@code retention.ms=3d}. */
-  public static Map<String, String> inMilliseconds(Map<String, String> settings) {
-    Map<String, String> converted = new LinkedHashMap<>();
-    settings.forEach((name, value) -> {
-      try {
-        converted.put(name, DurationText.settingValue(name, value));
-      } catch (InputException e) {
-        throw CliException.usage(name + ": " + e.getMessage());
-      }
-    });
-    return converted;
   }
 }

@@ -2,6 +2,7 @@ package io.milena.cli;
 
 import io.milena.broker.operations.OperationException;
 import io.milena.common.notation.InputException;
+import io.milena.schema.RegistryException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
@@ -75,6 +76,9 @@ public final class Failures {
   public static int exitCode(Throwable failure) {
     return switch (failure) {
       case CliException reported -> reported.exitCode();
+      case RegistryException e when e.code() == RegistryException.UNAVAILABLE ->
+          ExitCode.UNREACHABLE;
+      case RegistryException e -> e.status() == 404 ? ExitCode.NOT_FOUND : ExitCode.FAILURE;
       case InputException _ -> ExitCode.USAGE;
       case OperationException e -> exitCode(e.error().exception());
       case TimeoutException e -> isUnknownTopic(e) ? ExitCode.NOT_FOUND : ExitCode.UNREACHABLE;
@@ -102,6 +106,7 @@ public final class Failures {
   public static String reason(Throwable failure) {
     return switch (failure) {
       case CliException reported -> message(reported);
+      case RegistryException reported -> message(reported);
       case InputException reported -> message(reported);
       case OperationException reported -> message(reported);
       case TimeoutException e when isUnknownTopic(e) ->

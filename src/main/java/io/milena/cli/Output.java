@@ -125,6 +125,15 @@ public final class Output {
     }
   }
 
+  /** Prints the text in text mode, or the node in JSON mode. */
+  public void either(String text, JsonNode node) {
+    if (isJson()) {
+      json(node);
+    } else {
+      line(text);
+    }
+  }
+
   private PrintWriter out() {
     return spec().commandLine().getOut();
   }

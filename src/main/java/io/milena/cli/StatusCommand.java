@@ -267,7 +267,9 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private boolean isBootstrapGiven() {
-    return System.getenv("MILENA_BOOTSTRAP") != null || isGiven("--bootstrap");
+    return System.getenv("MILENA_BOOTSTRAP") != null
+        || isGiven("--bootstrap")
+        || isGiven("--profile");
   }
 
   private boolean isGiven(String option) {

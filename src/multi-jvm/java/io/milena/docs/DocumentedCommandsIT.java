@@ -8,6 +8,7 @@ import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -79,7 +80,10 @@ class DocumentedCommandsIT {
   }
 
   private void runNodeInBackground(PageCommands page) throws Exception {
-    assertThat(terminal.run(page.next("start --daemon"))).contains("Milena node 1 is ready");
+    assertThat(terminal.run(page.next("start --daemon") + " -o num.partition=3"))
+        .contains(
+            "Milena node 1 is ready",
+            "milena: Ignoring the unknown setting num.partition: did you mean num.partitions?");
     ProcessHandle node = nodeProcess("data");
     // With MILENA_BOOTSTRAP, which a reader has not set, status would describe the cluster instead.
     assertThat(terminal.run("env -u MILENA_BOOTSTRAP " + page.next("status")))
@@ -124,8 +128,8 @@ class DocumentedCommandsIT {
         "log.dirs=%s\nnum.io.threads=8\n".formatted(home.resolve("kafka-logs")));
     Job fromKafkaFile = terminal.start(page.next("--config server.properties"), READY);
     assertThat(fromKafkaFile.output()).contains("kafka-logs", "num.io.threads");
+    assertThat(terminal.run(page.next("cluster config"))).contains("log.retention.ms=3600000 (1h)");
     fromKafkaFile.stop();
-    page.skip("kafka-configs.sh"); // It is part of Apache Kafka's distribution.
 
     // The terminal has configured a plaintext listener, whereas a reader's default follows
     // --secure.
@@ -133,6 +137,31 @@ class DocumentedCommandsIT {
     Job secured = terminal.start(page.next("--secure") + listeners, READY);
     assertThat(secured.output()).contains("security.protocol=SASL_SSL");
     assertThat(terminal.run("bin/milena topics list")).containsPattern("configured +3 ");
+    useProfiles(page);
+  }
+
+  private void useProfiles(PageCommands page) throws Exception {
+    String user = "env -u MILENA_BOOTSTRAP XDG_CONFIG_HOME=%s ".formatted(home.resolve("user"));
+    terminal.run(user + page.next("profiles create"));
+    assertThat(
+            Files.getPosixFilePermissions(home.resolve("user/milena/profiles/secured.properties")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    Files.delete(
+        home.resolve("data/client.properties")); // Only the profile has the credentials now.
+    assertThat(terminal.run(user + page.next("--profile"))).contains("configured");
+    terminal.run(user + page.next("profiles use"));
+    assertThat(terminal.run("echo x | " + user + "bin/milena produce helo2"))
+        .contains("created the topic 'helo2'");
+    assertThat(terminal.run(user + "bin/milena profiles list"))
+        .contains("secured", "yes")
+        .doesNotContain("password");
+    // The credentials of the current profile do not accompany another address.
+    terminal.run(user + "bin/milena profiles create other --bootstrap 127.0.0.1:1");
+    assertThat(home.resolve("user/milena/profiles/other.properties"))
+        .content()
+        .doesNotContain("password");
+    terminal.run(user + "bin/milena profiles delete secured");
+    assertThat(home.resolve("user/milena/profiles/current")).doesNotExist();
   }
 
   private ProcessHandle nodeProcess(String dataDirectory) throws IOException {

@@ -247,6 +247,77 @@ class CliOnNodeTest {
         .contains("\"partitionsWithoutLeader\" : 0", "\"issues\" : [ ]", "\"fenced\" : false");
   }
 
+  private String printed(int exitCode, String arguments) {
+    out.getBuffer().setLength(0);
+    err.getBuffer().setLength(0);
+    assertThat(run(arguments)).as("%s%s", out, err).isEqualTo(exitCode);
+    return (out.toString() + err).replaceAll(" +", " ");
+  }
+
+  @Test
+  void settingsAreSuggestedEchoedAndChangedOnNodes() {
+    assertThat(printed(ExitCode.USAGE, "topics create short -c retention=7d"))
+        .contains("retention.ms?");
+    printed(0, "topics create short");
+    assertThat(printed(0, "topics alter short -c retention.ms=7")).contains("retention.ms=7 (7ms)");
+    printed(0, "cluster config -c log.retention.bytes=5GB");
+    printed(0, "cluster config --node 1 -c log.retention.bytes=6GB");
+    assertThat(printed(0, "cluster config")).contains("log.retention.bytes=5000000000\n");
+    assertThat(printed(0, "cluster config --node 1")).contains("log.retention.bytes=6000000000\n");
+    printed(0, "cluster config --node 1 --delete-config log.retention.bytes");
+    assertThat(printed(0, "cluster config --all"))
+        .contains("log.retention.bytes=5000000000 (set for all nodes)");
+    printed(ExitCode.NOT_FOUND, "cluster config --node 9");
+  }
+
+  @Test
+  void recordsAreDeletedOnlyOnRequestAndTheListedLagFollows() {
+    printed(0, "topics create trimmed --partitions 2");
+    printed(0, "produce trimmed --partition 1 LINES");
+    printed(0, "groups reset-offsets trimmer --topic trimmed --to earliest --execute");
+    assertThat(printed(0, "topics delete-records trimmed --before latest"))
+        .contains("1 0 3 3", "dry run");
+    assertThat(printed(ExitCode.USAGE, "topics delete-records trimmed --before 2 --execute"))
+        .contains("trimmed-0 ends at offset 0");
+    printed(0, "topics delete-records trimmed --before -1h --execute");
+    assertThat(printed(0, "groups list")).containsPattern("trimmer .* 3\n");
+    printed(0, "topics delete-records trimmed -p 1 --before 2 --execute");
+    assertThat(printed(0, "groups list")).containsPattern("trimmer .* 1\n");
+    printed(0, "topics alter trimmed -c cleanup.policy=compact");
+    assertThat(printed(ExitCode.FAILURE, "topics delete-records trimmed --before latest --execute"))
+        .contains("cannot delete the records of trimmed-1");
+  }
+
+  @Test
+  void schemasAreRegisteredListedConfiguredAndDeleted() throws Exception {
+    Path number = Files.writeString(directory.resolve("number.avsc"), "\"int\"");
+    Path text = Files.writeString(directory.resolve("text.avsc"), "\"string\"");
+    assertThat(printed(0, "schemas register s " + number)).contains("version 1");
+    assertThat(printed(ExitCode.FAILURE, "schemas register s --dry-run " + text))
+        .contains("incompatible");
+    assertThat(printed(0, "schemas compatibility s --set none")).isEqualTo("NONE\n");
+    assertThat(printed(0, "schemas compatibility")).isEqualTo("BACKWARD\n");
+    printed(0, "schemas register s --dry-run " + text);
+    assertThat(printed(0, "schemas get s")).isEqualTo("\"int\"\n");
+    printed(0, "schemas register s " + text);
+    assertThat(printed(0, "schemas list")).containsPattern("s AVRO 2 2 \\d+ NONE");
+    assertThat(printed(0, "schemas list -O json")).contains("\"versions\" : [ 1, 2 ]");
+    assertThat(printed(0, "schemas delete s 2")).contains("[2]");
+    assertThat(printed(0, "schemas delete s")).contains("[1]");
+    assertThat(printed(0, "schemas delete s --permanent")).contains("[1, 2]");
+    printed(ExitCode.NOT_FOUND, "schemas get s");
+    printed(
+        0,
+        "schemas register money "
+            + Files.writeString(directory.resolve("m.proto"), "message M {}"));
+    printed(
+        0,
+        "schemas register sale --reference m.proto=money "
+            + Files.writeString(
+                directory.resolve("s.proto"),
+                "import \"m.proto\"; message S { optional M m = 1; }"));
+  }
+
   private int run(String arguments) {
     return Main.commandLine(false)
         .setOut(new PrintWriter(out))

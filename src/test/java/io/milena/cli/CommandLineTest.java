@@ -213,6 +213,26 @@ class CommandLineTest {
     assertThat(out.toString()).contains("_complete_milena", "reset-offsets", "--bootstrap");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          topics --list                        | use 'bin/milena topics list'. 'bin/milena kafka-topics'
+          topics create --topic t              | use 'bin/milena topics create TOPIC'
+          groups describe --group=g            | use 'bin/milena groups describe GROUP'
+          consume t --from-beginning           | use --offset earliest
+          topics list --bootstrap-server b:1   | use --bootstrap.
+          consume t -o json                    | use -O json
+          groups list -o json                  | use -O json
+          topics list -b http://localhost:9092 | remove http://
+          topics list --profile ../x           | not a valid profile name
+          """)
+  void namesTheEquivalentOfAnotherToolsSpelling(String arguments, String advice) {
+    assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains(advice);
+  }
+
   private int run(String... arguments) {
     CommandLine command = Main.commandLine(false);
     return command.setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(arguments);

@@ -1,6 +1,7 @@
 package io.milena.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.cli.schemas.Decoding;
 import io.milena.node.TestNode;
@@ -136,6 +137,14 @@ class SecuredNodeCommandsTest {
             "-Xsasl.mechanism=SCRAM-SHA-256",
             "-Xsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required"
                 + " username=eve password=secret;");
+    assertThat(owner.registry().subjects()).isNotEmpty();
+    assertThat(eve.registry().subjects()).isEmpty();
+    assertThatThrownBy(() -> eve.registry().delete("orders-value", null, false))
+        .hasMessageContaining("not authorized");
+    for (String subject : List.of("", "orders-value")) {
+      assertThatThrownBy(() -> eve.registry().compatibility(subject, "NONE"))
+          .hasMessageContaining("not authorized");
+    }
     assertThat(new Decoding(eve, "orders", warnings::add).apply(record).value())
         .isEqualTo(record.value());
     assertThat(warnings).hasSize(2).allMatch(each -> each.contains("not authorized to DESCRIBE"));

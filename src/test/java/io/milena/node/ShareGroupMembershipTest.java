@@ -235,7 +235,7 @@ class ShareGroupMembershipTest {
             groups(
                 ExitCode.CONFLICT,
                 "reset-offsets " + name + " --all-topics --to earliest --execute"))
-        .contains("still has members");
+        .contains("still has members", " at 127.0.0.1");
     leave("a");
     groups(ExitCode.OK, "delete " + name);
     groups(ExitCode.NOT_FOUND, "describe " + name);

@@ -1,9 +1,11 @@
 package io.milena.broker.operations;
 
+import io.milena.common.notation.Utf8;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
@@ -15,11 +17,18 @@ public interface GroupAccess {
   /** Returns the number of partitions of a topic, or 0 if it does not exist. */
   int partitionCount(String topic);
 
-  /** Returns the number of members of a group that is not a share group, or 0 if there is none. */
-  int memberCount(String group);
+  /**
+   * Returns the {@linkplain #memberName names} of the members of a group that is not a share group.
+   */
+  List<String> members(String group);
 
-  /** Returns the number of members, or empty if there is no share group with this ID. */
-  OptionalInt shareMemberCount(String group);
+  /** Returns the names of the members, or empty if there is no share group with this ID. */
+  Optional<List<String>> shareMembers(String group);
+
+  /** Returns the name by which an operator can find a member's process. */
+  static String memberName(String clientId, String host) {
+    return Utf8.printable(clientId) + " at " + host.replace("/", "");
+  }
 
   /** Returns the names of the settings that were set for a group ID, whose group need not exist. */
   Set<String> settingNames(String group);

@@ -8,7 +8,7 @@ import io.milena.common.notation.StartOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record GroupOffsetReset(
     String group, Target target, @Nullable List<Selection> selection, boolean isDryRun) {
+  private static final int NAMED_MEMBERS_MAX = 5;
+
   /** The way in which the new offsets are chosen. */
   public sealed interface Target {}
 
@@ -63,13 +65,20 @@ public record GroupOffsetReset(
    *     not exist
    */
   public List<Change> run(GroupAccess access) {
-    OptionalInt shareMembers = access.shareMemberCount(group);
-    int members = shareMembers.orElseGet(() -> access.memberCount(group));
-    if (members > 0) {
+    Optional<List<String>> shareMembers = access.shareMembers(group);
+    List<String> members = shareMembers.orElseGet(() -> access.members(group));
+    if (!members.isEmpty()) {
+      int unnamed = members.size() - NAMED_MEMBERS_MAX;
       throw new OperationException(
           Errors.NON_EMPTY_GROUP,
-          "group '%s' still has members: stop them first, or they would overwrite the reset"
-              .formatted(group));
+          "group '%s' still has members (%s%s): stop them first, or they would overwrite the reset"
+              .formatted(
+                  group,
+                  members.stream()
+                      .sorted()
+                      .limit(NAMED_MEMBERS_MAX)
+                      .collect(Collectors.joining(", ")),
+                  unnamed > 0 ? " and " + unnamed + " more" : ""));
     }
     Map<TopicPartition, Long> before =
         shareMembers.isPresent() ? access.startOffsets(group) : access.committed(group);

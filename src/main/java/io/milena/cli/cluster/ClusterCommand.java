@@ -43,7 +43,12 @@ import picocli.CommandLine.Mixin;
     name = "cluster",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    subcommands = {RebalanceCommand.class, DecommissionCommand.class, MaintenanceCommand.class},
+    subcommands = {
+      ConfigCommand.class,
+      RebalanceCommand.class,
+      DecommissionCommand.class,
+      MaintenanceCommand.class
+    },
     description = {
       "Show nodes, the metadata quorum, leaders, and unhealthy partitions.",
       "METADATA is the node's role in the metadata quorum, and LAG is its lag in metadata log"

@@ -8,9 +8,10 @@ import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -36,6 +37,11 @@ public final class AdminGroupAccess implements GroupAccess {
   private final Admin admin;
   private final Output output;
   private final Map<String, Integer> partitionCounts = new HashMap<>();
+
+  /**
+   * Each lookup of an offline partition takes seconds, so it is not repeated for further groups.
+   */
+  private final Set<TopicPartition> offline = new HashSet<>();
 
   /**
    * @param output receives a warning for each partition that is offline
@@ -67,24 +73,37 @@ public final class AdminGroupAccess implements GroupAccess {
 
   /** Tries each type of group in turn, because each has its own API. */
   @Override
-  public int memberCount(String group) {
+  public List<String> members(String group) {
     List<String> ids = List.of(group);
     return ShareGroups.ifFound(admin.describeClassicGroups(ids).describedGroups().get(group), group)
         .filter(classic -> classic.state() != ClassicGroupState.DEAD)
-        .map(classic -> classic.members().size())
+        .map(classic ->
+            classic.members().stream()
+                .map(it -> GroupAccess.memberName(it.clientId(), it.host()))
+                .toList())
         .or(() ->
             ShareGroups.ifFound(
                     admin.describeConsumerGroups(ids).describedGroups().get(group), group)
-                .map(consumers -> consumers.members().size()))
-        .or(() -> StreamsGroups.find(admin, group).map(streams -> streams.members().size()))
-        .orElse(0);
+                .map(consumers ->
+                    consumers.members().stream()
+                        .map(it -> GroupAccess.memberName(it.clientId(), it.host()))
+                        .toList()))
+        .or(() ->
+            StreamsGroups.find(admin, group)
+                .map(streams ->
+                    streams.members().stream()
+                        .map(it -> GroupAccess.memberName(it.clientId(), it.clientHost()))
+                        .toList()))
+        .orElse(List.of());
   }
 
   @Override
-  public OptionalInt shareMemberCount(String group) {
-    return ShareGroups.find(admin, group).stream()
-        .mapToInt(each -> each.members().size())
-        .findAny();
+  public Optional<List<String>> shareMembers(String group) {
+    return ShareGroups.find(admin, group)
+        .map(each ->
+            each.members().stream()
+                .map(it -> GroupAccess.memberName(it.clientId(), it.host()))
+                .toList());
   }
 
   /** Returns no names if the caller may not describe the settings. */
@@ -156,7 +175,12 @@ public final class AdminGroupAccess implements GroupAccess {
   @Override
   public Map<TopicPartition, Long> onlineOffsets(
       Collection<TopicPartition> partitions, long timestampMs) {
-    PartitionOffsets offsets = PartitionOffsets.fetch(admin, partitions, spec(timestampMs));
+    PartitionOffsets offsets =
+        PartitionOffsets.fetch(
+            admin,
+            partitions.stream().filter(each -> !offline.contains(each)).toList(),
+            spec(timestampMs));
+    offline.addAll(offsets.missing().keySet());
     offsets.warnAboutMissing(output);
     return offsets.known();
   }

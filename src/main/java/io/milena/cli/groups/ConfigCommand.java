@@ -1,19 +1,15 @@
 package io.milena.cli.groups;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.CliException;
 import io.milena.cli.ConfigOperations;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.common.notation.DurationText;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -69,7 +65,12 @@ public final class ConfigCommand implements Callable<Integer> {
     }
     try (Admin admin = connection.admin()) {
       if (operations.isEmpty()) {
-        show(read(admin, group));
+        ConfigOperations.print(
+            read(admin, group).entries(),
+            ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG,
+            isDefaultShown,
+            Output.object().put("group", group),
+            output);
         return ExitCode.OK;
       }
       Failures.await(
@@ -80,6 +81,7 @@ public final class ConfigCommand implements Callable<Integer> {
       output.json(Output.object().put("group", group).put("result", "altered"));
     } else {
       output.line("altered: " + group);
+      ConfigOperations.echo(configs, output);
     }
     return ExitCode.OK;
   }
@@ -92,29 +94,5 @@ public final class ConfigCommand implements Callable<Integer> {
     return Failures.await(
         admin.describeConfigs(List.of(resource(group))).values().get(resource(group)),
         "read the configuration of group '" + group + "'");
-  }
-
-  private void show(Config config) {
-    ObjectNode report = Output.object().put("group", group);
-    ObjectNode values = report.putObject("configs");
-    List<String> lines = new ArrayList<>();
-    for (ConfigEntry entry :
-        config.entries().stream().sorted(Comparator.comparing(ConfigEntry::name)).toList()) {
-      boolean isSet = entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG;
-      if (isSet || isDefaultShown) {
-        values.put(entry.name(), entry.value());
-        String value =
-            DurationText.describeSetting(
-                entry.name(), Objects.requireNonNullElse(entry.value(), ""));
-        lines.add(entry.name() + "=" + value + (isSet ? "" : " (default)"));
-      }
-    }
-    if (output.isJson()) {
-      output.json(report);
-    } else if (lines.isEmpty()) {
-      output.note("group '" + group + "' has only default settings: add --all to show them");
-    } else {
-      lines.forEach(output::line);
-    }
   }
 }

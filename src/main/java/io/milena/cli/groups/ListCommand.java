@@ -1,5 +1,8 @@
 package io.milena.cli.groups;
 
+import io.milena.broker.monitor.GroupLag;
+import io.milena.broker.operations.PartitionLag;
+import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
@@ -7,9 +10,15 @@ import io.milena.cli.Output;
 import io.milena.cli.Table;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,7 +28,7 @@ import picocli.CommandLine.Option;
     name = "list",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "List groups and their state.",
+    description = "List groups with their state and lag.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena groups list", "  bin/milena groups list --output json"})
 final class ListCommand implements Callable<Integer> {
@@ -41,18 +50,22 @@ final class ListCommand implements Callable<Integer> {
         groups.forEach(group -> output.line(group.groupId()));
         return ExitCode.OK;
       }
-      Table table = new Table("GROUP", "TYPE", "PROTOCOL", "STATE");
+      Table table = new Table("GROUP", "TYPE", "PROTOCOL", "STATE", "LAG");
+      AdminGroupAccess access = new AdminGroupAccess(connection, admin, output);
       var report = Output.array();
       for (GroupListing group : groups) {
         String type = group.type().map(Object::toString).orElse("-");
         String state = group.groupState().map(Object::toString).orElse("-");
-        table.row(group.groupId(), type, group.protocol(), state);
+        GroupLag lag = lag(admin, access, group);
+        table.row(group.groupId(), type, group.protocol(), state, lag == null ? "-" : text(lag));
         report
             .addObject()
             .put("group", group.groupId())
             .put("type", type)
             .put("protocol", group.protocol())
-            .put("state", state);
+            .put("state", state)
+            .put("lag", lag == null ? null : lag.total())
+            .put("knownLag", lag == null ? 0 : lag.known());
       }
       if (table.isEmpty() && !output.isJson()) {
         output.note("no groups: a group is created when a consumer with a group.id starts");
@@ -61,5 +74,44 @@ final class ListCommand implements Callable<Integer> {
       }
       return ExitCode.OK;
     }
+  }
+
+  /** Returns null for a group that consumes no partitions, such as that of Connect's workers. */
+  private @Nullable GroupLag lag(Admin admin, AdminGroupAccess access, GroupListing group) {
+    String id = group.groupId();
+    GroupType type = group.type().orElse(GroupType.CLASSIC);
+    if (type == GroupType.CLASSIC && !group.protocol().matches("|consumer")) {
+      return null;
+    }
+    try {
+      if (type == GroupType.SHARE) {
+        return GroupReports.shareGroup(connection, admin, id).lag();
+      }
+      String operation = "describe group '" + id + "'";
+      ConsumerGroupDescription described =
+          type == GroupType.STREAMS
+              ? StreamsGroups.asConsumerGroup(
+                  Failures.await(
+                      admin.describeStreamsGroups(List.of(id)).describedGroups().get(id),
+                      operation),
+                  access::partitionCount)
+              : Failures.await(
+                  admin.describeConsumerGroups(List.of(id)).describedGroups().get(id), operation);
+      Set<TopicPartition> assigned =
+          described.members().stream()
+              .flatMap(member -> member.assignment().topicPartitions().stream())
+              .collect(Collectors.toSet());
+      return PartitionLag.total(PartitionLag.measure(access, id, group.protocol(), assigned));
+    } catch (CliException failure) {
+      output.warning(String.valueOf(failure.getMessage()));
+      return GroupLag.ZERO.plus(null);
+    }
+  }
+
+  private static String text(GroupLag lag) {
+    if (lag.total() != null) {
+      return Long.toString(lag.known());
+    }
+    return lag.known() == 0 ? "unknown" : ">=" + lag.known();
   }
 }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code kafka-configs} for users, clients and IP addresses: SCRAM credentials (KIP-554) and quotas
- * (KIP-546). {@link KafkaTools} translates calls for topics to {@code topics}.
+ * (KIP-546). {@link KafkaTools} translates calls for topics and brokers.
  */
 @Command(
     name = "kafka-configs",
@@ -84,8 +84,8 @@ public final class KafkaConfigsCommand implements Callable<Integer> {
     require(!types.isEmpty(), "--entity-type is missing");
     require(
         ENTITY_TYPES.keySet().containsAll(types),
-        "the entity type must be topics, users, clients or ips. Apache Kafka's own tool supports"
-            + " the others");
+        "the entity type must be topics, brokers, users, clients or ips. Apache Kafka's own tool"
+            + " supports the others");
     require(
         alters != (added.isEmpty() && deleted.isEmpty()),
         "--alter requires --add-config or --delete-config, which --describe does not take");

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,9 @@ public final class KafkaTools {
           "reset-offsets",
           "to-earliest",
           "to-latest",
-          "all-topics");
+          "all-topics",
+          "entity-default",
+          "all");
 
   /** Maps tool-specific option names to their common names. */
   private static final Map<String, String> SYNONYMS =
@@ -95,7 +98,7 @@ public final class KafkaTools {
       boolean isSplit =
           argument.startsWith("--bootstrap-server=") || (isConfigs && argument.startsWith("--"));
       for (String part : isSplit ? argument.split("=", 2) : new String[] {argument}) {
-        if (isConfigs && part.matches("--(topic|user|client|ip)(-defaults)?")) {
+        if (isConfigs && part.matches("--(topic|broker|user|client|ip)(-defaults)?")) {
           String type = part.substring(2).replace("-defaults", "") + "s";
           expanded.addAll(
               List.of(
@@ -115,7 +118,9 @@ public final class KafkaTools {
     return switch (arguments.getFirst()) {
       case "kafka-acls", "kafka-storage" -> true;
       case "kafka-configs" ->
-          Collections.indexOfSubList(arguments, List.of("--entity-type", "topics")) < 0;
+          Stream.of("topics", "brokers")
+              .allMatch(type ->
+                  Collections.indexOfSubList(arguments, List.of("--entity-type", type)) < 0);
       default -> false;
     };
   }
@@ -242,11 +247,15 @@ public final class KafkaTools {
   }
 
   private void configs() {
-    required("entity-type");
+    boolean isTopic = required("entity-type").equals("topics");
     if (flag("describe")) {
-      command.addAll(List.of("topics", "describe", required("entity-name")));
+      command.addAll(
+          isTopic ? List.of("topics", "describe", required("entity-name")) : nodeConfig());
+      if (!isTopic) {
+        same("all");
+      }
     } else if (flag("alter")) {
-      command.addAll(List.of("topics", "alter", required("entity-name")));
+      command.addAll(isTopic ? List.of("topics", "alter", required("entity-name")) : nodeConfig());
       value("add-config")
           .ifPresent(configs -> {
             for (String config : splitConfigs(configs)) {
@@ -260,6 +269,12 @@ public final class KafkaTools {
             }
           });
     }
+  }
+
+  private List<String> nodeConfig() {
+    return flag("entity-default")
+        ? List.of("cluster", "config")
+        : List.of("cluster", "config", "--node", required("entity-name"));
   }
 
   /** Adds {@code --key-separator} if the given reader or formatter property is true. */

@@ -159,7 +159,11 @@ public final class ProduceCommand implements Callable<Integer> {
       // If the command is interrupted, send the records that it has already read.
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
+      boolean isNew = !isQuiet && WritablePartitions.isMissing(connection, topic);
       WritablePartitions.require(producer, connection, topic, partition, output::warning);
+      if (isNew) {
+        output.note("created the topic '%s', which did not exist".formatted(topic));
+      }
       UnaryOperator<ProducerRecord<byte[], byte[]>> encoder =
           schemas.encoder(connection, topic, input == InputForm.TEXT ? output::warning : _ -> {});
       for (String file : files) {

@@ -138,6 +138,16 @@ public final class WritablePartitions {
     }
   }
 
+  /** Returns whether the topic is known not to exist. The producer reports any other failure. */
+  static boolean isMissing(Connection connection, String topic) {
+    try {
+      requireTopic(connection, topic);
+      return false;
+    } catch (CliException failure) {
+      return Failures.isNotFound(failure);
+    }
+  }
+
   private static void requireTopic(Connection connection, String topic) {
     try (Admin admin = connection.admin()) {
       var _ =

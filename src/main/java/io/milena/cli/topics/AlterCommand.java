@@ -112,6 +112,7 @@ final class AlterCommand implements Callable<Integer> {
       output.json(Output.object().put("topic", topic).put("result", "altered"));
     } else {
       output.line("altered: " + topic);
+      ConfigOperations.echo(configs, output);
     }
     return ExitCode.OK;
   }

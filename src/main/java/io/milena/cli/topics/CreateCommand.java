@@ -2,8 +2,8 @@ package io.milena.cli.topics;
 
 import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
+import io.milena.cli.ConfigOperations;
 import io.milena.cli.Connection;
-import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
@@ -82,7 +82,7 @@ final class CreateCommand implements Callable<Integer> {
                         name,
                         Optional.ofNullable(partitions),
                         Optional.ofNullable(replicationFactor))
-                    .configs(DurationConverter.inMilliseconds(configs)))
+                    .configs(ConfigOperations.withoutUnits(configs)))
             .toList();
     BulkOperation several = new BulkOperation(output, "topic");
     try (Admin admin = connection.admin()) {
@@ -101,6 +101,9 @@ final class CreateCommand implements Callable<Integer> {
           state = "exists";
         }
         several.done(topic, state);
+        if (!state.equals("exists")) {
+          ConfigOperations.echo(configs, output);
+        }
       }
     }
     return several.finish();

@@ -9,7 +9,7 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Table;
-import io.milena.common.notation.DurationText;
+import io.milena.common.notation.SettingText;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -120,7 +120,7 @@ final class DescribeCommand implements Callable<Integer> {
               "config   "
                   + key
                   + "="
-                  + DurationText.describeSetting(key, String.valueOf(entry.value()))
+                  + SettingText.describe(key, String.valueOf(entry.value()))
                   + origin(entry)));
       table.lines().forEach(output::line);
     }

@@ -13,7 +13,8 @@ import picocli.CommandLine.Command;
       ListCommand.class,
       DescribeCommand.class,
       AlterCommand.class,
-      DeleteCommand.class
+      DeleteCommand.class,
+      DeleteRecordsCommand.class
     },
     footerHeading = "%nExamples:%n",
     footer = {

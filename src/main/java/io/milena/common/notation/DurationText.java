@@ -68,21 +68,4 @@ public final class DurationText {
     }
     return text.isEmpty() ? "0s" : text.toString();
   }
-
-  /**
-   * Converts the value of a setting named {@code *.ms} to milliseconds if it has a unit. Any other
-   * value is returned unchanged, for the broker to validate.
-   *
-   * @throws InputException if it begins with a digit and has letters, but is not a duration
-   */
-  public static String settingValue(String name, String value) {
-    boolean hasUnit = name.endsWith(".ms") && value.matches("\\s*\\d.*[a-zA-Z].*");
-    return hasUnit ? Long.toString(parseMs(value)) : value;
-  }
-
-  /** Returns the value of a setting, followed by its duration in parentheses if it is one. */
-  public static String describeSetting(String name, String value) {
-    boolean isLong = name.endsWith(".ms") && value.matches("\\d{4,15}");
-    return isLong ? value + " (" + format(Long.parseLong(value)) + ")" : value;
-  }
 }

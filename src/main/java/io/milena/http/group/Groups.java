@@ -1,5 +1,6 @@
 package io.milena.http.group;
 
+import io.milena.broker.operations.GroupAccess;
 import io.milena.common.PartitionOrder;
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
@@ -162,10 +163,16 @@ public final class Groups {
                 () -> new HttpFailure(404, 404, "there is no consumer group " + group)));
   }
 
-  /** Returns the number of members, or 0 if the group does not exist. */
-  public CompletionStage<Integer> memberCount(String group) {
+  /** Returns the names of the members of a group, or none if it does not exist. */
+  public CompletionStage<List<String>> memberNames(String group) {
     return apis.retrying(() -> find(group))
-        .thenApply(found -> found.map(each -> each.group().members().size()).orElse(0));
+        .thenApply(found ->
+            found
+                .map(each ->
+                    each.group().members().stream()
+                        .map(it -> GroupAccess.memberName(it.clientId(), it.clientHost()))
+                        .toList())
+                .orElse(List.of()));
   }
 
   /** Tries each type of group in turn, because each has its own API. */

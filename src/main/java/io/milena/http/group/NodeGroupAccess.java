@@ -13,7 +13,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -27,13 +27,13 @@ public record NodeGroupAccess(HttpNode node, KafkaApis apis) implements GroupAcc
   }
 
   @Override
-  public int memberCount(String group) {
-    return await(new Groups(apis).memberCount(group));
+  public List<String> members(String group) {
+    return await(new Groups(apis).memberNames(group));
   }
 
   @Override
-  public OptionalInt shareMemberCount(String group) {
-    return await(new ShareGroups(apis).memberCount(group));
+  public Optional<List<String>> shareMembers(String group) {
+    return await(new ShareGroups(apis).memberNames(group));
   }
 
   @Override

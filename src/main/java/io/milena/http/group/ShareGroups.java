@@ -1,10 +1,11 @@
 package io.milena.http.group;
 
+import io.milena.broker.operations.GroupAccess;
 import io.milena.http.KafkaApis;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
@@ -22,8 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 /** Reads and resets the start offsets of share groups through their coordinators. */
 public record ShareGroups(KafkaApis apis) {
 
-  /** Returns the number of members, or empty if there is no share group with this ID. */
-  public CompletionStage<OptionalInt> memberCount(String group) {
+  /** Returns the names of the members, or empty if there is no share group with this ID. */
+  public CompletionStage<Optional<List<String>>> memberNames(String group) {
     var request = new ShareGroupDescribeRequestData().setGroupIds(List.of(group));
     return apis.retrying(() ->
         apis.callCoordinator(
@@ -32,10 +33,13 @@ public record ShareGroups(KafkaApis apis) {
               var described = response.groups().getFirst();
               Errors error = Errors.forCode(described.errorCode());
               if (error == Errors.GROUP_ID_NOT_FOUND || error == Errors.UNSUPPORTED_VERSION) {
-                return OptionalInt.empty();
+                return Optional.empty();
               }
               Groups.check(error, "");
-              return OptionalInt.of(described.members().size());
+              return Optional.of(
+                  described.members().stream()
+                      .map(it -> GroupAccess.memberName(it.clientId(), it.clientHost()))
+                      .toList());
             }));
   }
 

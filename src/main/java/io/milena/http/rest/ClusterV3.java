@@ -3,7 +3,7 @@ package io.milena.http.rest;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.common.notation.DurationText;
+import io.milena.common.notation.SettingText;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
@@ -211,7 +211,7 @@ public final class ClusterV3 {
                   .setName(config.path("name").asText())
                   .setValue(
                       config.hasNonNull("value")
-                          ? DurationText.settingValue(
+                          ? SettingText.parse(
                               config.path("name").asText(), config.path("value").asText())
                           : null));
     }

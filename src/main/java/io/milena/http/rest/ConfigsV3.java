@@ -4,7 +4,7 @@ import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.common.notation.DurationText;
+import io.milena.common.notation.SettingText;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
@@ -307,7 +307,7 @@ public final class ConfigsV3 {
     }
     return value.isNull()
         ? change(name, null, AlterConfigOp.OpType.DELETE)
-        : change(name, DurationText.settingValue(name, value.asText()), AlterConfigOp.OpType.SET);
+        : change(name, SettingText.parse(name, value.asText()), AlterConfigOp.OpType.SET);
   }
 
   private static List<AlterableConfig> changes(JsonNode body) {

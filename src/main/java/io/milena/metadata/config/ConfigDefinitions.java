@@ -260,12 +260,35 @@ public final class ConfigDefinitions {
 
   private static void validateOne(String kind, @Nullable ConfigKey key, String name, String value) {
     if (key == null) {
-      throw new ConfigException("Unknown " + kind + " config name: " + name);
+      throw new ConfigException(
+          "Unknown " + kind + " config name: " + name + suggestion(kind, name));
     }
     Object parsed = ConfigDef.parseType(name, value, key.type);
     if (key.validator != null) {
       key.validator.ensureValid(name, parsed);
     }
+  }
+
+  /** Suggests the names that only add a suffix, such as a unit, or else a similar name. */
+  private static String suggestion(String kind, String name) {
+    Set<String> known =
+        (kind.equals("topic") ? topic() : kind.equals("group") ? group() : node()).names();
+    List<String> names =
+        known.stream().filter(each -> each.startsWith(name + ".")).sorted().limit(3).toList();
+    if (names.isEmpty()) {
+      names =
+          Spelling.nearest(
+                  name,
+                  known.stream()
+                      .filter(
+                          each -> Math.abs(each.length() - name.length()) <= MISSPELLED_LETTERS_MAX)
+                      .sorted()
+                      .toList(),
+                  MISSPELLED_LETTERS_MAX)
+              .stream()
+              .toList();
+    }
+    return names.isEmpty() ? "" : ". Did you mean " + String.join(" or ", names) + "?";
   }
 
   private static long number(Map<String, Object> values, String name) {

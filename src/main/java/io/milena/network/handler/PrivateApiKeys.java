@@ -93,5 +93,8 @@ public final class PrivateApiKeys {
   /** Controls replica balancing and reports its progress, for the CLI. */
   public static final short BALANCE = 0x4D51;
 
+  /** Lists, configures and deletes the subjects of the schema registry, for the CLI. */
+  public static final short SUBJECTS = 0x4D70;
+
   private PrivateApiKeys() {}
 }

@@ -5,6 +5,7 @@ import io.milena.cli.CompletionCommand;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.cli.ProfilesCommand;
 import io.milena.cli.RootCommand;
 import io.milena.cli.StatusCommand;
 import io.milena.cli.StopCommand;
@@ -18,11 +19,13 @@ import io.milena.cli.groups.GroupsCommand;
 import io.milena.cli.kafka.KafkaAclsCommand;
 import io.milena.cli.kafka.KafkaConfigsCommand;
 import io.milena.cli.kafka.KafkaTools;
+import io.milena.cli.kafka.OptionHints;
 import io.milena.cli.log.LogCommand;
 import io.milena.cli.perf.PerfCommand;
 import io.milena.cli.quotas.QuotasCommand;
 import io.milena.cli.records.ConsumeCommand;
 import io.milena.cli.records.ProduceCommand;
+import io.milena.cli.schemas.SchemasCommand;
 import io.milena.cli.topics.TopicsCommand;
 import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
@@ -64,12 +67,14 @@ import picocli.CommandLine.ScopeType;
       ProduceCommand.class,
       ConsumeCommand.class,
       GroupsCommand.class,
+      SchemasCommand.class,
       TransactionsCommand.class,
       UsersCommand.class,
       AclsCommand.class,
       CertsCommand.class,
       TokenCommand.class,
       QuotasCommand.class,
+      ProfilesCommand.class,
       LogCommand.class,
       DebugCommand.class,
       PerfCommand.class,
@@ -100,6 +105,10 @@ import picocli.CommandLine.ScopeType;
       "  bin/milena stop",
       "  bin/milena start --nodes 3 --daemon          # on ports 9092 to 9094",
       "  bin/milena cluster",
+      "",
+      "Kafka's options work after the name of its tool: bin/milena kafka-topics --list",
+      "(also kafka-console-producer, kafka-console-consumer, kafka-consumer-groups,",
+      "kafka-configs and kafka-acls).",
       "",
       "Every command takes --help. Tab completion: source <(bin/milena completion)"
     })
@@ -171,7 +180,10 @@ public final class Main implements RootCommand {
     List<String> arguments = Arrays.asList(args);
     Output.failure(err, arguments, inWords(failure), ExitCode.USAGE);
     if (!Output.isJsonRequested(arguments)) {
-      CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
+      OptionHints.of(failure, arguments)
+          .ifPresentOrElse(
+              err::println,
+              () -> CommandLine.UnmatchedArgumentException.printSuggestions(failure, err));
       err.println("Try: bin/" + at.getCommandSpec().qualifiedName() + " --help");
     }
     err.flush();

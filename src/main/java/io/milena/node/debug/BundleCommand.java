@@ -85,9 +85,7 @@ final class BundleCommand implements Callable<Integer> {
           "data directory " + data + " does not exist: specify a node's directory with --data");
     }
     List<LocalNode> nodes = new DataDirectory(data).nodes().stream().map(LocalNode::new).toList();
-    boolean isBootstrapGiven =
-        System.getenv("MILENA_BOOTSTRAP") != null
-            || spec.commandLine().getParseResult().hasMatchedOption("--bootstrap");
+    boolean isBootstrapGiven = connection.isSpecified();
     Optional<String> local =
         nodes.stream().flatMap(node -> node.banner().stream()).map(Banner::bootstrap).findFirst();
     if (!isBootstrapGiven) {
@@ -188,6 +186,7 @@ final class BundleCommand implements Callable<Integer> {
   private String run(String command) {
     List<String> arguments = new ArrayList<>(List.of(command.split(" ", -1)));
     arguments.addAll(List.of("--bootstrap", connection.bootstrap()));
+    connection.profile().ifPresent(name -> arguments.addAll(List.of("--profile", name)));
     for (String option : List.of("--command-config", "--property", "--timeout")) {
       spec.findOption(option)
           .originalStringValues()

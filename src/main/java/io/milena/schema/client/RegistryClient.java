@@ -2,14 +2,18 @@ package io.milena.schema.client;
 
 import io.milena.metadata.config.SubjectStrategy;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.rpc.Rpc;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.store.RegistryResponse;
 import io.milena.schema.store.SchemaApi;
 import io.milena.schema.store.SchemaApi.SchemaRequest;
 import io.milena.schema.store.SchemaApi.SchemaResponse;
 import io.milena.schema.store.SchemaChoice;
+import io.milena.schema.store.SubjectsApi;
+import io.milena.schema.store.SubjectsApi.Operation;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -108,6 +112,43 @@ public final class RegistryClient {
     send(new SchemaRequest(topic, choice(isKey, null, -1, -1), null, schema));
   }
 
+  /** Returns the subjects that the user may see, in alphabetical order. */
+  public List<SubjectsApi.Summary> subjects() {
+    List<SubjectsApi.Summary> all = new ArrayList<>();
+    List<SubjectsApi.Summary> page;
+    do {
+      page = manage(Operation.LIST, all.isEmpty() ? "" : all.getLast().subject(), null).subjects();
+    } while (all.addAll(page));
+    return all;
+  }
+
+  /**
+   * Returns the compatibility level of a subject, or the default for an empty name, after setting
+   * it unless the level is null.
+   */
+  public String compatibility(String subject, @Nullable String level) {
+    return manage(Operation.COMPATIBILITY, subject, level).compatibility();
+  }
+
+  /** Deletes a version, or all if it is null, and returns their numbers. */
+  public List<Integer> delete(String subject, @Nullable Integer version, boolean isPermanent) {
+    return manage(
+            isPermanent ? Operation.DELETE_PERMANENTLY : Operation.DELETE,
+            subject,
+            version == null ? null : version.toString())
+        .deleted();
+  }
+
+  /** Fails as the registration of a schema under a subject would, but registers nothing. */
+  public void checkUnder(String subject, SchemaContent schema) {
+    send(new SchemaRequest("", SchemaChoice.ofSubject(subject, null, -1), null, schema));
+  }
+
+  private SubjectsApi.Response manage(
+      Operation operation, String subject, @Nullable String argument) {
+    return send(SubjectsApi.RPC, new SubjectsApi.Request(operation, subject, argument));
+  }
+
   private static SchemaChoice choice(
       boolean isKey, @Nullable SchemaContent content, int id, int version) {
     return new SchemaChoice(isKey, null, SubjectStrategy.TOPIC_NAME, content, id, version, null);
@@ -133,8 +174,12 @@ public final class RegistryClient {
   }
 
   private SchemaResponse send(SchemaRequest request) {
+    return send(SchemaApi.RPC, request);
+  }
+
+  private <Q, R extends RegistryResponse> R send(Rpc<Q, R> rpc, Q request) {
     try {
-      return nodes.send(node -> sendTo(node, request));
+      return nodes.send(node -> sendTo(node, rpc, request));
     } catch (IOException failures) {
       throw new RegistryException(
           RegistryException.UNAVAILABLE,
@@ -142,9 +187,10 @@ public final class RegistryClient {
     }
   }
 
-  private SchemaResponse sendTo(InetSocketAddress node, SchemaRequest request) throws IOException {
+  private <Q, R extends RegistryResponse> R sendTo(InetSocketAddress node, Rpc<Q, R> rpc, Q request)
+      throws IOException {
     InetSocketAddress address = new InetSocketAddress(node.getHostString(), node.getPort());
-    SchemaResponse response = SchemaApi.RPC.call(client.get(), address, request, timeoutMs);
+    R response = rpc.call(client.get(), address, request, timeoutMs);
     String message = response.errorMessage();
     if (message == null) {
       return response;

@@ -57,7 +57,8 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
       String text,
       List<ReferencedSchema> referred,
       @Nullable String errorMessage,
-      int errorCode) {}
+      int errorCode)
+      implements RegistryResponse {}
 
   SchemaApi(Supplier<SchemaStore> store) {
     super(RPC);

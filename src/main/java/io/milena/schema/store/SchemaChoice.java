@@ -34,6 +34,12 @@ public record SchemaChoice(
     int version,
     @Nullable String message) {
 
+  /** Selects a version of a subject, or registers the content under it if there is any. */
+  public static SchemaChoice ofSubject(
+      String subject, @Nullable SchemaContent content, int version) {
+    return new SchemaChoice(false, subject, SubjectStrategy.TOPIC_NAME, content, -1, version, null);
+  }
+
   /**
    * Resolves the choice to a schema version, subject to the caller's permissions.
    *

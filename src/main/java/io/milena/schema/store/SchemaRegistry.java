@@ -61,7 +61,7 @@ public final class SchemaRegistry implements AutoCloseable {
 
   /** Returns the registry's APIs for other nodes and the CLI. */
   public List<PrivateApi> apis() {
-    return List.of(appends, new SchemaApi(this::store));
+    return List.of(appends, new SchemaApi(this::store), new SubjectsApi(this::store));
   }
 
   /** Returns the schema store, opening it on first use. */

@@ -79,7 +79,7 @@ public final class BlockedKeyEndpoints {
     int partition = (int) exchange.queryLong("partition", -1, 0, Integer.MAX_VALUE);
     KafkaApis apis = exchange.apis();
     return new ShareGroups(apis)
-        .memberCount(group)
+        .memberNames(group)
         .thenCompose(members -> {
           if (members.isEmpty()) {
             throw HttpFailure.of(

@@ -49,6 +49,10 @@ class KafkaToolsTest {
           groups reset-offsets g --topic t --shift-by -100 --execute
       kafka-configs --alter --entity-type topics --entity-name t --add-config a=[b,c],d=e
           topics alter t --config a=b,c --config d=e
+      kafka-configs --alter --entity-type brokers --entity-default --add-config a=b
+        cluster config --config a=b
+      kafka-configs --describe --broker 2 --all
+        cluster config --node 2 --all
       kafka-configs --describe --topic=t
           topics describe t
       kafka-configs --describe --user-defaults --client c --bootstrap-server=b:1

@@ -34,9 +34,12 @@ class DurationTextTest {
 
   @Test
   void onlyMillisecondSettingsWithAUnitAreConverted() {
-    assertThat(DurationText.settingValue("retention.ms", "3d")).isEqualTo("259200000");
-    assertThat(DurationText.settingValue("retention.ms", "-1")).isEqualTo("-1");
-    assertThat(DurationText.settingValue("retention.bytes", "3m")).isEqualTo("3m");
+    assertThat(SettingText.parse("retention.ms", "3d")).isEqualTo("259200000");
+    assertThat(SettingText.parse("retention.ms", "-1")).isEqualTo("-1");
+    assertThatThrownBy(() -> SettingText.parse("retention.bytes", "3m"))
+        .hasMessageContaining("not a size");
+    assertThat(SettingText.parse("segment.bytes", "2MB")).isEqualTo("2000000");
+    assertThat(SettingText.parse("segment.bytes", "1.5 GiB")).isEqualTo("1610612736");
   }
 
   @Test
