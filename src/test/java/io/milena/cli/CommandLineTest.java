@@ -227,6 +227,7 @@ class CommandLineTest {
           groups list -o json                  | use -O json
           topics list -b http://localhost:9092 | remove http://
           topics list --profile ../x           | not a valid profile name
+          cluster -b other:1 decommission 2    | specify --bootstrap after the subcommand
           """)
   void namesTheEquivalentOfAnotherToolsSpelling(String arguments, String advice) {
     assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);

@@ -166,7 +166,24 @@ public final class Main implements RootCommand {
       return exitCode;
     });
     command.setParameterExceptionHandler(Main::onUsageError);
+    command.setExecutionStrategy(Main::runLastSubcommand);
     return command;
+  }
+
+  /** A subcommand does not see the options of its parent, and would act on the default cluster. */
+  private static int runLastSubcommand(CommandLine.ParseResult parsed) {
+    for (var parent = parsed.subcommand();
+        parent != null && parent.hasSubcommand();
+        parent = parent.subcommand()) {
+      for (CommandLine.Model.OptionSpec option : parent.matchedOptions()) {
+        if (!option.inherited() && !option.usageHelp()) {
+          throw new ParameterException(
+              parent.commandSpec().commandLine(),
+              "specify %s after the subcommand".formatted(option.longestName()));
+        }
+      }
+    }
+    return new CommandLine.RunLast().execute(parsed);
   }
 
   @Override

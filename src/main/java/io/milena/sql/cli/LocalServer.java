@@ -24,10 +24,7 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The option that selects a local SQL server by its data directory. */
 final class LocalServer {
@@ -43,28 +40,12 @@ final class LocalServer {
               + " or 'sql-data' in the Milena directory.")
   private @Nullable Path data;
 
-  @Spec(Spec.Target.MIXEE)
-  private @Nullable CommandSpec command;
-
   ServerDirectory directory() {
-    rejectOptionsBeforeSubcommand();
+
     return new ServerDirectory(
         data == null
             ? Installation.current().stateDirectory("sql-data")
             : data.toAbsolutePath().normalize());
-  }
-
-  /** Otherwise {@code sql --data DIR stop} would ignore the option and stop another server. */
-  private void rejectOptionsBeforeSubcommand() {
-    CommandSpec parent = command == null ? null : command.parent();
-    if (parent == null || !(parent.userObject() instanceof SqlCommand)) {
-      return;
-    }
-    for (OptionSpec option : parent.commandLine().getParseResult().matchedOptions()) {
-      if (!option.inherited()) {
-        throw CliException.usage("specify %s after the subcommand".formatted(option.longestName()));
-      }
-    }
   }
 
   LocalService service() {
