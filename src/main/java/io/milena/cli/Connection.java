@@ -136,6 +136,13 @@ public final class Connection {
     return Utils.propsToStringMap(givenProperties(bootstrap()));
   }
 
+  /** Uses no profile unless {@code --profile} names it, because the command has another address. */
+  public synchronized void ignoreCurrentProfile() {
+    if (givenProfile == null) {
+      profileProperties = Map.of();
+    }
+  }
+
   /** Overrides the bootstrap address from the options. */
   public synchronized void bootstrap(String address) {
     givenBootstrap = address;

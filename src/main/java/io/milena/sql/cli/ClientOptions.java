@@ -42,6 +42,7 @@ final class ClientOptions {
   SqlClient connect(Output output) throws IOException, InterruptedException {
     SqlClient client;
     if (url != null) {
+      connection.ignoreCurrentProfile();
       client = RemoteServer.at(url, connection);
     } else if (service != null) {
       client = RemoteServer.throughNode(connection);
