@@ -41,9 +41,12 @@ public record Secrets(Set<String> declared) {
       Pattern.compile(
           "(?i)("
               + WORDS
-              + "|key|sig)\\w{0,20}[\"']?\\s?[=:]\\s?[^&;\\s]|(://|jdbc:).{0,2000}[^:/]@|Bearer"
+              + "|key|sig)\\w{0,20}[\"']?\\s?[=:]\\s?[^&;\\s]|(://|jdbc:).{0,2000}@|Bearer"
               + " |PRIVATE KEY");
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{(env|file|worker):[^{}]*}");
+
+  /** The end of a URL's user information, if the password is a reference. */
+  private static final Pattern REFERENCED_PASSWORD = Pattern.compile("[:/]" + REFERENCE + "@");
 
   /** A plugin receives only the settings with its own prefix. */
   private static final Pattern PLUGIN =
@@ -62,7 +65,10 @@ public record Secrets(Set<String> declared) {
    * Returns whether a value may contain a secret. A reference such as {@code ${env:NAME}} does not.
    */
   public boolean isSecret(String setting, @Nullable String value) {
-    String literal = value == null ? "" : REFERENCE.matcher(value).replaceAll("");
+    String literal =
+        value == null
+            ? ""
+            : REFERENCE.matcher(REFERENCED_PASSWORD.matcher(value).replaceAll("/")).replaceAll("");
     return !literal.matches("|true|false")
         && (declared.contains(setting)
             || Pipeline.isSecret(setting)
