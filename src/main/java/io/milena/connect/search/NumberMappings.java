@@ -39,10 +39,11 @@ final class NumberMappings {
     ObjectNode request = JsonNodeFactory.instance.objectNode();
     // Unlike properties, dynamic templates do not override the properties of an index template.
     ArrayNode templates = request.putObject("mappings").putArray("dynamic_templates");
+    boolean isFromDebezium = String.valueOf(schema.name()).matches("(.*\\.)?(Value|Envelope)");
     Queue<Nested> pending = new ArrayDeque<>(List.of(new Nested("", schema)));
     for (int seen = 0; !pending.isEmpty() && seen + pending.size() <= FIELDS_MAX; seen++) {
       Nested next = pending.remove();
-      String type = typeOf(next.schema);
+      String type = typeOf(next.schema, isFromDebezium);
       if (type != null) {
         templates
             .addObject()
@@ -65,7 +66,7 @@ final class NumberMappings {
     prepared.put(index, true);
   }
 
-  private static @Nullable String typeOf(Schema schema) {
+  private static @Nullable String typeOf(Schema schema, boolean isFromDebezium) {
     ConnectType type = ConnectType.named(schema.name());
     if (type != ConnectType.DECIMAL || !"0".equals(schema.parameters().get("scale"))) {
       return type == ConnectType.VARIABLE_DECIMAL ? "double" : null;
@@ -73,7 +74,7 @@ final class NumberMappings {
     // Debezium declares a precision for every decimal except BIGINT UNSIGNED.
     String precision = schema.parameters().get("connect.decimal.precision");
     if (precision == null) {
-      return "unsigned_long";
+      return isFromDebezium ? "unsigned_long" : null;
     }
     boolean fitsLong = precision.matches("\\d|1[0-8]");
     return fitsLong ? null : "double";
