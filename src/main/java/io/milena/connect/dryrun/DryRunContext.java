@@ -1,5 +1,7 @@
 package io.milena.connect.dryrun;
 
+import io.milena.connect.pipeline.ConnectorSettings;
+import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.WorkerGroup;
 import java.lang.reflect.Field;
 import java.util.HashMap;
@@ -19,6 +21,7 @@ import org.apache.kafka.connect.runtime.Worker;
 import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.isolation.Plugins;
 import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffsets;
+import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
 import org.apache.kafka.connect.util.FutureCallback;
 import org.jspecify.annotations.Nullable;
 
@@ -98,5 +101,17 @@ public record DryRunContext(
                   Plugins.ClassLoaderUsage.PLUGINS));
     }
     return providers;
+  }
+
+  /**
+   * Returns the complete configuration of a pipeline. A standalone worker creates its pipelines at
+   * each start, so it cannot assume that one is new.
+   *
+   * @param running the current configuration, which is empty if the worker does not have the
+   *     pipeline
+   */
+  public Map<String, String> connectorSettings(Pipeline pipeline, Map<String, String> running) {
+    boolean isNew = running.isEmpty() && !(settings() instanceof StandaloneConfig);
+    return ConnectorSettings.of(pipeline, group(), credentials(), running, isNew);
   }
 }

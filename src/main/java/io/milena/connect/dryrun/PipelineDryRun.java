@@ -2,7 +2,6 @@ package io.milena.connect.dryrun;
 
 import static java.util.Objects.requireNonNull;
 
-import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Finding.Severity;
 import io.milena.connect.pipeline.Finding.Step;
@@ -57,7 +56,7 @@ final class PipelineDryRun {
     this.running = new HashMap<>(running);
     this.worker = worker;
     this.pipeline = pipeline;
-    settings = ConnectorSettings.of(pipeline, worker.group(), worker.credentials(), running);
+    settings = worker.connectorSettings(pipeline, running);
     findings.addAll(pipeline.findings());
     connector = worker.newConnector(setting(Pipeline.CONNECTOR));
   }

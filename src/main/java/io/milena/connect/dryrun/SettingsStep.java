@@ -86,7 +86,7 @@ final class SettingsStep {
                 SETTINGS,
                 WARNING,
                 setting,
-                "this pipeline was created without %s = %s, so some values may differ from those in the database: add the setting once its schemas and indexes accept the changed types"
+                "this pipeline runs without %s = %s, so some values may differ from those in the database: add the setting once its schemas and indexes accept the changed types"
                     .formatted(setting, value));
           }
         });

@@ -83,16 +83,21 @@ public final class ConnectorSettings {
    */
   public static Map<String, String> of(
       Pipeline pipeline, WorkerGroup group, Set<String> credentials) {
-    return of(pipeline, group, credentials, Map.of());
+    return of(pipeline, group, credentials, Map.of(), true);
   }
 
   /**
    * Returns the complete configuration of a connector that replaces another one.
    *
    * @param running the current configuration, which is empty for a new pipeline
+   * @param isNew whether the pipeline is known never to have run
    */
   public static Map<String, String> of(
-      Pipeline pipeline, WorkerGroup group, Set<String> credentials, Map<String, String> running) {
+      Pipeline pipeline,
+      WorkerGroup group,
+      Set<String> credentials,
+      Map<String, String> running,
+      boolean isNew) {
     Map<String, String> own = pipeline.settings();
     Map<String, String> all = new TreeMap<>();
     String qualified = group.qualified(pipeline.name());
@@ -130,7 +135,7 @@ public final class ConnectorSettings {
         .ifPresent(database -> addForDebezium(all, database, pipeline, group, credentials));
     exactValues(own)
         .forEach((setting, value) -> {
-          if (running.isEmpty() || running.containsKey(setting)) {
+          if (isNew || running.containsKey(setting)) {
             all.put(setting, value);
           }
         });
@@ -183,7 +188,7 @@ public final class ConnectorSettings {
     own.values().removeIf(Objects::isNull);
     own.keySet().removeAll(Set.of("name", DIRECTORY, CHECKSUM, UNCOPIED_TABLES));
     Function<Map<String, String>, Map<String, String>> completed =
-        settings -> of(empty.with(settings), group, credentials, running);
+        settings -> of(empty.with(settings), group, credentials, running, false);
     Map<String, String> complete = completed.apply(own);
     // Some defaults apply only while another setting is absent, which takes a second pass.
     for (int pass = 0; pass < 2; pass++) {

@@ -140,8 +140,7 @@ final class Operations {
           "a pipeline named '%s' is running, and this file would start a second one: rename the file, or remove its 'name'"
               .formatted(pipeline.declaredName()));
     }
-    Map<String, String> wanted =
-        ConnectorSettings.of(pipeline, worker.group(), worker.credentials(), running);
+    Map<String, String> wanted = worker.connectorSettings(pipeline, running);
     addUncopied(wanted, Pipeline.items(running, ConnectorSettings.UNCOPIED_TABLES));
     if (isEdit && !home.isEmpty() && !running.equals(wanted)) {
       ConnectorSettings.markEdited(wanted);

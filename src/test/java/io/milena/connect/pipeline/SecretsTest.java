@@ -38,6 +38,8 @@ class SecretsTest {
     "sasl.jaas.config, x",
     "url, mongodb://u:p/w@h",
     "url, https://token@h",
+    "url, https://sk_123:@h",
+    "url, jdbc:oracle:thin:u/p/@h",
     "url, jdbc:oracle:thin:u/p@h",
     "url, jdbc:sqlserver://h;password={a;b}",
     "url, https://h?api_key=x"
@@ -93,7 +95,8 @@ class SecretsTest {
       String text =
           Pipeline.format(
               ConnectorSettings.withoutDefaults(running, GROUP, Set.of("sasl.jaas.config")));
-      assertThat(ConnectorSettings.of(parse(text), GROUP, Set.of("sasl.jaas.config"), running))
+      assertThat(
+              ConnectorSettings.of(parse(text), GROUP, Set.of("sasl.jaas.config"), running, false))
           .isEqualTo(running);
       assertThat(parse(text).settings().keySet()).isSubsetOf(file.settings().keySet());
     }
@@ -104,7 +107,7 @@ class SecretsTest {
     Pipeline file = parse("connector.class = MySqlConnector");
     Map<String, String> running = ConnectorSettings.of(file, GROUP, Set.of());
     assertThat(running.remove("bigint.unsigned.handling.mode")).isEqualTo("precise");
-    assertThat(ConnectorSettings.of(file, GROUP, Set.of(), running))
+    assertThat(ConnectorSettings.of(file, GROUP, Set.of(), running, false))
         .doesNotContainKey("bigint.unsigned.handling.mode");
   }
 }
