@@ -19,6 +19,8 @@ export const QUERY_COLUMNS = [
   figure('Lag', 'lag'),
   figure('Rate', 'recordsPerSecond', rate),
   figure('Skipped', 'skippedRecords'),
+  figure('Late', 'lateRecords'),
+  figure('Errors', 'expressionErrors'),
   figure('Checkpoint age', 'checkpointAgeMs', duration),
   { label: 'Last failure', cell: lastFailure },
 ];

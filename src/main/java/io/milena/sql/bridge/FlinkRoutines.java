@@ -6,6 +6,7 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Routine;
+import io.milena.sql.plan.RowCounters;
 import io.milena.sql.plan.Translation;
 import java.util.List;
 import org.apache.flink.table.api.DataTypes;
@@ -28,25 +29,28 @@ import org.jspecify.annotations.Nullable;
  * only because the code that Flink generates calls them.
  */
 public final class FlinkRoutines {
-  /** The name of the counters of the rows for which an expression was invalid. */
-  public static final String ERRORS_METRIC = "expressionErrors";
 
   private FlinkRoutines() {}
 
   /** Registers the routines, in an order in which each refers only to earlier ones. */
-  public static void register(StreamTableEnvironment tables, Translation translation) {
-    translation.routines().forEach((name, routine) -> register(tables, name, routine));
+  public static void register(
+      StreamTableEnvironment tables, Translation translation, RowCounters.Locator counters) {
+    translation.routines().forEach((name, routine) -> register(tables, name, routine, counters));
   }
 
-  private static void register(StreamTableEnvironment tables, String name, Routine routine) {
+  private static void register(
+      StreamTableEnvironment tables, String name, Routine routine, RowCounters.Locator counters) {
     switch (routine) {
       case Routine.Scalar scalar ->
-          tables.createTemporarySystemFunction(name, new Scalar(name, new Opaque<>(scalar)));
+          tables.createTemporarySystemFunction(name, new Scalar(counters, new Opaque<>(scalar)));
       case Routine.Table table ->
-          tables.createTemporarySystemFunction(name, new Table(name, new Opaque<>(table.rows())));
+          tables.createTemporarySystemFunction(
+              name, new Table(counters, new Opaque<>(table.rows())));
       case Routine.Aggregate aggregate ->
           tables.createTemporarySystemFunction(name, new Aggregate(new Opaque<>(aggregate)));
-      case Routine.Operator operator -> ProcessorOperator.register(tables, name, operator);
+      case Routine.Operator operator ->
+          ProcessorOperator.register(tables, name, operator, counters);
+      case Routine.Skip _ -> tables.createTemporarySystemFunction(name, new Skip(counters));
     }
   }
 
@@ -63,12 +67,12 @@ public final class FlinkRoutines {
 
   /** Calls a {@link Routine.Scalar}. */
   public static final class Scalar extends ScalarFunction {
-    private final String name;
+    private final Opaque<RowCounters.Locator> counters;
     private final Opaque<Routine.Scalar> routine;
     private transient @Nullable Invocation invocation;
 
-    private Scalar(String name, Opaque<Routine.Scalar> routine) {
-      this.name = name;
+    private Scalar(RowCounters.Locator counters, Opaque<Routine.Scalar> routine) {
+      this.counters = new Opaque<>(counters);
       this.routine = routine;
     }
 
@@ -90,7 +94,7 @@ public final class FlinkRoutines {
 
     @Override
     public void open(FunctionContext context) {
-      invocation = new Invocation(name, routine.value, context);
+      invocation = new Invocation(routine.value, counters.value.get());
     }
 
     public @Nullable Object eval(@Nullable Object... arguments) {
@@ -98,14 +102,34 @@ public final class FlinkRoutines {
     }
   }
 
+  /** Implements {@link Routine.Skip}. */
+  public static final class Skip extends ScalarFunction {
+    private final Opaque<RowCounters.Locator> counters;
+
+    private Skip(RowCounters.Locator counters) {
+      this.counters = new Opaque<>(counters);
+    }
+
+    /** Flink must neither move nor repeat the call. */
+    @Override
+    public boolean isDeterministic() {
+      return false;
+    }
+
+    public boolean eval() {
+      counters.value.get().onSkipped();
+      return false;
+    }
+  }
+
   /** Calls a {@link Routine.Table}. */
   public static final class Table extends TableFunction<Object> {
-    private final String name;
+    private final Opaque<RowCounters.Locator> counters;
     private final Opaque<Routine.Scalar> rows;
     private transient @Nullable Invocation invocation;
 
-    private Table(String name, Opaque<Routine.Scalar> rows) {
-      this.name = name;
+    private Table(RowCounters.Locator counters, Opaque<Routine.Scalar> rows) {
+      this.counters = new Opaque<>(counters);
       this.rows = rows;
     }
 
@@ -120,7 +144,7 @@ public final class FlinkRoutines {
 
     @Override
     public void open(FunctionContext context) {
-      invocation = new Invocation(name, rows.value, context);
+      invocation = new Invocation(rows.value, counters.value.get());
     }
 
     public void eval(@Nullable Object... arguments) {

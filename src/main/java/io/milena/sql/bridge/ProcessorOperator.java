@@ -6,6 +6,7 @@ import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.plan.Routine;
+import io.milena.sql.plan.RowCounters;
 import io.milena.sql.state.Horizon;
 import io.milena.sql.state.Processor;
 import java.io.Serializable;
@@ -57,23 +58,30 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
   private static final long TIMER_RESOLUTION_MS = Duration.ofHours(1).toMillis();
 
   private final Opaque<Routine.Operator> routine;
+  private final Opaque<RowCounters.Locator> counters;
   private transient @Nullable ListState<Long> savedHorizon;
   private transient @Nullable Keyed context;
 
-  private ProcessorOperator(Opaque<Routine.Operator> routine) {
+  private ProcessorOperator(Opaque<Routine.Operator> routine, RowCounters.Locator counters) {
+    this.counters = new Opaque<>(counters);
     this.routine = routine;
   }
 
   /** Registers the result of an operator as a view. */
   @SuppressWarnings("unchecked") // Flink also accepts its internal rows as a changelog.
-  static void register(StreamTableEnvironment tables, String name, Routine.Operator routine) {
+  static void register(
+      StreamTableEnvironment tables,
+      String name,
+      Routine.Operator routine,
+      RowCounters.Locator counters) {
     Opaque<Routine.Operator> opaque = new Opaque<>(routine);
     DataType input = FlinkTypes.of(Types.tuple(inputTypes(routine)));
     DataStream<?> results =
         tables
             .<RowData>toDataStream(tables.sqlQuery(routine.sql()), input)
             .keyBy(new Key(new Opaque<>(new BinaryRows(routine.keys()))), typeInfo(routine.keys()))
-            .transform(name, typeInfo(outputTypes(routine)), new ProcessorOperator(opaque))
+            .transform(
+                name, typeInfo(outputTypes(routine)), new ProcessorOperator(opaque, counters))
             .uid(routine.processor().getClass().getSimpleName() + " " + name);
     tables.createTemporaryView(
         name,
@@ -199,6 +207,11 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     @Override
     public List<@Nullable Object> key() {
       return key;
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      counters.value.get().onError(error);
     }
 
     @Override

@@ -88,7 +88,8 @@ final class EntityText {
 
   private static List<String> queries(JsonNode queries) {
     Table table =
-        new Table("ID", "STATE", "SINK", "LAG", "RECORDS/S", "SKIPPED", "LATE", "CHECKPOINT");
+        new Table(
+            "ID", "STATE", "SINK", "LAG", "RECORDS/S", "SKIPPED", "LATE", "ERRORS", "CHECKPOINT");
     List<String> failures = new ArrayList<>();
     for (JsonNode query : queries) {
       JsonNode age = query.path("checkpointAgeMs");
@@ -100,6 +101,7 @@ final class EntityText {
           query.path("recordsPerSecond").asText(),
           query.path("skippedRecords").asText(),
           query.path("lateRecords").asText(),
+          query.path("expressionErrors").asText(),
           age.isNumber() ? Duration.ofMillis(age.asLong()).toSeconds() + " s ago" : "none");
       for (JsonNode error : query.path("queryErrors")) {
         Instant time =

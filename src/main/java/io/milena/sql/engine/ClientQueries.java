@@ -21,6 +21,7 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.plan.DirectQuery;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.RowCounters;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Script;
@@ -142,17 +143,25 @@ final class ClientQueries {
     Translation.Output output = translation.output();
     sink.header("pull_" + UUID.randomUUID(), output.columns().subList(0, output.visible()), false);
     long remaining = Objects.requireNonNullElse(output.limit(), Long.MAX_VALUE);
+    RowCounters counters = new RowCounters();
     for (Iterator<List<@Nullable Object>> each = rows.iterator();
         remaining > 0 && each.hasNext(); ) {
-      List<?> row = query.apply(each.next());
+      List<?> row = query.apply(each.next(), counters);
       if (row != null) {
         sink.row(row.subList(0, output.visible()), false);
         remaining--;
       }
     }
+    var _ = send(warning, sink);
+    var _ = send(counters.warning(), sink);
+  }
+
+  /** Sends a warning if there is one, and returns whether there is. */
+  private static boolean send(Optional<String> warning, RowSink sink) throws IOException {
     if (warning.isPresent()) {
       sink.warning(warning.get());
     }
+    return warning.isPresent();
   }
 
   private void runJob(Request request, Translation translation, RowSink sink)
@@ -249,12 +258,16 @@ final class ClientQueries {
     ResultBuffer results = context.results();
     job.end().thenRun(results::wakeUp);
     Set<String> warnings = new HashSet<>();
+    boolean hasReportedErrors = false;
     long remaining = Objects.requireNonNullElse(output.limit(), Long.MAX_VALUE);
     while (remaining > 0 && isOpen.getAsBoolean() && !(job.end().isDone() && results.isEmpty())) {
       ResultBuffer.Change change = results.poll(Duration.ZERO);
       if (change == null && !job.end().isDone()) {
         if (isPush && warnings.isEmpty()) {
           warn(job, context, warnings, sink);
+        }
+        if (isPush && !hasReportedErrors) {
+          hasReportedErrors = send(context.counters().warning(), sink);
         }
         sink.flush();
         change = results.poll(POLL_TIMEOUT);
@@ -265,6 +278,9 @@ final class ClientQueries {
       }
     }
     warn(job, context, warnings, sink);
+    if (!hasReportedErrors) {
+      var _ = send(context.counters().warning(), sink);
+    }
     Optional<Throwable> failure = job.end().getNow(Optional.empty());
     if (failure.isPresent() && remaining > 0) {
       throw new StatementException(

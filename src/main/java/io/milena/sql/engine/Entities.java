@@ -117,6 +117,7 @@ final class Entities {
             .put("recordsPerSecond", Math.round(status.recordsPerSecond() * 10) / 10.0)
             .put("skippedRecords", status.skipped())
             .put("lateRecords", status.late())
+            .put("expressionErrors", status.errors())
             .put("checkpointAgeMs", status.checkpointAgeMs());
     entity.putObject("statusCount").put(status.state().name(), 1);
     entity.putArray("sinks").add(query.sink().name());

@@ -76,6 +76,7 @@ final class QueryRun {
 
   private final AtomicLong skippedEarlier = new AtomicLong();
   private final AtomicLong lateEarlier = new AtomicLong();
+  private final AtomicLong errorsEarlier = new AtomicLong();
 
   /** The number of positions that the job reports once all of its sources have started. */
   private volatile int readerCount;
@@ -316,6 +317,7 @@ final class QueryRun {
     job = null;
     skippedEarlier.addAndGet(report.skipped());
     lateEarlier.addAndGet(report.late());
+    errorsEarlier.addAndGet(report.errors());
     directory.revokeLease();
   }
 
@@ -379,6 +381,7 @@ final class QueryRun {
         skippedEarlier.get()
             + current.map(report -> report.skipped() + report.skippedInTables()).orElse(0L),
         lateEarlier.get() + current.map(JobReport::late).orElse(0L),
+        errorsEarlier.get() + current.map(JobReport::errors).orElse(0L),
         checkpoints
             .latestTimeMs()
             .map(time -> Math.max(0, System.currentTimeMillis() - time))

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param lag the number of offsets that remain to be read, or null if that is unknown
  * @param skipped the number of invalid or deleted records since the server started
  * @param late the number of records since the server started that missed the grace period
+ * @param errors the number of values since the server started that an error has made NULL
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
  * @param failure the most recent failure since the server started, even if the query has recovered
  */
@@ -17,6 +18,7 @@ record QueryStatus(
     double recordsPerSecond,
     long skipped,
     long late,
+    long errors,
     @Nullable Long checkpointAgeMs,
     @Nullable Failure failure) {
 
@@ -36,6 +38,6 @@ record QueryStatus(
   record Failure(long timeMs, String message) {}
 
   static QueryStatus of(State state) {
-    return new QueryStatus(state, null, 0, 0, 0, null, null);
+    return new QueryStatus(state, null, 0, 0, 0, 0, null, null);
   }
 }

@@ -1,5 +1,7 @@
 package io.milena.sql.expression;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.ArrayOf;
 import io.milena.sql.model.SqlType.Decimal;
@@ -9,6 +11,7 @@ import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.SqlType.Struct;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
@@ -49,21 +52,43 @@ public final class Casts {
 
   /** Returns {@code CAST(term AS type)}, which rounds and truncates numbers as needed. */
   public static Term cast(Term term, SqlType type) {
+    requireCastable(term, type);
+    return convert(term, type, false);
+  }
+
+  /**
+   * Returns {@code TRY_CAST(term AS type)}, for which an invalid value is NULL and not an error.
+   */
+  public static Term tryCast(Term term, SqlType type) {
+    requireCastable(term, type);
+    return convertOrNull(term, type, false);
+  }
+
+  private static void requireCastable(Term term, SqlType type) {
     if (!allows(term.type(), type, true)) {
       throw new InvalidCallException(
           term.type() + " cannot be cast to " + type + ".",
           "Use a conversion function, such as FROM_UNIXTIME, UNIX_TIMESTAMP or TO_BYTES.");
     }
-    return convert(term, type, false);
   }
 
   /** Converts a term to the type of a column. The evaluation fails if a number would change. */
   public static Term assign(Term term, SqlType type) {
+    requireAssignable(term, type);
+    return convert(term, type, true);
+  }
+
+  /** Converts a term for a lookup. A number that the type cannot hold is NULL, and not an error. */
+  public static Term asKey(Term term, SqlType type) {
+    requireAssignable(term, type);
+    return term.type().isNumeric() ? convertOrNull(term, type, true) : convert(term, type, true);
+  }
+
+  private static void requireAssignable(Term term, SqlType type) {
     if (!allows(term.type(), type, false)) {
       throw new InvalidCallException(
           "Expected " + type + ", but found " + term.type() + ".", "Convert the value with CAST.");
     }
-    return convert(term, type, true);
   }
 
   /**
@@ -87,10 +112,28 @@ public final class Casts {
           throw mismatch(usage, type, term.type());
         }
         type = Primitive.STRING;
+      } else if (type.isNumeric() && term.constant() instanceof String) {
+        type = widened(type, term);
       }
     }
     SqlType common = type;
     return terms.stream().map(t -> convert(t, common, t.type() == Primitive.STRING)).toList();
+  }
+
+  /** Returns a numeric type that also holds a string constant, such as '1.5' for an INTEGER. */
+  private static SqlType widened(SqlType type, Term string) {
+    if (convertOrNull(string, type, true).constant() != null) {
+      return type;
+    }
+    try {
+      BigDecimal number = toDecimal(requireNonNull(string.constant()));
+      Decimal own =
+          Types.decimal(
+              Math.max(0, number.precision() - number.scale()), Math.max(0, number.scale()));
+      return requireNonNull(Types.common(type, own));
+    } catch (ArithmeticException | NumberFormatException _) {
+      return type; // The conversion rejects the constant.
+    }
   }
 
   private static boolean adopts(Term string, SqlType type) {
@@ -107,7 +150,25 @@ public final class Casts {
     SqlType from = term.type();
     return from.equals(to)
         ? term
-        : Term.strict("AS " + to, to, List.of(term), a -> convert(a.get(0), from, to, exact));
+        : Term.strict("AS " + to, to, List.of(term), a -> convert(a.get(0), from, to, exact))
+            .validated();
+  }
+
+  private static Term convertOrNull(Term term, SqlType to, boolean exact) {
+    SqlType from = term.type();
+    return from.equals(to)
+        ? term
+        : Term.strict(
+            "TRY AS " + to,
+            to,
+            List.of(term),
+            a -> {
+              try {
+                return convert(a.get(0), from, to, exact);
+              } catch (ArithmeticException | DateTimeException | IllegalArgumentException _) {
+                return null;
+              }
+            });
   }
 
   private static boolean allows(SqlType from, SqlType to, boolean explicit) {
@@ -216,8 +277,13 @@ public final class Casts {
 
   /** Converts a number, or the text of one, without rounding. */
   public static BigDecimal toDecimal(Object value) {
-    BigDecimal number =
-        value instanceof BigDecimal decimal ? decimal : new BigDecimal(value.toString().strip());
+    BigDecimal number;
+    try {
+      number =
+          value instanceof BigDecimal decimal ? decimal : new BigDecimal(value.toString().strip());
+    } catch (NumberFormatException _) {
+      throw new NumberFormatException("'" + value + "' is not a number");
+    }
     if (Math.abs((long) number.scale()) > MAX_EXPONENT) {
       throw new ArithmeticException("The exponent is out of range");
     }

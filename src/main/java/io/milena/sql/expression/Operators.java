@@ -39,12 +39,7 @@ public final class Operators {
       case BETWEEN ->
           Term.lenient(name, Primitive.BOOLEAN, ordered(operator, operands), Operators::between);
       case IN -> Term.lenient(name, Primitive.BOOLEAN, Casts.unify(operands, name), Operators::in);
-      case LIKE ->
-          Term.strict(
-              name,
-              Primitive.BOOLEAN,
-              strings(operands),
-              a -> Patterns.like(a.string(0), a.string(1), a.string(2, "")));
+      case LIKE -> like(strings(operands));
       case CONCATENATE -> concatenation(operands);
       case ADD, SUBTRACT, MULTIPLY, DIVIDE, MODULO ->
           operator == Operator.ADD && operands.stream().allMatch(t -> t.type() == Primitive.STRING)
@@ -200,6 +195,20 @@ public final class Operators {
     return a.hasNull() ? null : false;
   }
 
+  private static Term like(List<Term> operands) {
+    if (operands.size() > 2
+        && operands.get(2).constant() instanceof String escape
+        && escape.length() > 1) {
+      throw new InvalidCallException(
+          "The ESCAPE '" + escape + "' is invalid.", "Use one character.");
+    }
+    return Term.strict(
+        "LIKE",
+        Primitive.BOOLEAN,
+        operands,
+        a -> Patterns.like(a.string(0), a.string(1), a.string(2, "")));
+  }
+
   private static Term concatenation(List<Term> operands) {
     return Term.strict("||", Primitive.STRING, strings(operands), a -> a.string(0) + a.string(1));
   }
@@ -258,15 +267,12 @@ public final class Operators {
     return Term.strict("MAP", type, List.of(keys, values), a -> zip(a.list(0), a.list(1)));
   }
 
-  /** Returns a map of keys to the values at the same positions. A NULL key is left out. */
-  public static Map<Object, @Nullable Object> zip(
+  /** Returns a map of keys to the values at the same positions. A key can be NULL. */
+  public static Map<@Nullable Object, @Nullable Object> zip(
       List<@Nullable Object> keys, List<@Nullable Object> values) {
-    Map<Object, @Nullable Object> map = new LinkedHashMap<>();
+    Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
     for (int i = 0; i < keys.size(); i++) {
-      Object key = keys.get(i);
-      if (key != null) {
-        map.put(key, i < values.size() ? values.get(i) : null);
-      }
+      map.put(keys.get(i), i < values.size() ? values.get(i) : null);
     }
     return map;
   }

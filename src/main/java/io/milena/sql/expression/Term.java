@@ -49,7 +49,10 @@ public record Term(
         name, type, operands, arguments -> arguments.hasNull() ? null : body.apply(arguments));
   }
 
-  /** Returns an operation that handles NULL operands itself. */
+  /**
+   * Returns an operation that handles NULL operands itself. If its body fails, only its own result
+   * is NULL, and the enclosing operations continue.
+   */
   public static Term lenient(String name, SqlType type, List<Term> operands, Body body) {
     Evaluator[] evaluators = evaluators(operands);
     return lazy(
@@ -61,7 +64,17 @@ public record Term(
           for (int i = 0; i < values.length; i++) {
             values[i] = evaluators[i].evaluate(frame);
           }
-          return Budget.charge(frame, body.apply(new Arguments(values)));
+          try {
+            return Budget.charge(frame, body.apply(new Arguments(values)));
+          } catch (RuntimeException | StackOverflowError error) {
+            // A regular expression can overflow the stack on a long value.
+            ErrorListener errors = Budget.chargeError(frame);
+            if (errors == null) {
+              throw error;
+            }
+            errors.onError(error);
+            return null;
+          }
         });
   }
 
@@ -108,6 +121,22 @@ public record Term(
   /** Returns the value if this is a constant, or else null. */
   public @Nullable Object constant() {
     return isConstant() ? evaluator.evaluate(new Object[0]) : null;
+  }
+
+  /**
+   * Returns this term.
+   *
+   * @throws InvalidCallException if it is a constant that cannot be evaluated
+   */
+  public Term validated() {
+    try {
+      var _ = constant();
+      return this;
+    } catch (RuntimeException | StackOverflowError e) {
+      throw new InvalidCallException(
+          "The constant cannot be evaluated as " + type + " (" + e.getMessage() + ").",
+          "Correct the value.");
+    }
   }
 
   /** Returns this term with the fingerprint of an equivalent one. */

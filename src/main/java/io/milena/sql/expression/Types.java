@@ -57,7 +57,11 @@ public final class Types {
     a.fields().forEach(field -> fields.put(field.name(), field));
     for (Field field : b.fields()) {
       SqlType type = common(fields.getOrDefault(field.name(), field).type(), field.type());
-      if (type == null) {
+      // A conversion ignores case, so it would copy either of two such fields to both.
+      boolean differsInCase =
+          !fields.containsKey(field.name())
+              && a.fields().stream().map(Field::name).anyMatch(field.name()::equalsIgnoreCase);
+      if (type == null || differsInCase) {
         return null;
       }
       fields.put(field.name(), new Field(field.name(), type));

@@ -8,6 +8,7 @@ import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
+import io.milena.sql.plan.RowCounters;
 import io.milena.sql.recovery.JobReport;
 import io.milena.sql.recovery.RunDirectory;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ public final class JobContext {
   private final Set<SkippedRecords> skippedInTables = ConcurrentHashMap.newKeySet();
   private final Set<Long> threadIds = ConcurrentHashMap.newKeySet();
   private final ResultBuffer results = new ResultBuffer();
+  private final RowCounters counters = new RowCounters();
 
   /** Creates the context of a job that has the permissions of {@code cluster}. */
   public JobContext(Cluster cluster, TableCache tables, SkippedRecords skipped) {
@@ -159,7 +161,9 @@ public final class JobContext {
   /** Returns the progress of the tasks in this process, and the records that they skipped. */
   public JobReport report() {
     return progress.report(
-        skipped.count(), skippedInTables.stream().mapToLong(SkippedRecords::count).sum());
+        skipped.count() + counters.skipped(),
+        skippedInTables.stream().mapToLong(SkippedRecords::count).sum(),
+        counters.errors());
   }
 
   /** Returns the rows that a query has produced for its client. */
@@ -170,5 +174,10 @@ public final class JobContext {
   /** Returns the records that the job has skipped, and those that its tables lack. */
   public List<SkippedRecords> allSkipped() {
     return Stream.concat(Stream.of(skipped), skippedInTables.stream()).toList();
+  }
+
+  /** Returns the counters of the routines in this process. */
+  public RowCounters counters() {
+    return counters;
   }
 }

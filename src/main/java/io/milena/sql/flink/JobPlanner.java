@@ -65,7 +65,8 @@ public final class JobPlanner {
             case SNAPSHOT, LOOKUP -> new CurrentRowsSource(scan.definition(), context.id());
           });
     }
-    FlinkRoutines.register(tables, translation);
+    String jobId = context.id();
+    FlinkRoutines.register(tables, translation, () -> JobContext.of(jobId).counters());
   }
 
   private static Map<String, String> settings(boolean isBatch) {

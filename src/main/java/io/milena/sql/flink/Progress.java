@@ -120,7 +120,7 @@ public final class Progress {
     return fetches.get();
   }
 
-  JobReport report(long invalid, long invalidInTables) {
+  JobReport report(long invalid, long invalidInTables, long errors) {
     // The positions are read first, so that the count includes all records before them.
     List<JobReport.Position> current =
         positions.entrySet().stream()
@@ -138,6 +138,7 @@ public final class Progress {
         invalid + deleted.sum(),
         invalidInTables,
         late.sum(),
+        errors,
         eventTime.get(),
         problem);
   }

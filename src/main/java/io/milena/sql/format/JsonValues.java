@@ -7,11 +7,13 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.SqlType;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Converts SQL values to JSON. */
@@ -68,6 +70,12 @@ public final class JsonValues {
   }
 
   private static JsonNode map(Map<?, ?> entries, SqlType.MapOf type, JsonStyle style) {
+    if (style != JsonStyle.RESULT
+        && type.key() != SqlType.Primitive.STRING
+        && entries.keySet().stream().anyMatch(Objects::isNull)) {
+      throw new InvalidPayloadException(
+          "a map has a NULL key, which could not be read as " + type.key());
+    }
     ObjectNode object = JSON.createObjectNode();
     entries.forEach((key, value) ->
         object.set(

@@ -59,10 +59,13 @@ final class AggregateFunctions {
         "MAX(value C) C",
         "Returns the greatest value.",
         (call, terms, type) -> call.aggregate(new Aggregators.Extreme(type, 1), terms.getFirst()));
-    s.custom(
-        "STDDEV_SAMPLE(value DOUBLE) DOUBLE",
-        "Returns the sample standard deviation.",
-        (call, terms, _) -> call.aggregate(new Aggregators.StandardDeviation(), terms.getFirst()));
+    for (String name : List.of("STDDEV_SAMP", "STDDEV_SAMPLE")) {
+      s.custom(
+          name + "(value DOUBLE) DOUBLE",
+          "Returns the sample standard deviation.",
+          (call, terms, _) ->
+              call.aggregate(new Aggregators.StandardDeviation(), terms.getFirst()));
+    }
     s.custom(
         "CORRELATION(x DOUBLE, y DOUBLE) DOUBLE",
         "Returns Pearson's correlation coefficient of the pairs in which neither value is NULL.",
@@ -142,12 +145,18 @@ final class AggregateFunctions {
 
   private static Term sum(CallSite call, Term value) {
     SqlType type = value.type() instanceof Decimal ? accumulated(value.type()) : value.type();
-    Term total = Casts.cast(total(call, value), type);
-    if (type == Primitive.BIGINT) {
-      Term estimate = call.aggregate(new Aggregators.EstimatedSum(), value);
-      total = Term.strict("CHECKED", type, List.of(total, estimate), AggregateFunctions::checked);
+    // The default comes first, because it must not replace the NULL of an overflow.
+    Term total = Casts.cast(orZero(total(call, value)), type);
+    if (type != Primitive.BIGINT) {
+      return total;
     }
-    return Operators.coalesce(List.of(total, Casts.cast(Term.literal(0, Primitive.INTEGER), type)));
+    Term estimate = orZero(call.aggregate(new Aggregators.EstimatedSum(), value));
+    return Term.strict("CHECKED", type, List.of(total, estimate), AggregateFunctions::checked);
+  }
+
+  private static Term orZero(Term sum) {
+    return Operators.coalesce(
+        List.of(sum, Casts.cast(Term.literal(0, Primitive.INTEGER), sum.type())));
   }
 
   /** A sum of longs wraps around, so it is exact unless it is off by a multiple of 2^64. */

@@ -46,27 +46,19 @@ public final class Functions {
 
   /** Parsers by parameter name. An invalid constant would make the result NULL in every row. */
   private static final Map<String, Function<String, ?>> SYNTAX =
-      Map.of(
-          "format",
-          TimePatterns::formatter,
-          "regex",
-          Patterns::compile,
-          "zone",
-          TimeFunctions::zone,
-          "fromZone",
-          TimeFunctions::zone,
-          "toZone",
-          TimeFunctions::zone,
-          "unit",
-          TimeFunctions::unit,
-          "direction",
-          CollectionFunctions::order,
-          "units",
-          NumberFunctions::radius,
-          "encoding",
-          StringFunctions::checkEncoding,
-          "path",
-          JsonFunctions::pointer);
+      Map.ofEntries(
+          Map.entry("format", TimePatterns::formatter),
+          Map.entry("regex", Patterns::compile),
+          Map.entry("zone", TimeFunctions::zone),
+          Map.entry("fromZone", TimeFunctions::zone),
+          Map.entry("toZone", TimeFunctions::zone),
+          Map.entry("unit", TimeFunctions::unit),
+          Map.entry("direction", CollectionFunctions::order),
+          Map.entry("units", NumberFunctions::radius),
+          Map.entry("encoding", StringFunctions::checkEncoding),
+          Map.entry("inputEncoding", StringFunctions::checkEncoding),
+          Map.entry("order", StringFunctions::byteOrder),
+          Map.entry("path", JsonFunctions::pointer));
 
   /** The functions of other databases that have another name here. */
   private static final Map<String, String> OTHER_NAMES =
@@ -146,6 +138,14 @@ public final class Functions {
               "The " + parameter + " '" + text + "' is invalid (" + e.getMessage() + ").",
               "DESCRIBE FUNCTION " + signature.name() + " explains the argument.");
         }
+      }
+      if (parameter.equals("group")
+          && arguments.getFirst().constant() instanceof String regex
+          && arguments.get(i).constant() instanceof Integer group
+          && (group < 0 || group > Patterns.matcher(regex, "").groupCount())) {
+        throw new InvalidCallException(
+            "The regex '" + regex + "' has no group " + group + ".",
+            "Use 0 for the whole match, or 1 for the first group.");
       }
     }
   }

@@ -1,9 +1,12 @@
 package io.milena.sql.function;
 
+import static java.util.Objects.requireNonNull;
+
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -31,6 +34,12 @@ final class JsonFunctions {
           .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .build();
 
+  private static final ObjectReader WHOLE_TEXT = JSON.reader();
+
+  /** As in ksqlDB, EXTRACTJSONFIELD ignores any text after the first value. */
+  private static final ObjectReader FIRST_VALUE =
+      WHOLE_TEXT.without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
   /** One step of a path: {@code .name}, {@code [0]}, {@code ["name"]} or {@code ['name']}. */
   private static final Pattern STEP =
       Pattern.compile("\\.([^.\\[*]+)|\\.?\\[(\\d+)]|\\.?\\[([\"'])(.*?)\\3]");
@@ -42,11 +51,11 @@ final class JsonFunctions {
     s.strict(
         "EXTRACTJSONFIELD(json STRING, path STRING) STRING",
         "Returns the value at a path such as `'$.items[0].name'`. Wildcards are not supported.",
-        a -> text(parse(a.string(0)).at(pointer(a.string(1)))));
+        a -> text(read(FIRST_VALUE, a.string(0)).at(pointer(a.string(1)))));
     s.lenient(
         "IS_JSON_STRING(text STRING) BOOLEAN",
         "Returns whether the text is valid JSON.",
-        a -> !parse(a.nullable(0)).isMissingNode());
+        a -> !tryParse(a.nullable(0)).isMissingNode());
     s.strict(
         "JSON_ARRAY_LENGTH(json STRING) INTEGER",
         "Returns the length of a JSON array.",
@@ -54,7 +63,7 @@ final class JsonFunctions {
     s.lenient(
         "JSON_ARRAY_CONTAINS(json STRING, value C) BOOLEAN",
         "Returns whether a JSON array contains a string, a number or a Boolean value.",
-        a -> parse(a.nullable(0)) instanceof ArrayNode array && contains(array, a.nullable(1)));
+        a -> tryParse(a.nullable(0)) instanceof ArrayNode array && contains(array, a.nullable(1)));
     s.strict(
         "JSON_ITEMS(json STRING) ARRAY<STRING>",
         "Returns the elements of a JSON array, each as JSON.",
@@ -71,7 +80,8 @@ final class JsonFunctions {
                 : null);
     s.strict(
         "JSON_RECORDS(json STRING) MAP<STRING,STRING>",
-        "Returns the keys of a JSON object with their values, each as JSON.",
+        "Returns the keys of a JSON object with their values: a string without quotes, or else"
+            + " JSON.",
         a -> parse(a.string(0)) instanceof ObjectNode object ? records(object) : null);
     s.strict(
         "JSON_CONCAT(json STRING...) STRING",
@@ -102,8 +112,20 @@ final class JsonFunctions {
     return pointer;
   }
 
-  /** Returns the missing node for NULL and for invalid JSON. */
   private static JsonNode parse(@Nullable Object text) {
+    return read(WHOLE_TEXT, (String) requireNonNull(text));
+  }
+
+  private static JsonNode read(ObjectReader reader, String text) {
+    try {
+      return reader.readTree(text);
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException("The text is not JSON: " + e.getOriginalMessage(), e);
+    }
+  }
+
+  /** Returns the missing node for NULL and for invalid JSON. */
+  private static JsonNode tryParse(@Nullable Object text) {
     try {
       return text == null ? MissingNode.getInstance() : JSON.readTree((String) text);
     } catch (JsonProcessingException e) {
@@ -129,7 +151,8 @@ final class JsonFunctions {
 
   private static Map<String, String> records(ObjectNode object) {
     Map<String, String> records = new LinkedHashMap<>();
-    object.forEachEntry((key, value) -> records.put(key, value.toString()));
+    object.forEachEntry(
+        (key, value) -> records.put(key, value.isTextual() ? value.textValue() : value.toString()));
     return records;
   }
 

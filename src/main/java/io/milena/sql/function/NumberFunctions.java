@@ -36,6 +36,7 @@ final class NumberFunctions {
     real(s, "CBRT", "cube root", Math::cbrt);
     real(s, "EXP", "exponential function", Math::exp);
     real(s, "LN", "natural logarithm", Math::log);
+    real(s, "LOG", "natural logarithm", Math::log);
     real(s, "SIN", "sine of an angle in radians", Math::sin);
     real(s, "COS", "cosine of an angle in radians", Math::cos);
     real(s, "TAN", "tangent of an angle in radians", Math::tan);
@@ -59,7 +60,7 @@ final class NumberFunctions {
     s.strict(
         "LOG(base DOUBLE, value DOUBLE) DOUBLE",
         "Returns the logarithm to a base.",
-        a -> Arithmetic.finite(Math.log(a.real(1)) / Math.log(a.real(0))));
+        a -> Arithmetic.finite(Math.log(a.real(1)) / Arithmetic.finite(Math.log(a.real(0)))));
     s.strict("PI() DOUBLE", "Returns pi.", _ -> Math.PI);
     s.strict("SIGN(value N) INTEGER", "Returns -1, 0 or 1.", a -> (int) Math.signum(a.real(0)));
     s.changing(

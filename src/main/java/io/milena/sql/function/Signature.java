@@ -115,12 +115,20 @@ record Signature(String name, List<Parameter> parameters, String result) {
       return expected.equals(Types.common(expected, type))
           || (Types.isTemporal(expected) && type == Primitive.STRING);
     }
-    SqlType common = Types.common(variables.getOrDefault(pattern, type), type);
+    SqlType common = common(variables.getOrDefault(pattern, type), type);
     if (common == null) {
       return false;
     }
     variables.put(pattern, common);
     return pattern.equals("N") ? common.isNumeric() : !pattern.equals("C") || common.isOrdered();
+  }
+
+  /** As in a comparison, a string adopts the type of a date or a time. */
+  private static @Nullable SqlType common(SqlType a, SqlType b) {
+    if (a == Primitive.STRING && Types.isTemporal(b)) {
+      return b;
+    }
+    return b == Primitive.STRING && Types.isTemporal(a) ? a : Types.common(a, b);
   }
 
   private static SqlType resolve(String pattern, Map<String, SqlType> variables) {

@@ -17,6 +17,8 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -84,6 +86,10 @@ final class StringFunctions {
         "CHR(escapes STRING) STRING",
         "Returns the character of one or two UTF-16 escapes, such as `'\\u00e9'`.",
         a -> unescape(a.string(0)));
+    s.strict(
+        "MD5(text STRING) STRING",
+        "Returns the MD5 hash of the text in UTF-8, as 32 hexadecimal digits.",
+        a -> md5(a.string(0)));
     s.changing("UUID() STRING", "Returns a random UUID.", _ -> UUID.randomUUID().toString());
     s.strict(
         "INSTR(text STRING, part STRING, [position INTEGER], [occurrence INTEGER]) INTEGER",
@@ -389,7 +395,7 @@ final class StringFunctions {
 
   private static byte[] decode(String text, String encoding) {
     return switch (encoding.toLowerCase(Locale.ROOT)) {
-      case "hex" -> HexFormat.of().parseHex(text.startsWith("0x") ? text.substring(2) : text);
+      case "hex" -> HexFormat.of().parseHex(hexDigits(text));
       case "base64" -> Base64.getDecoder().decode(text.replaceAll("\\s", ""));
       case "utf8" -> text.getBytes(UTF_8);
       case "ascii" -> text.getBytes(US_ASCII);
@@ -407,12 +413,37 @@ final class StringFunctions {
     };
   }
 
-  private static ByteBuffer buffer(Arguments a, int size) {
-    String order = a.string(1, "BIG_ENDIAN").toUpperCase(Locale.ROOT);
-    if (a.bytes(0).length != size || !List.of("BIG_ENDIAN", "LITTLE_ENDIAN").contains(order)) {
-      throw new IllegalArgumentException("Expected " + size + " bytes and a valid byte order");
+  /** Accepts the notations 6f66, 0x6f66 and X'6f66'. Only the second can omit a leading zero. */
+  private static String hexDigits(String text) {
+    if (text.regionMatches(true, 0, "0x", 0, 2)) {
+      return "0".repeat(text.length() % 2) + text.substring(2);
     }
-    return ByteBuffer.wrap(a.bytes(0))
-        .order(order.equals("BIG_ENDIAN") ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN);
+    boolean isQuoted =
+        text.length() > 2 && text.regionMatches(true, 0, "x'", 0, 2) && text.endsWith("'");
+    return isQuoted ? text.substring(2, text.length() - 1) : text;
+  }
+
+  private static String md5(String text) {
+    try {
+      return HexFormat.of()
+          .formatHex(MessageDigest.getInstance("MD5").digest(text.getBytes(UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("This JVM does not provide MD5", e);
+    }
+  }
+
+  private static ByteBuffer buffer(Arguments a, int size) {
+    if (a.bytes(0).length != size) {
+      throw new IllegalArgumentException("Expected " + size + " bytes");
+    }
+    return ByteBuffer.wrap(a.bytes(0)).order(byteOrder(a.string(1, "BIG_ENDIAN")));
+  }
+
+  static ByteOrder byteOrder(String name) {
+    return switch (name.toUpperCase(Locale.ROOT)) {
+      case "BIG_ENDIAN" -> ByteOrder.BIG_ENDIAN;
+      case "LITTLE_ENDIAN" -> ByteOrder.LITTLE_ENDIAN;
+      default -> throw new IllegalArgumentException("Expected BIG_ENDIAN or LITTLE_ENDIAN");
+    };
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.sql.function;
 
 import io.milena.sql.expression.Arguments;
+import io.milena.sql.expression.Term;
 import io.milena.sql.model.TimePatterns;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,18 +74,42 @@ final class TimeFunctions {
         "TIMESTAMPTOSTRING(milliseconds BIGINT, format STRING, [zone STRING]) STRING",
         "Formats milliseconds since the epoch.",
         a -> format(a, Instant.ofEpochMilli(a.bigint(0)).atZone(zone(a.string(2, "UTC")))));
-    s.strict(
+    partialFormat(
+        s,
+        LocalDate.EPOCH,
         "FORMAT_DATE(date DATE, format STRING) STRING",
         "Formats a date.",
         a -> format(a, (LocalDate) a.get(0)));
-    s.strict(
+    partialFormat(
+        s,
+        LocalTime.NOON,
         "FORMAT_TIME(time TIME, format STRING) STRING",
         "Formats a time.",
         a -> format(a, (LocalTime) a.get(0)));
-    s.strict(
+    partialFormat(
+        s,
+        LocalDate.EPOCH,
         "DATETOSTRING(days INTEGER, format STRING) STRING",
         "Formats days since the epoch.",
         a -> format(a, LocalDate.ofEpochDay(a.integer(0))));
+  }
+
+  /** Adds a function that rejects a constant pattern with a field that the sample's type lacks. */
+  private static void partialFormat(
+      Section s, TemporalAccessor sample, String signature, String description, Term.Body body) {
+    s.custom(
+        signature,
+        description,
+        (_, terms, type) -> {
+          var _ =
+              Term.strict(
+                      "SAMPLE",
+                      type,
+                      List.of(terms.get(1)),
+                      a -> TimePatterns.formatter(a.string(0)).format(sample))
+                  .validated();
+          return Term.strict(signature, type, terms, body);
+        });
   }
 
   private static void parsing(Section s) {

@@ -1,5 +1,7 @@
 package io.milena.sql.model;
 
+import java.text.ParsePosition;
+import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -66,6 +68,9 @@ public final class TimePatterns {
   public static ZonedDateTime parse(String text, String pattern, ZoneId zone) {
     TemporalAccessor parsed = formatter(pattern).parse(text);
     LocalDate date = parsed.query(TemporalQueries.localDate());
+    if (date != null && date.getDayOfMonth() == date.lengthOfMonth()) {
+      requireExistingDay(text, pattern, date);
+    }
     LocalTime time = parsed.query(TemporalQueries.localTime());
     var local =
         (date == null ? LocalDate.EPOCH : date).atTime(time == null ? LocalTime.MIDNIGHT : time);
@@ -81,5 +86,16 @@ public final class TimePatterns {
     }
     ZoneId parsedZone = parsed.query(TemporalQueries.zone());
     return local.truncatedTo(ChronoUnit.MILLIS).atZone(parsedZone == null ? zone : parsedZone);
+  }
+
+  /**
+   * The default resolver reads 30 February as the 28th, and the strict one needs an era for yyyy.
+   */
+  private static void requireExistingDay(String text, String pattern, LocalDate date) {
+    TemporalAccessor fields = formatter(pattern).parseUnresolved(text, new ParsePosition(0));
+    if (fields.isSupported(ChronoField.DAY_OF_MONTH)
+        && fields.getLong(ChronoField.DAY_OF_MONTH) > date.lengthOfMonth()) {
+      throw new DateTimeException("The day of '" + text + "' does not exist");
+    }
   }
 }

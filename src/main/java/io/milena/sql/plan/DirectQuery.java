@@ -1,5 +1,6 @@
 package io.milena.sql.plan;
 
+import io.milena.sql.expression.ErrorListener;
 import io.milena.sql.expression.Slot;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,20 +22,21 @@ public record DirectQuery(
 
   /**
    * Returns the result for a row of the table, or null if the row does not match. An invalid value
-   * makes its expression NULL.
+   * makes its operation NULL, and is reported to {@code errors}.
    *
    * @param row the values of the table's {@code scannedColumns()}
    */
-  public @Nullable List<@Nullable Object> apply(List<? extends @Nullable Object> row) {
-    @Nullable Object[] frame = new Object[slots.getLast().index() + 1];
+  public @Nullable List<@Nullable Object> apply(
+      List<? extends @Nullable Object> row, ErrorListener errors) {
+    @Nullable Object[] frame = Slot.newFrame(slots, errors);
     for (int i = 0; i < slots.size(); i++) {
       frame[slots.get(i).index()] = row.get(i);
     }
-    if (filter != null && !Boolean.TRUE.equals(filter.evaluate(frame, _ -> {}))) {
+    if (filter != null && !Boolean.TRUE.equals(filter.evaluator().evaluate(frame))) {
       return null;
     }
     List<@Nullable Object> result = new ArrayList<>();
-    columns.forEach(column -> result.add(column.evaluate(frame, _ -> {})));
+    columns.forEach(column -> result.add(column.evaluator().evaluate(frame)));
     return result;
   }
 }

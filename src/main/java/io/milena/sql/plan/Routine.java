@@ -8,8 +8,6 @@ import io.milena.sql.model.SqlType;
 import io.milena.sql.state.Processor;
 import java.io.Serializable;
 import java.util.List;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A function or a view that the generated SQL refers to. Flink plans the scans, joins, groups and
@@ -27,26 +25,13 @@ public sealed interface Routine extends Serializable {
       return new Scalar(
           List.copyOf(term.inputs()), term.type(), term.evaluator(), term.deterministic());
     }
-
-    /** Returns an array that can hold each input at the index of its slot. */
-    public @Nullable Object[] newFrame() {
-      return new Object[inputs.stream().mapToInt(Slot::index).max().orElse(0) + 1];
-    }
-
-    /** Returns the value for a row. If the row is invalid, it reports why and returns null. */
-    public @Nullable Object evaluate(@Nullable Object[] frame, Consumer<Throwable> errors) {
-      try {
-        return evaluator.evaluate(frame);
-      } catch (RuntimeException | StackOverflowError e) {
-        // A regular expression can overflow the stack on a long value.
-        errors.accept(e);
-        return null;
-      }
-    }
   }
 
   /** A table function. It returns a row for each struct in the array that {@code rows} computes. */
   record Table(Scalar rows) implements Routine {}
+
+  /** A function without arguments that counts a row as skipped, and returns false. */
+  record Skip() implements Routine {}
 
   /** An aggregate function with one argument. */
   record Aggregate(SqlType input, Aggregator aggregator) implements Routine {}

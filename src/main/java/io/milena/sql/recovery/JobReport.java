@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
  * @param positions the partitions that the sources have begun to read
  * @param fetched the number of records that the sources have fetched
  * @param processed the number of those that they have passed on or skipped
- * @param skipped the number of invalid records, and of offsets that were deleted before being read
+ * @param skipped the number of invalid records, of rows with a NULL group, and of offsets that were
+ *     deleted before being read
  * @param skippedInTables the number of invalid records in the tables that the job looks up
  * @param late the number of records that missed the grace period
+ * @param errors the number of values that an error has made NULL
  * @param eventTime the latest timestamp that a source with watermarks has read
  * @param problem the most recent problem that did not stop the job
  */
@@ -28,12 +30,13 @@ public record JobReport(
     long skipped,
     long skippedInTables,
     long late,
+    long errors,
     long eventTime,
     @Nullable String problem) {
 
   /** The report of a job that has not started. */
   public static final JobReport NONE =
-      new JobReport(List.of(), 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
+      new JobReport(List.of(), 0, 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
 
   /** The next offset that one source fetches from a partition. */
   public record Position(String scan, String topic, int partition, long offset) {
@@ -51,6 +54,7 @@ public record JobReport(
         skipped + other.skipped,
         Math.max(skippedInTables, other.skippedInTables),
         late + other.late,
+        errors + other.errors,
         Math.max(eventTime, other.eventTime),
         other.problem == null ? problem : other.problem);
   }
@@ -58,7 +62,15 @@ public record JobReport(
   /** Returns a copy with another problem. */
   public JobReport withProblem(String newProblem) {
     return new JobReport(
-        positions, fetched, processed, skipped, skippedInTables, late, eventTime, newProblem);
+        positions,
+        fetched,
+        processed,
+        skipped,
+        skippedInTables,
+        late,
+        errors,
+        eventTime,
+        newProblem);
   }
 
   /** Returns the partitions that the sources read. */

@@ -2,6 +2,7 @@ package io.milena.sql.state;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.expression.ErrorListener;
 import io.milena.sql.expression.Evaluator;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Types;
@@ -65,7 +66,7 @@ public record EagerJoin(Side left, Side right, Evaluator condition, long retenti
         stored.stream()
             .filter(other -> (other.get(1) != null) != isLeft)
             .map(other -> isLeft ? joined(row, other) : joined(other, row))
-            .filter(this::matches)
+            .filter(values -> matches(values, context))
             .toList();
     matches.forEach(context::emit);
     if (matches.isEmpty() && (isLeft ? left : right).isOuter()) {
@@ -89,18 +90,13 @@ public record EagerJoin(Side left, Side right, Evaluator condition, long retenti
     return struct == null ? Collections.nCopies(side.slots().size(), null) : (List<?>) struct;
   }
 
-  private boolean matches(List<@Nullable Object> values) {
+  private boolean matches(List<@Nullable Object> values, ErrorListener errors) {
     List<Slot> slots = Stream.concat(left.slots().stream(), right.slots().stream()).toList();
-    @Nullable Object[] frame = new Object[slots.stream().mapToInt(Slot::index).max().orElse(0) + 1];
+    @Nullable Object[] frame = Slot.newFrame(slots, errors);
     for (int i = 0; i < slots.size(); i++) {
       frame[slots.get(i).index()] = values.get(i);
     }
-    try {
-      return Boolean.TRUE.equals(condition.evaluate(frame));
-    } catch (RuntimeException | StackOverflowError _) {
-      // An invalid value makes a condition NULL.
-      return false;
-    }
+    return Boolean.TRUE.equals(condition.evaluate(frame));
   }
 
   private static long time(List<?> row) {

@@ -1,5 +1,6 @@
 package io.milena.sql.state;
 
+import io.milena.sql.expression.ErrorListener;
 import io.milena.sql.model.SqlType;
 import java.io.Serializable;
 import java.util.List;
@@ -26,7 +27,7 @@ public interface Processor extends Serializable {
   void expire(Context context);
 
   /** The state and the output of the current key. Values are copied when they are passed in. */
-  interface Context {
+  interface Context extends ErrorListener {
 
     /** Returns the values of the key columns. */
     List<@Nullable Object> key();

@@ -31,8 +31,9 @@ public sealed interface Expression {
   record Call(Position position, String name, boolean distinct, List<Expression> operands)
       implements Expression {}
 
-  /** {@code CAST(operand AS type)}. */
-  record Cast(Position position, Expression operand, SqlType type) implements Expression {
+  /** {@code CAST(operand AS type)}, or {@code TRY_CAST}. */
+  record Cast(Position position, Expression operand, SqlType type, boolean isTry)
+      implements Expression {
     @Override
     public List<Expression> operands() {
       return List.of(operand);

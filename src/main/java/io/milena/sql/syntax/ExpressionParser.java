@@ -153,7 +153,9 @@ final class ExpressionParser {
     } else if (tokens.accept("CASE")) {
       return caseExpression(position);
     } else if (tokens.accept("CAST", "(")) {
-      return cast(position);
+      return cast(position, false);
+    } else if (tokens.accept("TRY_CAST", "(")) {
+      return cast(position, true);
     }
     return constructorOrName(position);
   }
@@ -169,7 +171,7 @@ final class ExpressionParser {
     } else if (tokens.peek(1).kind() == Kind.STRING
         && (tokens.at("DATE") || tokens.at("TIME") || tokens.at("TIMESTAMP"))) {
       SqlType type = types.type();
-      return new Expression.Cast(position, primary(), type);
+      return new Expression.Cast(position, primary(), type, false);
     } else if (!tokens.atIdentifier()) {
       throw tokens.unexpected("an expression");
     }
@@ -212,12 +214,12 @@ final class ExpressionParser {
     return measured(new Expression.Lambda(position, parameters, expression()));
   }
 
-  private Expression cast(Position position) {
+  private Expression cast(Position position, boolean isTry) {
     Expression operand = expression();
     tokens.expect("AS");
     SqlType type = types.type();
     tokens.expect(")");
-    return measured(new Expression.Cast(position, operand, type));
+    return measured(new Expression.Cast(position, operand, type, isTry));
   }
 
   private Expression caseExpression(Position position) {

@@ -85,21 +85,11 @@ final class Binder {
 
   /** Builds a term. It is rejected at the position if it is a constant that cannot be evaluated. */
   static Term checked(Position position, Supplier<Term> builder) {
-    Term term;
     try {
-      term = builder.get();
+      return builder.get().validated();
     } catch (InvalidCallException e) {
       throw e.at(position);
     }
-    try {
-      term.constant();
-    } catch (RuntimeException | StackOverflowError e) {
-      throw new SqlException(
-          position,
-          "The constant cannot be evaluated as " + term.type() + " (" + e.getMessage() + ").",
-          "Correct the value.");
-    }
-    return term;
   }
 
   private Term verified(Position position, Term term) {
@@ -122,6 +112,8 @@ final class Binder {
       case Expression.Literal literal -> Term.literal(literal.value(), literal.type());
       case Expression.Reference reference -> reference(reference);
       case Expression.Operation operation -> operation(operation);
+      case Expression.Cast cast when cast.isTry() ->
+          Casts.tryCast(bindPart(cast.operand()), cast.type());
       case Expression.Cast cast -> Casts.cast(bindPart(cast.operand()), cast.type());
       case Expression.FieldAccess access -> field(bindPart(access.struct()), access.field());
       case Expression.StructConstructor struct -> struct(struct);

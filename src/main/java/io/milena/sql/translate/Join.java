@@ -266,7 +266,7 @@ final class Join {
         others.add(equality.test());
       } else {
         Term value =
-            Binder.checked(clause.position(), () -> Casts.assign(equality.left(), column.type()));
+            Binder.checked(clause.position(), () -> Casts.asKey(equality.left(), column.type()));
         tests.add(plan.sql(stage.compute("LOOKUP_KEY", value)) + " = " + table.column(column));
         looked.add(column);
       }

@@ -7,6 +7,7 @@ import io.milena.sql.TestCatalog;
 import io.milena.sql.expression.Values;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.RowCounters;
 import io.milena.sql.plan.Translation;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
@@ -52,8 +53,10 @@ class FunctionsTest {
     }
     Translation translation = CATALOG.translate(query);
     SqlType type = translation.output().columns().getFirst().type();
-    Object value = translation.direct().apply(ROW).getFirst();
-    assertThat(type + " " + Values.text(type, value)).as(line).isEqualTo(expected);
+    RowCounters counters = new RowCounters();
+    Object value = translation.direct().apply(ROW, counters).getFirst();
+    String errors = counters.errors() == 0 ? "" : " (errors: " + counters.errors() + ")";
+    assertThat(type + " " + Values.text(type, value) + errors).as(line).isEqualTo(expected);
     try (ObjectOutputStream job = new ObjectOutputStream(OutputStream.nullOutputStream())) {
       job.writeObject(translation.routines());
     }

@@ -51,7 +51,7 @@ class RandomExpressionsTest {
       DirectQuery direct = CATALOG.translate(query).direct();
       assertThat(
               rows.stream()
-                  .map(direct::apply)
+                  .map(row -> direct.apply(row, _ -> {}))
                   .filter(Objects::nonNull)
                   .map(RandomQueries::normalize))
           .as("seed %d: %s", seed, query)

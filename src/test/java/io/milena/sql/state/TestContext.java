@@ -82,4 +82,9 @@ final class TestContext implements Processor.Context {
   public void retract(List<Object> values) {
     assertThat(rows.remove(values)).as("%s was emitted", values).isTrue();
   }
+
+  @Override
+  public void onError(Throwable error) {
+    throw new AssertionError(error);
+  }
 }
