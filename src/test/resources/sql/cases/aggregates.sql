@@ -30,7 +30,7 @@ CREATE TABLE ag_leaders AS SELECT player, SUM(points) AS total FROM ag_scores GR
 < 3000 bo {"TOTAL":9}
 < 2000 ana {"TOTAL":5}
 < 2000 ana {"TOTAL":5}
-< 3000 bo null
+< 5000 bo null
 CREATE TABLE ag_count AS SELECT 'all' AS k, COUNT(*) AS n FROM ag_scores WHERE player = 'ana' GROUP BY 'all';
 ? AG_COUNT
 < 1000 all {"N":1}

@@ -23,3 +23,5 @@ SELECT * FROM tb_teams;
 < ["blue",3,93,50,["ana","cy","di"],{"blue":3}]
 SELECT team, LATEST_BY_OFFSET(id) FROM tb_users GROUP BY team;
 < ["blue","di"]
+SELECT STDDEV_SAMP(age) FROM tb_users WHERE age > 3;
+< [7.0710678118654755]

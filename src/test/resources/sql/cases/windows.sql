@@ -47,7 +47,7 @@ SELECT who, WINDOWEND, COLLECT_LIST(page) FROM wn_clicks WINDOW TUMBLING (SIZE 1
 < ["ana",10000,["a","b","d"]]
 < ["bo",20000,["c","e"]]
 SELECT WINDOWSTART, WINDOWEND, COLLECT_LIST(page) FROM wn_clicks WINDOW HOPPING (SIZE 10 SECONDS, ADVANCE BY 5 SECONDS, GRACE PERIOD 30 SECONDS)
-  WHERE who = 'ana' GROUP BY who EMIT FINAL;
+  WHERE who <> 'bo' GROUP BY who EMIT FINAL;
 < [0,10000,["a","b","d","late"]]
 < [5000,15000,["b","d","late"]]
 

@@ -6,6 +6,7 @@ import io.milena.sql.model.Names;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Mode;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
@@ -118,7 +119,13 @@ public final class FlinkDialect {
             : null;
     List<Integer> all = IntStream.range(0, columns.size()).boxed().toList();
     return new Translation.Output(
-        columns, columns.size(), mode == Mode.PUSH, all, limit, Translation.Buffering.NONE);
+        columns,
+        columns.size(),
+        mode == Mode.PUSH,
+        all,
+        limit,
+        Translation.Buffering.NONE,
+        ChangeTime.OWN);
   }
 
   private SqlNode parse() {

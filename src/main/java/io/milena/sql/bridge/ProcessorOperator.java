@@ -134,20 +134,33 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     int keys = routine.value.keys().size();
     long streamTime = (Long) requireNonNull(row.get(keys));
     keyed.key = row.subList(0, keys);
+    keyed.input = element;
     routine.value.processor().process(row.subList(keys + 1, row.size()), streamTime, keyed);
-    if (keyed.horizon.onRow(streamTime, getProcessingTimeService().getCurrentProcessingTime())) {
+    if (!followsWatermarks()
+        && keyed.horizon.onRow(streamTime, getProcessingTimeService().getCurrentProcessingTime())) {
       getTimeServiceManager().orElseThrow().advanceWatermark(new Watermark(keyed.horizon()));
     }
   }
 
-  /** The watermarks of an earlier join must not expire any state. */
+  private boolean followsWatermarks() {
+    return routine.value.processor().followsWatermarks();
+  }
+
+  /** The watermarks of an earlier join must not expire the state of other processors. */
   @Override
-  public void processWatermark(Watermark watermark) {}
+  public void processWatermark(Watermark watermark) throws Exception {
+    if (followsWatermarks()) {
+      Horizon horizon = requireNonNull(context).horizon;
+      horizon.advanceTo(watermark.getTimestamp() + 1);
+      getTimeServiceManager().orElseThrow().advanceWatermark(new Watermark(horizon.time()));
+    }
+  }
 
   @Override
   public void onEventTime(InternalTimer<RowData, VoidNamespace> timer) {
     Keyed keyed = requireNonNull(context);
     keyed.key = FlinkValues.fromRow(routine.value.keys(), timer.getKey());
+    keyed.input = null;
     routine.value.processor().expire(keyed);
   }
 
@@ -191,6 +204,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     private final MapState<RowData, RowData> state;
     private final InternalTimerService<VoidNamespace> timers;
     private List<@Nullable Object> key = List.of();
+    private @Nullable StreamRecord<RowData> input;
 
     Keyed(Horizon horizon) {
       this.horizon = horizon;
@@ -254,8 +268,9 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
 
     @Override
     public void expireAt(long time) {
+      long resolution = followsWatermarks() ? 1 : TIMER_RESOLUTION_MS;
       timers.registerEventTimeTimer(
-          VoidNamespace.INSTANCE, Math.ceilDiv(time, TIMER_RESOLUTION_MS) * TIMER_RESOLUTION_MS);
+          VoidNamespace.INSTANCE, Math.ceilDiv(time, resolution) * resolution);
     }
 
     @Override
@@ -273,7 +288,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
       all.addAll(values);
       GenericRowData row = FlinkValues.toRow(outputTypes, all);
       row.setRowKind(kind);
-      output.collect(new StreamRecord<>(row));
+      output.collect(input == null ? new StreamRecord<>(row) : input.copy(row));
     }
 
     private static <T> T unchecked(Callable<T> access) {

@@ -2,6 +2,7 @@ package io.milena.sql.catalog;
 
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.PlanVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +22,8 @@ import java.util.stream.Stream;
  * @param properties the session's settings at its creation
  * @param startOffsets the first offset of each partition of the streams, by topic. A topic that is
  *     missing is read from the beginning
+ * @param planVersion the rules of the translation. An entry of release 0.2.0 has none, which means
+ *     V0
  */
 public record StoredQuery(
     String id,
@@ -35,7 +38,8 @@ public record StoredQuery(
     Map<String, String> topicIds,
     Map<String, String> properties,
     Map<String, List<Long>> startOffsets,
-    boolean isPaused) {
+    boolean isPaused,
+    PlanVersion planVersion) {
 
   /** Rejects an incomplete entry of the metastore, and a UUID that is not safe as a file name. */
   public StoredQuery {
@@ -52,6 +56,7 @@ public record StoredQuery(
             properties,
             startOffsets)
         .forEach(Objects::requireNonNull);
+    planVersion = Objects.requireNonNullElse(planVersion, PlanVersion.V0);
     uuid = UUID.fromString(uuid).toString();
   }
 
@@ -70,7 +75,8 @@ public record StoredQuery(
         topicIds,
         properties,
         startOffsets,
-        paused);
+        paused,
+        planVersion);
   }
 
   /** Returns a copy with the identity and the settings of the query that it replaces. */
@@ -88,7 +94,8 @@ public record StoredQuery(
         topicIds,
         old.properties,
         old.startOffsets,
-        old.isPaused);
+        old.isPaused,
+        planVersion);
   }
 
   /** Returns whether the query reads a topic. */

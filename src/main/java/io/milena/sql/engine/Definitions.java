@@ -19,6 +19,7 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
@@ -164,7 +165,8 @@ final class Definitions {
     }
     Translation translation =
         Setting.applyCache(
-            Translator.createAs(create, request.catalog()), request.session().settings());
+            Translator.createAs(create, request.catalog(), PlanVersion.LATEST),
+            request.session().settings());
     Translation.Sink sink = requireNonNull(translation.sink());
     Definition definition = sink.definition();
     String prefix =
@@ -281,7 +283,7 @@ final class Definitions {
       return Entities.status(
           request, "Query " + applied.get().id() + " already exists.", applied.get().id());
     }
-    Translation translation = Translator.insertInto(insert, request.catalog());
+    Translation translation = Translator.insertInto(insert, request.catalog(), PlanVersion.LATEST);
     Definition target = requireNonNull(translation.sink()).definition();
     requireWritable(request, target, insert.position());
     String id =
@@ -384,7 +386,8 @@ final class Definitions {
         topicIds,
         Map.copyOf(request.session().settings()),
         startOffsets,
-        false);
+        false,
+        PlanVersion.LATEST);
   }
 
   /** Creates the topic if it is missing, and returns whether it was. */

@@ -1,5 +1,7 @@
 package io.milena.sql.engine;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.TopicCatalog;
 import io.milena.sql.flink.AbortedTransactionException;
@@ -15,6 +17,7 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlException;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.Checkpoints;
@@ -98,13 +101,35 @@ final class QueryRun {
     this.directory = checkpoints.nextRun();
   }
 
-  /** Translates a stored query with the definitions that it was created with. */
+  /**
+   * Translates a stored query with the definitions and the rules that it was created with.
+   *
+   * @throws StatementException if this release rejects the statement, or would write other records
+   */
   static Translation translate(StoredQuery query) {
+    String problem;
+    try {
+      Translation translation = translateStatement(query);
+      if (requireNonNull(translation.sink()).definition().equals(query.sink())) {
+        return translation;
+      }
+      problem = "It would change the columns or the formats of " + query.sink().name() + ".";
+    } catch (SqlException rejected) {
+      problem = rejected.getMessage();
+    }
+    throw new StatementException(
+        "This release cannot run query %s. %s TERMINATE the query and create it again."
+            .formatted(query.id(), problem));
+  }
+
+  private static Translation translateStatement(StoredQuery query) {
     Catalog catalog = TopicCatalog.of(query.definitions());
     return switch (Parser.parse(Script.Entry.of(query.statement()), query.types())) {
       case Statement.CreateAs create ->
-          Setting.applyCache(Translator.createAs(create, catalog), query.properties());
-      case Statement.InsertSelect insert -> Translator.insertInto(insert, catalog);
+          Setting.applyCache(
+              Translator.createAs(create, catalog, query.planVersion()), query.properties());
+      case Statement.InsertSelect insert ->
+          Translator.insertInto(insert, catalog, query.planVersion());
       default ->
           throw new StatementException(
               "The stored statement of " + query.id() + " is not a query.");

@@ -3,6 +3,7 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.bridge.FlinkRoutines;
+import io.milena.sql.bridge.TimestampForwarder;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Names;
 import io.milena.sql.plan.Mode;
@@ -16,6 +17,7 @@ import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.table.api.EnvironmentSettings;
 import org.apache.flink.table.api.SqlParserException;
 import org.apache.flink.table.api.Table;
@@ -116,7 +118,10 @@ public final class JobPlanner {
             new JobPlanner(translation, context, offsets, settings)
                 .plan(
                     TopicSink.of(
-                        requireNonNull(translation.sink()).definition(), context, runSettings)));
+                        requireNonNull(translation.sink()).definition(),
+                        translation.output().changeTime(),
+                        context,
+                        runSettings)));
     if (runSettings.parallelism() > 1) {
       requireParallelizable(translation, job.graph());
     }
@@ -172,7 +177,11 @@ public final class JobPlanner {
         Rows.of(translation.output().columns()).sinkSchema(),
         new OutputSink(translation.output(), sink));
     tables.createStatementSet().addInsert(Names.quote(OUTPUT), query()).attachAsDataStream();
-    return new PlannedJob(environment.getStreamGraph().getJobGraph(), context);
+    StreamGraph graph = environment.getStreamGraph();
+    if (translation.output().updating()) {
+      TimestampForwarder.install(graph);
+    }
+    return new PlannedJob(graph.getJobGraph(), context);
   }
 
   private static <T> T checked(Supplier<T> planning) {

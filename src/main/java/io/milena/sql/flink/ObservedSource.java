@@ -2,6 +2,7 @@ package io.milena.sql.flink;
 
 import static java.util.stream.Collectors.toMap;
 
+import io.milena.sql.state.StreamTimes;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Flink's Kafka source, except that it reports the offset at which it begins to read each
- * partition. After a restore, only the source knows these offsets. It also emits the {@link
- * Watermarks}, if the scan has any.
+ * partition. After a restore, only the source knows these offsets. It also checkpoints the stream
+ * times, and emits the {@link Watermarks}, if the scan has any.
  */
 record ObservedSource(
     String jobId, String scan, Watermarks.@Nullable Settings eventTime, KafkaSource<RowData> source)
@@ -64,7 +65,7 @@ record ObservedSource(
 
   @Override
   public SimpleVersionedSerializer<KafkaPartitionSplit> getSplitSerializer() {
-    return source.getSplitSerializer();
+    return new TimedSplit.Serializer(source.getSplitSerializer());
   }
 
   @Override
@@ -94,6 +95,10 @@ record ObservedSource(
                   toMap(
                       KafkaPartitionSplit::getTopicPartition,
                       KafkaPartitionSplit::getStartingOffset)));
+      for (KafkaPartitionSplit split : splits) {
+        var _ =
+            progress.streamTimes(scan).advance(split.getPartition(), TimedSplit.streamTime(split));
+      }
       if (watermarks != null) {
         watermarks.add(splits);
       }
@@ -112,7 +117,10 @@ record ObservedSource(
 
     @Override
     public List<KafkaPartitionSplit> snapshotState(long checkpointId) {
-      return reader.snapshotState(checkpointId);
+      StreamTimes times = progress.streamTimes(scan);
+      return reader.snapshotState(checkpointId).stream()
+          .<KafkaPartitionSplit>map(split -> new TimedSplit(split, times.of(split.getPartition())))
+          .toList();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.milena.sql.flink;
 
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.recovery.JobReport;
+import io.milena.sql.state.StreamTimes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ public final class Progress {
   private final Map<Reader, Long> positions = new ConcurrentHashMap<>();
   private final Map<Reader, Long> lastFetched = new ConcurrentHashMap<>();
   private final Map<Reader, Long> lastEmitted = new ConcurrentHashMap<>();
+  private final Map<String, StreamTimes> streamTimes = new ConcurrentHashMap<>();
   private final AtomicLong eventTime = new AtomicLong(JobReport.NONE.eventTime());
   private final LongAdder late = new LongAdder();
   private final AtomicLong fetches = new AtomicLong();
@@ -109,6 +111,10 @@ public final class Progress {
 
   void onEventTime(long timestamp) {
     eventTime.accumulateAndGet(timestamp, Math::max);
+  }
+
+  StreamTimes streamTimes(String scan) {
+    return streamTimes.computeIfAbsent(scan, _ -> new StreamTimes());
   }
 
   void onLate() {

@@ -10,6 +10,8 @@ import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.TopicLimits;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.ChangeTime;
+import io.milena.sql.plan.Scan;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -39,13 +41,15 @@ final class TopicSink {
 
   private TopicSink() {}
 
-  static Sink<RowData> of(Definition definition, JobContext job, RunSettings runSettings) {
+  static Sink<RowData> of(
+      Definition definition, ChangeTime changeTime, JobContext job, RunSettings runSettings) {
     Properties producer = Cluster.producerProperties(job.clientSettings());
     producer.put("register.producer.metrics", "false");
     int sizeMax = TopicLimits.of(job.cluster(), definition.topic()).sizeMax();
     producer.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(Math.min(BATCH_SIZE, sizeMax)));
     KafkaSinkBuilder<RowData> sink =
-        KafkaSink.<RowData>builder().setRecordSerializer(new Encoder(job.id(), definition));
+        KafkaSink.<RowData>builder()
+            .setRecordSerializer(new Encoder(job.id(), definition, changeTime));
     RunSettings.Transactions transactions = runSettings.transactions();
     if (transactions == null) {
       return sink.setKafkaProducerConfig(producer)
@@ -70,11 +74,13 @@ final class TopicSink {
       implements KafkaRecordSerializationSchema<RowData>, KafkaDatasetFacetProvider {
     private final String jobId;
     private final Definition definition;
+    private final ChangeTime changeTime;
     private final Rows rows;
     private transient @Nullable RowCodec codec;
     private transient @Nullable TopicLimits limits;
 
-    Encoder(String jobId, Definition definition) {
+    Encoder(String jobId, Definition definition, ChangeTime changeTime) {
+      this.changeTime = changeTime;
       this.jobId = jobId;
       this.definition = definition;
       this.rows = Rows.of(definition.writtenColumns());
@@ -89,12 +95,20 @@ final class TopicSink {
 
     @Override
     public @Nullable ProducerRecord<byte[], byte[]> serialize(
-        RowData row, KafkaSinkContext context, Long timestamp) {
+        RowData row, KafkaSinkContext context, @Nullable Long cause) {
       List<@Nullable Object> values = rows.fromFlink(row);
       boolean isRetraction = UpdateMerger.isRetraction(row);
+      if (definition.kind() == Definition.Kind.TABLE
+          && cause != null
+          && values.getLast() instanceof Long rowtime) {
+        values.set(values.size() - 1, changeTime.of(rowtime, cause, isRetraction));
+      }
+      int absent = row.getArity() > values.size() ? row.getInt(values.size()) : 0;
+      boolean hasKey = (absent & Scan.NO_KEY) == 0;
+      boolean isTombstone = isRetraction || (absent & Scan.NO_VALUE) != 0;
       ProducerRecord<byte[], byte[]> record;
       try {
-        record = checked(requireNonNull(codec).encode(values, isRetraction));
+        record = checked(requireNonNull(codec).encode(values, hasKey, isTombstone));
       } catch (InvalidPayloadException invalid) {
         skip(values, String.valueOf(invalid.getMessage()));
         return null;

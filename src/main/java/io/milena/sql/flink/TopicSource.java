@@ -4,17 +4,17 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.bridge.FlinkTypes;
+import io.milena.sql.expression.Slot;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Scan;
+import io.milena.sql.state.StreamTimes;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
@@ -71,6 +71,9 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
           .column(Scan.EVENT_TIME, DataTypes.TIMESTAMP(3))
           .watermark(Scan.EVENT_TIME, "SOURCE_WATERMARK()");
     }
+    if (scan.selection() != null) {
+      schema.column(Scan.STREAM_TIME, DataTypes.BIGINT()).column(Scan.ABSENT, DataTypes.INT());
+    }
     if (scan.kind() == Scan.Kind.LOOKUP) {
       schema.column(Scan.AS_OF, DataTypes.BIGINT());
     }
@@ -84,21 +87,28 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
   @Override
   public ScanRuntimeProvider getScanRuntimeProvider(ScanContext context) {
-    DataType rowType =
-        DataTypes.ROW(
-            Stream.concat(
-                    scan.definition().scannedColumns().stream()
-                        .map(column -> FlinkTypes.of(column.type())),
-                    Stream.ofNullable(scan.watermarkDelayMs()).map(_ -> DataTypes.TIMESTAMP(3)))
-                .toArray(DataType[]::new));
-    TypeInformation<RowData> type = context.createTypeInformation(rowType);
+    List<Column> columns = scan.definition().scannedColumns();
+    List<DataType> fields = new ArrayList<>();
+    columns.forEach(column -> fields.add(FlinkTypes.of(column.type())));
+    if (scan.watermarkDelayMs() != null) {
+      fields.add(DataTypes.TIMESTAMP(3));
+    }
+    if (scan.selection() != null) {
+      fields.addAll(List.of(DataTypes.BIGINT(), DataTypes.INT()));
+    }
+    TypeInformation<RowData> type =
+        context.createTypeInformation(DataTypes.ROW(fields.toArray(DataType[]::new)));
+    int rowtime = columns.indexOf(Column.ROWTIME);
+    WatermarkStrategy<RowData> timestamps =
+        WatermarkStrategy.<RowData>noWatermarks()
+            .withTimestampAssigner((row, _) -> row.getLong(rowtime));
     return new DataStreamScanProvider() {
       @Override
       public DataStream<RowData> produceDataStream(
           ProviderContext provider, StreamExecutionEnvironment environment) {
         // The UID lets a query that replaces this one find the offsets in its savepoint.
         return environment
-            .fromSource(source(type), WatermarkStrategy.noWatermarks(), scan.definition().topic())
+            .fromSource(source(type), timestamps, scan.definition().topic())
             .uid(scan.name() + " " + scan.definition().topic());
       }
 
@@ -125,15 +135,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
                 scan.kind() == Scan.Kind.CHANGELOG
                     ? OffsetsInitializer.earliest()
                     : offsets.start())
-            .setDeserializer(
-                new Decoder(
-                    job.id(),
-                    scan.name(),
-                    scan.definition(),
-                    scan.kind(),
-                    scan.watermarkDelayMs() != null,
-                    scan.graceMs(),
-                    type));
+            .setDeserializer(new Decoder(job.id(), scan, type));
     return isBounded
         ? source.setBounded(offsets.end()).build()
         : new ObservedSource(
@@ -171,41 +173,35 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
 
   private static final class Decoder implements KafkaRecordDeserializationSchema<RowData> {
     private final String jobId;
-    private final String scan;
-    private final Definition definition;
+    private final Scan scan;
     private final boolean isChangelog;
     private final boolean hasEventTime;
-    private final @Nullable Long graceMs;
-    private final Map<Integer, Long> streamTimes = new HashMap<>();
+    private final Scan.@Nullable Selection selection;
     private final TypeInformation<RowData> type;
     private final Rows rows;
     private final int rowtime;
     private transient @Nullable JobContext job;
     private transient @Nullable RowCodec codec;
+    private transient @Nullable StreamTimes streamTimes;
+    private transient @Nullable Object @Nullable [] frame;
 
-    Decoder(
-        String jobId,
-        String scan,
-        Definition definition,
-        Scan.Kind kind,
-        boolean hasEventTime,
-        @Nullable Long graceMs,
-        TypeInformation<RowData> type) {
+    Decoder(String jobId, Scan scan, TypeInformation<RowData> type) {
       this.jobId = jobId;
       this.scan = scan;
-      this.definition = definition;
-      this.isChangelog = kind == Scan.Kind.CHANGELOG;
-      this.hasEventTime = hasEventTime;
-      this.graceMs = graceMs;
+      this.isChangelog = scan.kind() == Scan.Kind.CHANGELOG;
+      this.hasEventTime = scan.watermarkDelayMs() != null;
+      this.selection = scan.selection();
       this.type = type;
-      this.rows = Rows.of(definition.scannedColumns());
-      this.rowtime = definition.scannedColumns().indexOf(Column.ROWTIME);
+      this.rows = Rows.of(scan.definition().scannedColumns());
+      this.rowtime = scan.definition().scannedColumns().indexOf(Column.ROWTIME);
     }
 
     @Override
     public void open(DeserializationSchema.InitializationContext context) {
       job = JobContext.of(jobId);
-      codec = job.codec(definition);
+      codec = job.codec(scan.definition());
+      streamTimes = job.progress().streamTimes(scan.name());
+      frame = selection == null ? null : Slot.newFrame(selection.slots(), job.counters());
     }
 
     @Override
@@ -217,29 +213,49 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       } catch (InvalidPayloadException invalid) {
         context.skipped().add(record, String.valueOf(invalid.getMessage()));
       }
-      // As in ksqlDB, a record without a value is not a row of a stream.
-      if (decoded != null && (isChangelog || !decoded.isTombstone())) {
-        if (isLate(record.partition(), decoded)) {
-          context.progress().onLate();
-        }
-        out.collect(toFlink(decoded));
+      if (decoded != null && isSelected(decoded)) {
+        out.collect(toFlink(record.partition(), decoded));
       }
       context.progress().onProcessed();
       if (hasEventTime) {
-        context.progress().onEmitted(scan, record);
+        context.progress().onEmitted(scan.name(), record);
       }
     }
 
-    private boolean isLate(int partition, RowCodec.Decoded decoded) {
-      return graceMs != null
-          && decoded.row().get(rowtime) instanceof Long time
-          && streamTimes.merge(partition, time, Math::max) - time > graceMs;
+    private boolean isSelected(RowCodec.Decoded decoded) {
+      if (decoded.isTombstone()) {
+        return isChangelog || (selection != null && selection.keepsTombstones());
+      }
+      if (selection == null || selection.filter() == null) {
+        return true;
+      }
+      @Nullable Object[] values = requireNonNull(frame);
+      for (int i = 0; i < selection.slots().size(); i++) {
+        values[selection.slots().get(i).index()] = decoded.row().get(i);
+      }
+      return Boolean.TRUE.equals(selection.filter().evaluate(values));
     }
 
-    private RowData toFlink(RowCodec.Decoded decoded) {
-      GenericRowData row = rows.toFlink(decoded.row(), hasEventTime ? 1 : 0);
+    private long advanceStreamTime(int partition, long time) {
+      long streamTime = requireNonNull(streamTimes).advance(partition, time);
+      if (scan.graceMs() != null && streamTime - time > scan.graceMs()) {
+        requireNonNull(job).progress().onLate();
+      }
+      return streamTime;
+    }
+
+    private RowData toFlink(int partition, RowCodec.Decoded decoded) {
+      GenericRowData row =
+          rows.toFlink(decoded.row(), (hasEventTime ? 1 : 0) + (selection == null ? 0 : 2));
+      int next = rows.types().size();
       if (hasEventTime) {
-        row.setField(row.getArity() - 1, TimestampData.fromEpochMillis(row.getLong(rowtime)));
+        row.setField(next++, TimestampData.fromEpochMillis(row.getLong(rowtime)));
+      }
+      if (selection != null) {
+        row.setField(next++, advanceStreamTime(partition, row.getLong(rowtime)));
+        row.setField(
+            next,
+            (decoded.hasKey() ? 0 : Scan.NO_KEY) + (decoded.isTombstone() ? Scan.NO_VALUE : 0));
       }
       if (isChangelog) {
         row.setRowKind(decoded.isTombstone() ? RowKind.DELETE : RowKind.UPDATE_AFTER);

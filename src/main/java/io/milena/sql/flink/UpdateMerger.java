@@ -22,7 +22,7 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
   private final Rows rows;
   private final int[] key;
   private final Translation.Buffering buffering;
-  private transient @Nullable UpdateBuffer<RowData> buffer;
+  private transient @Nullable UpdateBuffer<StreamRecord<RowData>> buffer;
   private transient boolean hasTimer;
 
   UpdateMerger(Rows rows, int[] key, Translation.Buffering buffering) {
@@ -36,9 +36,9 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
     buffer = new UpdateBuffer<>(buffering.policy(), this::emit);
   }
 
-  private void emit(RowData row) {
-    if (!buffering.omitsDeletions() || !isRetraction(row)) {
-      output.collect(new StreamRecord<>(row));
+  private void emit(StreamRecord<RowData> change) {
+    if (!buffering.omitsDeletions() || !isRetraction(change.getValue())) {
+      output.collect(change);
     }
   }
 
@@ -48,7 +48,9 @@ final class UpdateMerger extends AbstractStreamOperator<RowData>
     boolean isRetraction = isRetraction(element.getValue());
     GenericRowData copy = rows.toFlink(values, 0);
     copy.setRowKind(isRetraction ? RowKind.DELETE : RowKind.UPDATE_AFTER);
-    requireNonNull(buffer).add(RowCodec.select(values, key), copy, isRetraction);
+    requireNonNull(buffer)
+        .add(
+            RowCodec.select(values, key), element.copy(copy), element.getTimestamp(), isRetraction);
     startTimer();
   }
 

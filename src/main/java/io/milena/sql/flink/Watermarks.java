@@ -6,6 +6,7 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.recovery.JobReport;
 import io.milena.sql.state.SourceClock;
+import io.milena.sql.state.StreamTimes;
 import java.io.Serializable;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -51,6 +52,7 @@ final class Watermarks {
   private final JobContext job;
   private final String scan;
   private final Settings settings;
+  private final StreamTimes streamTimes;
   private final SourceClock clock = new SourceClock();
   private final Map<String, Integer> partitionsBySplit = new HashMap<>();
   private CompletableFuture<@Nullable Probe> probe;
@@ -61,6 +63,7 @@ final class Watermarks {
     this.job = JobContext.of(jobId);
     this.scan = scan;
     this.settings = settings;
+    this.streamTimes = job.progress().streamTimes(scan);
     this.probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
   }
 
@@ -68,7 +71,7 @@ final class Watermarks {
   void add(List<KafkaPartitionSplit> splits) {
     for (KafkaPartitionSplit split : splits) {
       partitionsBySplit.put(split.splitId(), split.getPartition());
-      clock.add(split.getPartition());
+      clock.add(split.getPartition(), TimedSplit.streamTime(split));
     }
     // Partitions that were added since the checkpoint are assigned after the restored ones.
     clock.setAssignmentComplete(job.report().reads(scan, partitions()));
@@ -127,8 +130,9 @@ final class Watermarks {
     }
   }
 
+  /** Flink treats a failure of the future, including its cancellation, as a fatal error. */
   void close() {
-    probe.cancel(false);
+    probe.complete(null);
   }
 
   /** Emits watermarks with the rows, so that the lateness of a row does not depend on a timer. */
@@ -154,7 +158,7 @@ final class Watermarks {
     @Override
     public void collect(RowData row) {
       long timestamp = row.getTimestamp(settings.field(), 3).getMillisecond();
-      if (timestamp + settings.delayMs() < emittedTime) {
+      if (timestamp + settings.delayMs() < Math.max(emittedTime, streamTimes.of(partition))) {
         job.progress().onLate();
       }
       output.collect(row, timestamp);

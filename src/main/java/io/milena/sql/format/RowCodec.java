@@ -30,9 +30,10 @@ public final class RowCodec {
    * The content of a record.
    *
    * @param row a value for each of {@link Definition#scannedColumns}
+   * @param hasKey whether the record has a key, which can still have only NULL columns
    * @param isTombstone whether the record has no value, in which case the value columns are null
    */
-  public record Decoded(List<@Nullable Object> row, boolean isTombstone) {}
+  public record Decoded(List<@Nullable Object> row, boolean hasKey, boolean isTombstone) {}
 
   private final Definition definition;
   private final @Nullable FieldsCodec keys;
@@ -141,7 +142,7 @@ public final class RowCodec {
         throw new InvalidPayloadException(String.valueOf(invalid.getMessage()));
       }
     }
-    return new Decoded(Arrays.asList(row), !hasValue);
+    return new Decoded(Arrays.asList(row), hasKey, !hasValue);
   }
 
   private void requireCompleteKey(List<?> row) {
@@ -218,8 +219,15 @@ public final class RowCodec {
    * @param isTombstone whether to omit the value
    */
   public ProducerRecord<byte[], byte[]> encode(List<?> row, boolean isTombstone) {
+    return encode(row, true, isTombstone);
+  }
+
+  /**
+   * Like {@link #encode(List, boolean)}, but omits the key columns unless {@code hasKey} is set.
+   */
+  public ProducerRecord<byte[], byte[]> encode(List<?> row, boolean hasKey, boolean isTombstone) {
     requireCompleteKey(row);
-    byte[] key = keys == null ? null : keys.encode(select(row, keyIndexes));
+    byte[] key = keys == null || !hasKey ? null : keys.encode(select(row, keyIndexes));
     Window window = definition.window();
     Long timestamp = (Long) row.get(rowtimeIndex);
     if (timestamp != null && timestamp < 0) {

@@ -76,6 +76,9 @@ public final class MaterializedTable implements AutoCloseable {
   /** The partitions in which compaction or retention may have removed the earlier rows of a key. */
   private final Set<TopicPartition> incomplete = new HashSet<>();
 
+  /** The partitions in which a record has replaced a row, which compaction would have removed. */
+  private final Set<TopicPartition> pastCompaction = new HashSet<>();
+
   /** The offsets before which invalid records were reported, before the topic was read again. */
   private final Map<TopicPartition, Long> reported = new HashMap<>();
 
@@ -127,6 +130,7 @@ public final class MaterializedTable implements AutoCloseable {
       reported.putAll(applied);
       applied.clear();
       incomplete.clear();
+      pastCompaction.clear();
       consumer.seekToBeginning(consumer.assignment());
       refresh();
     }
@@ -134,7 +138,8 @@ public final class MaterializedTable implements AutoCloseable {
 
   private void apply(ConsumerRecord<byte[], byte[]> record) {
     TopicPartition partition = new TopicPartition(topic, record.partition());
-    if (record.offset() != applied.getOrDefault(partition, 0L)) {
+    if (record.offset() != applied.getOrDefault(partition, 0L)
+        && !pastCompaction.contains(partition)) {
       incomplete.add(partition);
     }
     try {
@@ -162,6 +167,7 @@ public final class MaterializedTable implements AutoCloseable {
     history.onRecord(time);
     if (old != null) {
       history.add(key, time, old.values(), old.bytes());
+      onReplacement(partition);
     } else if (!incomplete.contains(partition)) {
       history.add(key, time, null, 0);
     }
@@ -169,6 +175,19 @@ public final class MaterializedTable implements AutoCloseable {
     memory.accept(growth);
     bytes += growth;
     historyBytes += growth;
+  }
+
+  /**
+   * Transaction markers leave gaps in the offsets, as compaction does. Once a key appears twice,
+   * the compacted part of the log has ended, so a key without a row had none, unless retention
+   * deleted it.
+   */
+  private void onReplacement(TopicPartition partition) {
+    if (pastCompaction.add(partition)
+        && incomplete.contains(partition)
+        && cluster.startOffsets(List.of(partition)).getOrDefault(partition, 0L) == 0) {
+      incomplete.remove(partition);
+    }
   }
 
   private void replace(List<?> key, @Nullable Row row) {

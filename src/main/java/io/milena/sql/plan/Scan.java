@@ -1,6 +1,10 @@
 package io.milena.sql.plan;
 
+import io.milena.sql.expression.Evaluator;
+import io.milena.sql.expression.Slot;
 import io.milena.sql.model.Definition;
+import java.io.Serializable;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +17,17 @@ import org.jspecify.annotations.Nullable;
  *     late.
  * @param graceMs the grace period of a window that follows the time of each partition instead of a
  *     watermark, or null. The scan counts the records that miss it.
+ * @param selection the records of a stream that become rows, or null for a table and in Flink's
+ *     dialect. If it is set, the last columns are {@link #STREAM_TIME} and {@link #ABSENT}.
  */
 public record Scan(
     String name,
     Definition definition,
     Kind kind,
     @Nullable Long watermarkDelayMs,
-    @Nullable Long graceMs) {
+    @Nullable Long graceMs,
+    @Nullable Selection selection)
+    implements Serializable {
 
   /** The name of the column that has ROWTIME as a TIMESTAMP(3) with a watermark. */
   public static final String EVENT_TIME = "$rowtime";
@@ -29,9 +37,31 @@ public record Scan(
    */
   public static final String AS_OF = "$asof";
 
-  /** Creates a scan that no window without watermarks reads. */
+  /** The name of a BIGINT column with the latest event time in the partition, up to this row. */
+  public static final String STREAM_TIME = "$streamtime";
+
+  /** The name of an INTEGER column with the sum of {@link #NO_KEY} and {@link #NO_VALUE}. */
+  public static final String ABSENT = "$absent";
+
+  /** The flag of a record without a key, as opposed to a key whose columns are NULL. */
+  public static final int NO_KEY = 1;
+
+  /** The flag of a record without a value, as opposed to a value whose columns are NULL. */
+  public static final int NO_VALUE = 2;
+
+  /**
+   * The records of a stream that a query reads. The others do not advance the stream time.
+   *
+   * @param slots the slots of the scanned columns
+   * @param filter a condition on these slots, or null
+   * @param keepsTombstones whether a record without a value is a row
+   */
+  public record Selection(List<Slot> slots, @Nullable Evaluator filter, boolean keepsTombstones)
+      implements Serializable {}
+
+  /** Creates a scan that has only the columns of its definition, and possibly watermarks. */
   public Scan(String name, Definition definition, Kind kind, @Nullable Long watermarkDelayMs) {
-    this(name, definition, kind, watermarkDelayMs, null);
+    this(name, definition, kind, watermarkDelayMs, null, null);
   }
 
   /** The ways to read a topic. */
@@ -44,5 +74,15 @@ public record Scan(
     SNAPSHOT,
     /** The rows of a table, which a join looks up by the values of any columns. */
     LOOKUP
+  }
+
+  /** Returns a copy that counts the records that miss a grace period, in milliseconds. */
+  public Scan withGrace(long millis) {
+    return new Scan(name, definition, kind, watermarkDelayMs, millis, selection);
+  }
+
+  /** Returns a copy with another selection. */
+  public Scan with(Selection other) {
+    return new Scan(name, definition, kind, watermarkDelayMs, graceMs, other);
   }
 }

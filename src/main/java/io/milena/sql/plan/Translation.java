@@ -32,13 +32,14 @@ public record Translation(
    * The rows that the SQL returns.
    *
    * @param columns the columns by position. In a persistent query, they are the {@link
-   *     Definition#writtenColumns} of the sink.
+   *     Definition#writtenColumns} of the sink, which can be followed by {@link Scan#ABSENT}.
    * @param visible the number of leading columns that a client sees. The others complete the key.
    * @param updating whether rows are updated and deleted. A retraction that is directly followed by
    *     a row with the same key is an update, and must not be reported as a deletion.
    * @param key the indexes of the columns that identify an updated row. If there are none, an
    *     updating result has a single row.
    * @param limit the number of rows after which the caller must cancel the query
+   * @param changeTime the rule for the timestamps that an updating query writes
    */
   public record Output(
       List<Column> columns,
@@ -46,7 +47,8 @@ public record Translation(
       boolean updating,
       List<Integer> key,
       @Nullable Long limit,
-      Buffering buffering) {}
+      Buffering buffering,
+      ChangeTime changeTime) {}
 
   /**
    * The changes of an updating query that are held back, and the period after which they are
@@ -77,7 +79,13 @@ public record Translation(
         new Buffering(UpdateBuffer.Policy.ALL, periodMs, output.buffering.omitsDeletions);
     Output cached =
         new Output(
-            output.columns, output.visible, output.updating, output.key, output.limit, cache);
+            output.columns,
+            output.visible,
+            output.updating,
+            output.key,
+            output.limit,
+            cache,
+            output.changeTime);
     return new Translation(mode, sql, scans, routines, stateful, cached, sink, direct);
   }
 

@@ -40,4 +40,9 @@ public final class Horizon {
     lowestStreamTime = Long.MAX_VALUE;
     return time > previous;
   }
+
+  /** Advances the horizon of a processor that follows watermarks instead of its rows. */
+  public void advanceTo(long newTime) {
+    time = Math.max(time, newTime);
+  }
 }

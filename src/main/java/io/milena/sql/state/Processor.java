@@ -23,6 +23,14 @@ public interface Processor extends Serializable {
    */
   void process(List<@Nullable Object> row, long streamTime, Context context);
 
+  /**
+   * Returns whether the horizon is the first time after the watermark. Such a processor emits final
+   * results when its state expires, and retracts no rows.
+   */
+  default boolean followsWatermarks() {
+    return false;
+  }
+
   /** Deletes the expired state of a key. It is called as requested by {@link Context#expireAt}. */
   void expire(Context context);
 

@@ -13,7 +13,7 @@ public record SessionWindows(Sessions sessions, long graceMs) implements Process
   private static final int ENTRY = 0;
 
   /** Each row rewrites all sessions of its key, so a replay cannot keep more closed ones. */
-  private static final int CLOSED_SESSIONS_MAX = 200;
+  static final int CLOSED_SESSIONS_MAX = 200;
 
   @Override
   public SqlType.MapOf stateType() {
@@ -42,9 +42,8 @@ public record SessionWindows(Sessions sessions, long graceMs) implements Process
     context.expireAt(closesAt(added));
   }
 
-  /** A record at the very end of the gap still extends a session. */
   private long closesAt(List<?> session) {
-    return Sessions.end(session) + sessions.gapMs() + graceMs + 1;
+    return sessions.closesAt(session, graceMs);
   }
 
   @Override

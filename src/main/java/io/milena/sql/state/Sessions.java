@@ -48,6 +48,13 @@ public record Sessions(List<Aggregator> aggregators, long gapMs) implements Aggr
     return sessions;
   }
 
+  /**
+   * Returns the stream time that closes a session. A record at the end of the gap still extends it.
+   */
+  long closesAt(List<?> session, long graceMs) {
+    return end(session) + gapMs + graceMs + 1;
+  }
+
   /** Returns the session that consists of one input. */
   List<@Nullable Object> single(List<?> input) {
     List<@Nullable Object> session = new ArrayList<>(Collections.nCopies(2, input.getFirst()));
@@ -79,7 +86,7 @@ public record Sessions(List<Aggregator> aggregators, long gapMs) implements Aggr
     touched.add(added);
   }
 
-  private void absorb(List<@Nullable Object> target, List<@Nullable Object> old) {
+  void absorb(List<@Nullable Object> target, List<@Nullable Object> old) {
     target.set(START, Math.min(start(target), start(old)));
     target.set(END, Math.max(end(target), end(old)));
     for (int i = FIRST_AGGREGATE; i < target.size(); i++) {
@@ -107,7 +114,7 @@ public record Sessions(List<Aggregator> aggregators, long gapMs) implements Aggr
     return result;
   }
 
-  private static long start(List<?> session) {
+  static long start(List<?> session) {
     return (Long) requireNonNull(session.get(START));
   }
 

@@ -50,9 +50,16 @@ public final class SourceClock {
     return latest;
   }
 
-  /** Adds a partition that the task has begun to read. */
-  public void add(int partition) {
-    partitions.put(partition, new Partition());
+  /**
+   * Adds a partition that the task has begun to read, with its restored stream time or {@link
+   * #NONE}.
+   */
+  public void add(int partition, long streamTime) {
+    Partition state = new Partition();
+    state.latest = streamTime;
+    state.time = streamTime;
+    latest = Math.max(latest, streamTime);
+    partitions.put(partition, state);
   }
 
   /** Stops the clock while the topic has a partition that no task reads yet, or starts it. */

@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 /**
  * Turns a changelog into upserts and deletes. Flink expresses an update as a retraction and a new
  * row, but a retraction alone, as after HAVING, is a deletion. The buffer therefore holds a change
- * back, and drops it if a later one has the same key.
+ * back, and drops it if a later one has the same key and the same cause. A deletion is thus kept
+ * however quickly the next record inserts its key again, as in a replay.
  *
  * @param <T> a row together with its kind
  */
@@ -27,7 +28,7 @@ public final class UpdateBuffer<T> {
     ALL
   }
 
-  private record Change<T>(T row, boolean isRetraction) {}
+  private record Change<T>(T row, long cause, boolean isRetraction) {}
 
   private final Policy policy;
   private final Consumer<T> output;
@@ -40,13 +41,21 @@ public final class UpdateBuffer<T> {
     this.output = output;
   }
 
-  /** Adds a change. The buffer can keep the row, which must therefore not be reused. */
-  public void add(Object key, T row, boolean isRetraction) {
-    boolean replaces = held.remove(key) != null;
+  /**
+   * Adds a change. The buffer can keep the row, which must therefore not be reused.
+   *
+   * @param cause the timestamp of the record that has caused the change
+   */
+  public void add(Object key, T row, long cause, boolean isRetraction) {
+    Change<T> earlier = held.remove(key);
+    boolean replaces = earlier != null && (earlier.cause() == cause || policy == Policy.ALL);
+    if (earlier != null && !replaces) {
+      output.accept(earlier.row());
+    }
     emitUntil(policy == Policy.RETRACTION ? 0 : CHANGES_MAX - 1);
     if (isRetraction || policy == Policy.ALL || (replaces && policy == Policy.REPLACEMENTS)) {
       isLastRecent = true;
-      held.put(key, new Change<>(row, isRetraction));
+      held.put(key, new Change<>(row, cause, isRetraction));
     } else {
       output.accept(row);
     }

@@ -153,9 +153,12 @@ final class Aggregation {
     Term updates = add(new Updates(), Term.of(input.time().rowtime()));
     Stage stage = input.stage();
     List<Slot> keySlots = keys.stream().map(KeyColumn::slot).toList();
-    if (plan.isContinuous()) {
-      // A record cannot update a table without a key.
-      keySlots.forEach(key -> stage.filter(plan.sql(key) + " IS NOT NULL"));
+    // A record cannot update a table without a key.
+    List<String> hasKey = keySlots.stream().map(key -> plan.sql(key) + " IS NOT NULL").toList();
+    if (plan.isV0()) {
+      hasKey.forEach(stage::filter);
+    } else if (plan.isContinuous() && !hasKey.isEmpty()) {
+      stage.filter(plan.orSkip(String.join(" AND ", hasKey)));
     }
     Grouping grouping = new Grouping(plan, input, keySlots, List.copyOf(measures.values()));
     Query.WindowClause window = query.window();
@@ -164,7 +167,7 @@ final class Aggregation {
     } else {
       grouping.byWindow(window, query.emit(), bounds);
     }
-    plan.markStateful();
+    plan.markStateful(input);
     Slot rowtime = stage.compute(Column.ROWTIME.name(), Operators.field(updates, 0));
     return new Relation(
         stage, Definition.Kind.TABLE, output().fields(), keys, bounds, Relation.Time.of(rowtime));

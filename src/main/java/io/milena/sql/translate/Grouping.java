@@ -7,6 +7,7 @@ import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.state.FinalSessions;
 import io.milena.sql.state.FixedWindows;
 import io.milena.sql.state.Processor;
 import io.milena.sql.state.SessionWindows;
@@ -55,13 +56,11 @@ final class Grouping {
   }
 
   void byWindow(WindowClause window, Query.Emit emit, Bounds bounds) {
-    if (emit == Query.Emit.FINAL) {
-      closedWindows(window, bounds);
-      return;
-    }
     long graceMs = Windows.graceMs(window, emit, plan.mode());
-    if (window.type() == Window.Type.SESSION) {
-      sessions(window, graceMs, bounds);
+    if (emit == Query.Emit.FINAL && (window.type() != Window.Type.SESSION || plan.isV0())) {
+      closedWindows(window, graceMs, bounds);
+    } else if (window.type() == Window.Type.SESSION) {
+      sessions(window, emit, graceMs, bounds);
     } else if (plan.isContinuous()) {
       // Flink's windows emit nothing until they close.
       List<Term> arguments = arguments();
@@ -94,7 +93,13 @@ final class Grouping {
     List<Slot> leading = concat(key, List.of(input.time().streamTime()));
     String sql = stage.select(concat(leading.stream().map(Term::of).toList(), row));
     stage.replace(
-        plan.process(sql, row.stream().map(Term::type).toList(), key, processor, results, true));
+        plan.process(
+            sql,
+            row.stream().map(Term::type).toList(),
+            key,
+            processor,
+            results,
+            !processor.followsWatermarks()));
   }
 
   private List<String> calls(List<Measure> called) {
@@ -117,13 +122,20 @@ final class Grouping {
     stage.replace("SELECT " + String.join(", ", selected) + " FROM " + stage.from() + groups);
   }
 
-  private void closedWindows(WindowClause window, Bounds bounds) {
+  private void closedWindows(WindowClause window, long graceMs, Bounds bounds) {
+    boolean overlaps = window.advanceMs() < window.sizeMs();
+    if (!plan.isV0() && !overlaps) {
+      dropLate(Windows.tumblingEnd(window, input.time()), graceMs);
+    }
     List<String> calls = calls(measures);
     Slot start = plan.slot("START", Primitive.TIMESTAMP);
     Slot end = plan.slot("END", Primitive.TIMESTAMP);
     plan.define(start, "window_start");
     plan.define(end, "window_end");
     stage.replace("SELECT * FROM TABLE(" + windowFunction(window) + ")");
+    if (!plan.isV0() && overlaps) {
+      dropLate(Windows.millis(Term.of(end)), graceMs);
+    }
     groupBy(concat(keys, List.of(start, end)), calls);
     // Flink's session ends one gap after its last record, and ksqlDB's ends at that record.
     long excess = window.type() == Window.Type.SESSION ? window.sizeMs() : 0;
@@ -138,14 +150,34 @@ final class Grouping {
     stage.filter(plan.sql(bounds.start()) + " >= 0");
   }
 
-  private String windowFunction(WindowClause window) {
+  /**
+   * Drops the rows whose window has closed in their partition. Flink alone would keep them until
+   * all other partitions have caught up. A row that is in order needs no call of a routine.
+   */
+  private void dropLate(Term windowEnd, long graceMs) {
+    Relation.Time time = input.time();
+    stage.filter(
+        "%s = %s OR %s"
+            .formatted(
+                plan.sql(time.rowtime()),
+                plan.sql(time.streamTime()),
+                plan.sql(Windows.isOpen(windowEnd, graceMs, time))));
+  }
+
+  private Slot timeAttribute(WindowClause window) {
     Slot attribute = input.time().attribute();
     if (attribute == null || input.time().attributeLagMs() > 0) {
       throw new SqlException(
           window.position(),
           "EMIT FINAL cannot follow a join of two streams.",
           "Write the join to a stream with CREATE STREAM AS, and aggregate that stream.");
-    } else if (window.sizeMs() % window.advanceMs() != 0) {
+    }
+    return attribute;
+  }
+
+  private String windowFunction(WindowClause window) {
+    Slot attribute = timeAttribute(window);
+    if (window.sizeMs() % window.advanceMs() != 0) {
       throw new SqlException(
           window.position(),
           "EMIT FINAL needs a SIZE that is a multiple of ADVANCE BY.",
@@ -162,7 +194,7 @@ final class Grouping {
     };
   }
 
-  private void sessions(WindowClause window, long graceMs, Bounds bounds) {
+  private void sessions(WindowClause window, Query.Emit emit, long graceMs, Bounds bounds) {
     if (!plan.isContinuous() && window.graceMs() != null) {
       throw new SqlException(
           window.position(),
@@ -172,7 +204,10 @@ final class Grouping {
     List<Term> row = concat(List.of(Term.of(input.time().rowtime())), arguments());
     List<Slot> results = concat(bounds.slots(), results());
     Sessions sessions = new Sessions(aggregators(), window.sizeMs());
-    if (plan.isContinuous()) {
+    if (emit == Query.Emit.FINAL) {
+      var _ = timeAttribute(window);
+      process(new FinalSessions(sessions, graceMs), keys, row, results);
+    } else if (plan.isContinuous()) {
       process(new SessionWindows(sessions, graceMs), keys, row, results);
     } else {
       Slot all = plan.slot("SESSIONS", sessions.resultType());

@@ -25,6 +25,7 @@ import io.milena.sql.translate.Relation.Time;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +77,7 @@ final class Join {
     Bounds bounds = bounds();
     List<KeyColumn> keys =
         plan.isContinuous()
-            ? new JoinKeys(clause.type(), left, right, condition).keys()
+            ? new JoinKeys(plan, clause.type(), left, right, condition).keys()
             : List.of();
     Time time = lookup == null ? time() : left.time();
     boolean isTable = left.isTable() && right.isTable();
@@ -177,9 +178,39 @@ final class Join {
                 keys, List.of(Term.of(time.streamTime()), Term.of(time.rowtime()), left, right)));
   }
 
+  /**
+   * Each row has a window for its matches. As in an aggregation, the other row misses that window
+   * if it has closed in the other row's partition. No watermark is ahead of a partition that is not
+   * idle, so whether two rows match does not depend on when Flink discards them.
+   */
   private Term isWithin(Query.Within within) {
     long before = within.beforeMs();
     long after = within.afterMs();
+    if (!plan.isV0()) {
+      long grace =
+          Objects.requireNonNullElse(
+              within.graceMs(), plan.isContinuous() ? Windows.DEFAULT_GRACE_MS : Long.MAX_VALUE);
+      List<Term> times =
+          Stream.of(
+                  left.time().rowtime(),
+                  right.time().rowtime(),
+                  left.time().streamTime(),
+                  right.time().streamTime())
+              .map(Term::of)
+              .toList();
+      return Term.strict(
+          "WITHIN",
+          Primitive.BOOLEAN,
+          times,
+          a -> {
+            long leftEnd = a.bigint(0) + after;
+            long rightEnd = a.bigint(1) + before;
+            return a.bigint(0) <= rightEnd
+                && a.bigint(1) <= leftEnd
+                && a.bigint(2) - rightEnd <= grace
+                && a.bigint(3) - leftEnd <= grace;
+          });
+    }
     return Term.strict(
         "WITHIN",
         Primitive.BOOLEAN,
@@ -202,7 +233,7 @@ final class Join {
     if (within != null) {
       tests.addAll(timeTests(within));
     }
-    plan.markStateful();
+    plan.markStateful(left);
     stage.replace(
         "SELECT * FROM %s %s JOIN %s ON %s"
             .formatted(
@@ -307,11 +338,13 @@ final class Join {
   private Time time() {
     Time a = left.time();
     Time b = right.time();
-    Term latest = Operators.extreme(List.of(Term.of(a.rowtime()), Term.of(b.rowtime())), 1);
+
     Query.Within within = clause.within();
     return new Time(
-        stage.compute(Column.ROWTIME.name(), latest),
-        either(a.streamTime(), b.streamTime()),
+        later(a.rowtime(), b.rowtime()),
+        plan.isV0() || within == null
+            ? either(a.streamTime(), b.streamTime())
+            : later(a.streamTime(), b.streamTime()),
         either(a.offset(), b.offset()),
         keepsLeft() && !isEager() ? a.attribute() : null,
         a.attributeLagMs() + (within == null ? 0 : within.afterMs()));
@@ -320,6 +353,10 @@ final class Join {
   /** Returns whether each result has a left row. */
   private boolean keepsLeft() {
     return clause.type() == JoinType.INNER || clause.type() == JoinType.LEFT;
+  }
+
+  private Slot later(Slot a, Slot b) {
+    return stage.compute(a.name(), Operators.extreme(List.of(Term.of(a), Term.of(b)), 1));
   }
 
   private Slot either(Slot a, Slot b) {
@@ -338,7 +375,7 @@ final class Join {
     }
     if (!plan.isContinuous() && clause.type() == JoinType.FULL) {
       // The rows of a one-shot join have no key, so ROWKEY can be selected only by name.
-      JoinKeys joinKeys = new JoinKeys(clause.type(), left, right, condition);
+      JoinKeys joinKeys = new JoinKeys(plan, clause.type(), left, right, condition);
       for (KeyColumn key : joinKeys.of(condition.equalities())) {
         fields.add(new Field(null, requireNonNull(key.name()), key.slot(), true));
       }

@@ -14,7 +14,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Determines the key of the joined rows of a continuous query. */
-record JoinKeys(JoinType type, Relation left, Relation right, JoinCondition condition) {
+record JoinKeys(Plan plan, JoinType type, Relation left, Relation right, JoinCondition condition) {
   private static final String SYNTHETIC = "ROWKEY";
 
   /**
@@ -43,18 +43,26 @@ record JoinKeys(JoinType type, Relation left, Relation right, JoinCondition cond
     return concat(left.keys(), right.keys());
   }
 
-  private static boolean covers(
-      List<Equality> equalities, Function<Equality, Term> side, Relation table) {
+  private boolean covers(List<Equality> equalities, Function<Equality, Term> side, Relation table) {
     return table.keys().stream()
         .allMatch(key -> equalities.stream().anyMatch(e -> key.equals(find(table, side.apply(e)))));
   }
 
-  /** Returns the key column that always has the value of the term. */
-  private static @Nullable KeyColumn find(Relation relation, Term term) {
+  /**
+   * Returns the key column that has the value of the term. After a join, the column of its other
+   * side also qualifies, unless this join can have rows without a left side.
+   */
+  private @Nullable KeyColumn find(Relation relation, Term term) {
     return relation.keys().stream()
-        .filter(key -> key.slot().equals(term.slot()))
+        .filter(key ->
+            key.slot().equals(term.slot())
+                || (keepsEarlierKey() && key.fingerprints().contains(term.fingerprint())))
         .findFirst()
         .orElse(null);
+  }
+
+  private boolean keepsEarlierKey() {
+    return !plan.isV0() && (type == JoinType.INNER || type == JoinType.LEFT);
   }
 
   /** Returns a key column for each equality. */
@@ -65,10 +73,25 @@ record JoinKeys(JoinType type, Relation left, Relation right, JoinCondition cond
   }
 
   private KeyColumn of(Equality equality, int index) {
+    KeyColumn kept = keepsEarlierKey() ? find(left, equality.left()) : null;
+    if (kept != null && !kept.synthetic() && kept.name() != null) {
+      return new KeyColumn(
+          kept.slot(),
+          kept.exact(),
+          concat(
+              kept.fingerprints(),
+              List.of(equality.left().fingerprint(), equality.right().fingerprint())),
+          kept.name(),
+          false);
+    }
     List<Term> sides = List.of(equality.left(), equality.right());
     List<Term> preferred = type == JoinType.RIGHT ? sides.reversed() : sides;
     Term value = type == JoinType.FULL ? Operators.coalesce(sides) : preferred.getFirst();
     List<String> fingerprints = new ArrayList<>(List.of(value.fingerprint()));
+    if (type == JoinType.RIGHT && !plan.isV0()) {
+      // If both sides are selected, ksqlDB names the key after the left one.
+      fingerprints.addFirst(equality.left().fingerprint());
+    }
     List<Slot> columns = new ArrayList<>();
     for (Term side : type == JoinType.FULL ? List.<Term>of() : preferred) {
       fingerprints.add(side.fingerprint());
@@ -80,11 +103,19 @@ record JoinKeys(JoinType type, Relation left, Relation right, JoinCondition cond
     }
     if (!columns.isEmpty()) {
       return new KeyColumn(
-          left.stage().compute("KEY", value), fingerprints, columns.getFirst().name(), false);
+          left.stage().compute("KEY", value),
+          value.fingerprint(),
+          fingerprints,
+          columns.getFirst().name(),
+          false);
     }
     Slot slot = left.stage().compute(SYNTHETIC, value);
     fingerprints.add(Term.of(slot).fingerprint());
     return new KeyColumn(
-        slot, fingerprints, index == 0 ? SYNTHETIC : SYNTHETIC + "_" + index, true);
+        slot,
+        value.fingerprint(),
+        fingerprints,
+        index == 0 ? SYNTHETIC : SYNTHETIC + "_" + index,
+        true);
   }
 }

@@ -12,6 +12,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.DirectQuery;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
@@ -38,17 +39,27 @@ final class Plan {
   private static final int MAX_INTERVAL_DAYS = 999;
 
   private final Mode mode;
+  private final PlanVersion version;
   private final List<Scan> scans = new ArrayList<>();
   private final Map<String, Routine> routines = new LinkedHashMap<>();
 
   private final Map<Slot, String> definitions = new HashMap<>();
   private final Set<Slot> nullableKeys = new HashSet<>();
+  private final Set<Slot> valueSlots = new HashSet<>();
   private int slots;
+  private int routineNumbers;
   private boolean stateful;
+  private boolean combinesTables;
   private Translation.Buffering buffering = Translation.Buffering.NONE;
 
-  Plan(Mode mode) {
+  Plan(Mode mode, PlanVersion version) {
     this.mode = mode;
+    this.version = version;
+  }
+
+  /** Returns whether the query must keep the columns and the state that it had in release 0.2.0. */
+  boolean isV0() {
+    return version == PlanVersion.V0;
   }
 
   Mode mode() {
@@ -90,8 +101,30 @@ final class Plan {
         .subList(firstScan, scans.size())
         .replaceAll(scan ->
             scan.kind() == Scan.Kind.RECORDS && scan.watermarkDelayMs() == null
-                ? new Scan(scan.name(), scan.definition(), scan.kind(), null, graceMs)
+                ? scan.withGrace(graceMs)
                 : scan);
+  }
+
+  /** Sets the records that the most recent scan reads. */
+  void select(Scan.Selection selection) {
+    scans.add(scans.removeLast().with(selection));
+    // In V0, the stream time and the filter were routines. The name of a later operator identifies
+    // its state in a checkpoint, so its number must not change.
+    routineNumbers++;
+  }
+
+  /** Records that a column is computed from the value of a record. */
+  void markValue(Slot slot) {
+    valueSlots.add(slot);
+  }
+
+  boolean readsValue(Term term) {
+    return term.inputs().stream().anyMatch(valueSlots::contains);
+  }
+
+  /** Returns a condition that counts the rows for which another one is false. */
+  String orSkip(String condition) {
+    return "(" + condition + ") OR " + call("SKIP", new Routine.Skip(), List.of());
   }
 
   int scanCount() {
@@ -115,7 +148,7 @@ final class Plan {
       Processor processor,
       List<Slot> results,
       boolean updating) {
-    String name = "PROCESSED_" + routines.size();
+    String name = "PROCESSED_" + routineNumbers++;
     routines.put(
         name,
         new Routine.Operator(input, types(keys), inputTypes, processor, types(results), updating));
@@ -139,8 +172,14 @@ final class Plan {
     return nullableKeys.contains(key);
   }
 
-  void markStateful() {
+  /** Records that the query joins or aggregates some rows. */
+  void markStateful(Relation input) {
     stateful = true;
+    combinesTables |= input.isTable();
+  }
+
+  boolean combinesTables() {
+    return combinesTables;
   }
 
   String sql(Slot slot) {
@@ -169,7 +208,7 @@ final class Plan {
   }
 
   private String call(String kind, Routine routine, List<Slot> arguments) {
-    String name = kind + "_" + routines.size();
+    String name = kind + "_" + routineNumbers++;
     routines.put(name, routine);
     return name + "(" + sql(arguments) + ")";
   }

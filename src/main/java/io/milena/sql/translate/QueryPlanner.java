@@ -22,6 +22,7 @@ import io.milena.sql.translate.Relation.Field;
 import io.milena.sql.translate.Relation.KeyColumn;
 import io.milena.sql.translate.SelectList.Item;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +46,8 @@ final class QueryPlanner {
   }
 
   /** Returns the leftmost source of the query that was planned. */
-  Definition firstSource() {
-    return sources.getFirst().definition();
+  Source firstSource() {
+    return sources.getFirst();
   }
 
   Planned plan(Query query) {
@@ -65,7 +66,10 @@ final class QueryPlanner {
     QueryRules.check(query, plan.mode(), rows);
     Binder plain = new Binder(plan, new Scope(rows.fields()), this::subquery);
     Expression where = query.where();
-    if (where != null) {
+    if (where != null && query.joins().isEmpty() && query.from() instanceof Query.Named) {
+      Source only = sources.getLast();
+      only.filter(plain.condition(where));
+    } else if (where != null) {
       rows.stage().filter(plain.condition(where));
     }
     if (aggregates) {
@@ -74,14 +78,13 @@ final class QueryPlanner {
     }
     if (!query.partitionBy().isEmpty()) {
       List<Expression> by = query.partitionBy().stream().filter(e -> !isNull(e)).toList();
-      rows =
-          new Relation(
-              rows.stage(), rows.kind(), rows.fields(), keys(by, plain, rows), null, rows.time());
+      rows = repartitioned(rows, keys(by, plain, rows));
     }
     Explosion explosion = new Explosion(plan, rows);
     List<Item> items =
         SelectList.bind(
-            query.select(), new Binder(plan, plain.scope(), this::subquery, null, explosion));
+            query.select(),
+            new Binder(plan, new Scope(rows.fields()), this::subquery, null, explosion));
     List<Term> order = order(query, items, plain);
     explosion.apply();
     Planned planned = finish(query, rows, items, order);
@@ -90,6 +93,24 @@ final class QueryPlanner {
         ? new Planned(
             rows, items, planned.suffix, PullQueries.plan(sources.getFirst(), where, plain, items))
         : planned;
+  }
+
+  /** As in ksqlDB, {@code *} has the new key first, and each source's old key after its values. */
+  private Relation repartitioned(Relation rows, List<KeyColumn> keys) {
+    List<Field> fields = new ArrayList<>(rows.fields());
+    if (!plan.isV0()) {
+      List<Slot> newKey = keys.stream().map(KeyColumn::slot).toList();
+      List<Slot> oldKeys =
+          sources.stream().flatMap(source -> source.relation().identity().stream()).toList();
+      List<Identifier> aliases = new Scope(fields).sources();
+      fields.sort(
+          Comparator.<Field>comparingInt(field ->
+                  newKey.contains(field.slot()) ? newKey.indexOf(field.slot()) : newKey.size())
+              .thenComparingInt(field ->
+                  field.source() == null ? aliases.size() : aliases.indexOf(field.source()))
+              .thenComparing(field -> oldKeys.contains(field.slot())));
+    }
+    return new Relation(rows.stage(), rows.kind(), fields, keys, null, rows.time());
   }
 
   private boolean isPullQuery(Query query, Relation rows) {
@@ -190,7 +211,7 @@ final class QueryPlanner {
       Slot slot = rows.stage().compute(item.name(), item.term());
       fields.add(new Field(alias, item.name(), slot, false));
       keys.replaceAll(key ->
-          key.fingerprints().getFirst().equals(item.term().fingerprint())
+          key.exact().equals(item.term().fingerprint())
               ? KeyColumn.of(slot, Term.of(slot), item.name())
               : key);
     }

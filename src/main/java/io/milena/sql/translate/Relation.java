@@ -36,14 +36,20 @@ record Relation(
   /**
    * A column of the key.
    *
-   * @param fingerprints the expressions that select this key. Only the first one always has the
-   *     key's value: another can be NULL in an outer join.
+   * @param exact the fingerprint of the expression that always has the key's value
+   * @param fingerprints the expressions that select this key, in the order of preference. Unlike
+   *     the exact one, they can be NULL in an outer join.
    * @param name the name of the column if the query does not select it, or null to generate one
    * @param synthetic whether a join adds the key as a column, because neither side has it
    */
-  record KeyColumn(Slot slot, List<String> fingerprints, @Nullable String name, boolean synthetic) {
+  record KeyColumn(
+      Slot slot,
+      String exact,
+      List<String> fingerprints,
+      @Nullable String name,
+      boolean synthetic) {
     static KeyColumn of(Slot slot, Term term, @Nullable String name) {
-      return new KeyColumn(slot, List.of(term.fingerprint()), name, false);
+      return new KeyColumn(slot, term.fingerprint(), List.of(term.fingerprint()), name, false);
     }
   }
 

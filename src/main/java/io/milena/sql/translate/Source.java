@@ -27,6 +27,9 @@ final class Source {
   private final String table;
   private final Map<Column, Slot> slots = new LinkedHashMap<>();
   private final Relation relation;
+  private final Plan plan;
+  private final @Nullable Slot absent;
+  private boolean isFiltered;
 
   Source(
       Plan plan,
@@ -34,6 +37,7 @@ final class Source {
       Identifier alias,
       Scan.Kind kind,
       @Nullable Long watermarkDelayMs) {
+    this.plan = plan;
     this.definition = definition;
     boolean isStream = kind == Scan.Kind.RECORDS;
     table = plan.scan(definition, kind, isStream ? watermarkDelayMs : null);
@@ -44,12 +48,19 @@ final class Source {
       attribute = plan.slot("EVENT_TIME", SqlType.Primitive.TIMESTAMP);
       columns += ", " + Names.quote(Scan.EVENT_TIME) + " AS " + plan.sql(attribute);
     }
-    Stage stage = new Stage(plan, "SELECT " + columns + " FROM " + table);
     Slot rowtime = slot(Column.ROWTIME);
-    Slot streamTime =
-        isStream
-            ? stage.compute("STREAM_TIME", Windows.streamTime(slot(Column.ROWPARTITION), rowtime))
-            : rowtime;
+    Slot streamTime = rowtime;
+    if (isStream) {
+      plan.select(new Scan.Selection(slots(), null, false));
+      streamTime = plan.slot("STREAM_TIME", SqlType.Primitive.BIGINT);
+      columns += ", " + Names.quote(Scan.STREAM_TIME) + " AS " + plan.sql(streamTime);
+    }
+    absent = isStream && !plan.isV0() ? plan.slot("ABSENT", SqlType.Primitive.INTEGER) : null;
+    if (absent != null) {
+      columns += ", " + Names.quote(Scan.ABSENT) + " AS " + plan.sql(absent);
+    }
+    definition.columns(Column.Role.VALUE).forEach(column -> plan.markValue(slot(column)));
+    Stage stage = new Stage(plan, "SELECT " + columns + " FROM " + table);
     Relation.Time time =
         new Relation.Time(rowtime, streamTime, slot(Column.ROWOFFSET), attribute, 0);
     relation = new Relation(stage, definition.kind(), fields(alias), keys(), bounds(), time);
@@ -61,6 +72,32 @@ final class Source {
 
   Relation relation() {
     return relation;
+  }
+
+  /**
+   * Applies a condition to the only source of a SELECT. If possible, the scan evaluates it, so that
+   * a record that is filtered out closes no window.
+   */
+  void filter(Term condition) {
+    boolean keepsWatermarks = plan.isV0() && relation.time().attribute() != null;
+    if (relation.isTable() || keepsWatermarks || !slots().containsAll(condition.inputs())) {
+      relation.stage().filter(condition);
+    } else {
+      plan.select(new Scan.Selection(slots(), condition.evaluator(), false));
+    }
+    isFiltered = true;
+  }
+
+  /** Returns the column {@link Scan#ABSENT}, if the query can use it. */
+  @Nullable Slot absent() {
+    return absent;
+  }
+
+  /** Makes the only scan of a query read records without a value, unless a clause ignores them. */
+  void keepTombstones() {
+    if (!isFiltered && relation.stage().isProjection()) {
+      plan.select(new Scan.Selection(slots(), null, true));
+    }
   }
 
   /** Returns the name of the scan in the SQL. */

@@ -15,6 +15,7 @@ final class Stage {
   private final List<String> pendingColumns = new ArrayList<>();
   private final List<Slot> pendingSlots = new ArrayList<>();
   private String query;
+  private boolean isProjection = true;
 
   Stage(Plan plan, String query) {
     this.plan = plan;
@@ -34,6 +35,12 @@ final class Stage {
   /** Replaces the SQL with a query that reads {@link #from}. */
   void replace(String outer) {
     query = outer;
+    isProjection = false;
+  }
+
+  /** Returns whether the SQL only adds columns to the rows of its scan. */
+  boolean isProjection() {
+    return isProjection;
   }
 
   /** Returns a column with the value of a term, and adds it unless the term is a column. */
@@ -46,7 +53,11 @@ final class Stage {
         .anyMatch(input -> pendingSlots.contains(input) || !plan.isColumn(input))) {
       from();
     }
-    return add(name, term.type(), plan.sql(term));
+    Slot added = add(name, term.type(), plan.sql(term));
+    if (plan.readsValue(term)) {
+      plan.markValue(added);
+    }
+    return added;
   }
 
   /** Adds a column that a Flink expression computes from the columns of {@link #from}. */

@@ -12,7 +12,10 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
+import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Query;
@@ -39,9 +42,9 @@ public final class Translator {
   private final Planned planned;
   private final Relation rows;
 
-  private Translator(Query query, Mode mode, Catalog catalog) {
+  private Translator(Query query, Mode mode, Catalog catalog, PlanVersion version) {
     this.query = query;
-    plan = new Plan(mode);
+    plan = new Plan(mode, version);
     planner = new QueryPlanner(plan, catalog);
     planned = planner.plan(query);
     rows = planned.rows();
@@ -50,18 +53,21 @@ public final class Translator {
   /** Translates a SELECT. It is a push query if it has EMIT, and otherwise a one-shot query. */
   public static Translation select(Query query, Catalog catalog) {
     Mode mode = query.emit() == Query.Emit.NONE ? Mode.ONE_SHOT : Mode.PUSH;
-    return new Translator(query, mode, catalog).toClient();
+    return new Translator(query, mode, catalog, PlanVersion.LATEST).toClient();
   }
 
   /** Translates CREATE ... AS SELECT. The sink is the new stream or table. */
-  public static Translation createAs(Statement.CreateAs statement, Catalog catalog) {
-    return new Translator(statement.query(), Mode.PERSISTENT, catalog).toNewSink(statement);
+  public static Translation createAs(
+      Statement.CreateAs statement, Catalog catalog, PlanVersion version) {
+    return new Translator(statement.query(), Mode.PERSISTENT, catalog, version)
+        .toNewSink(statement);
   }
 
   /** Translates INSERT INTO ... SELECT. The sink is the existing stream. */
-  public static Translation insertInto(Statement.InsertSelect statement, Catalog catalog) {
+  public static Translation insertInto(
+      Statement.InsertSelect statement, Catalog catalog, PlanVersion version) {
     Definition target = find(statement.target(), catalog);
-    return new Translator(statement.query(), Mode.PERSISTENT, catalog)
+    return new Translator(statement.query(), Mode.PERSISTENT, catalog, version)
         .toStream(statement.target(), target);
   }
 
@@ -103,7 +109,8 @@ public final class Translator {
             ? Translation.Buffering.UPSERTS
             : plan.buffering();
     Translation.Output output =
-        new Translation.Output(columns, visible, updating, key, query.limit(), buffering);
+        new Translation.Output(
+            columns, visible, updating, key, query.limit(), buffering, ChangeTime.OWN);
     return plan.finish(
         sql(items.stream().map(Item::term).toList()), output, null, planned.direct());
   }
@@ -151,7 +158,10 @@ public final class Translator {
     Relation.Bounds bounds = rows.window();
     Translation.Sink sink =
         Declarations.derive(
-            statement, columns, planner.firstSource(), bounds == null ? null : bounds.window());
+            statement,
+            columns,
+            planner.firstSource().definition(),
+            bounds == null ? null : bounds.window());
     return toSink(sink, items.stream().map(Item::term).toList(), sink.definition().timestamp());
   }
 
@@ -248,29 +258,87 @@ public final class Translator {
     if (definition.window() != null) {
       Objects.requireNonNull(rows.window()).slots().forEach(slot -> terms.add(Term.of(slot)));
     }
+    Source source = planner.firstSource();
+    Slot absent = rows.isTable() || plan.scanCount() > 1 ? null : source.absent();
+    if (absent != null) {
+      source.keepTombstones();
+    }
     terms.add(
-        Term.of(timestamp == null ? rows.time().rowtime() : rowtime(timestamp, definition, terms)));
-    List<Column> columns = definition.writtenColumns();
+        Term.of(
+            timestamp == null
+                ? rows.time().rowtime()
+                : rowtime(timestamp, definition, terms, absent)));
+    List<Column> columns = new ArrayList<>(definition.writtenColumns());
     List<Integer> key =
         IntStream.range(0, columns.size() - 1)
             .filter(i -> i >= values.size() || columns.get(i).role() == Column.Role.KEY)
             .boxed()
             .toList();
+    if (absent != null) {
+      terms.add(Term.of(absentParts(absent, key.stream().map(terms::get).toList())));
+      columns.add(Column.value(Scan.ABSENT, absent.type()));
+    }
     Translation.Output output =
-        new Translation.Output(columns, values.size(), rows.isTable(), key, null, plan.buffering());
+        new Translation.Output(
+            columns,
+            values.size(),
+            rows.isTable(),
+            key,
+            null,
+            plan.buffering(),
+            timestamp == null ? changeTime() : ChangeTime.OWN);
     return plan.finish(sql(terms), output, sink, null);
   }
 
-  /** Computes the record timestamp from a column. A row without a valid one cannot be written. */
-  private Slot rowtime(TimestampColumn timestamp, Definition definition, List<Term> terms) {
+  /**
+   * Returns the parts that the written record lacks. A key that is computed from an absent value is
+   * absent too, because the record would otherwise delete an unrelated row.
+   */
+  private Slot absentParts(Slot absent, List<Term> key) {
+    if (key.stream().map(Term::slot).toList().equals(planner.firstSource().relation().identity())) {
+      return absent;
+    }
+    int ofTombstone = Scan.NO_VALUE + (key.stream().anyMatch(plan::readsValue) ? Scan.NO_KEY : 0);
+    return rows.stage()
+        .add(
+            "ABSENT",
+            absent.type(),
+            "CASE WHEN "
+                + plan.sql(absent)
+                + " >= "
+                + Scan.NO_VALUE
+                + " THEN "
+                + ofTombstone
+                + " ELSE 0 END");
+  }
+
+  private ChangeTime changeTime() {
+    Relation source = planner.firstSource().relation();
+    if (rows.time().equals(source.time())) {
+      return ChangeTime.OWN;
+    }
+    return plan.combinesTables() ? ChangeTime.LATEST_OF_TABLES : ChangeTime.LATEST_OF_STREAM;
+  }
+
+  /**
+   * Computes the record timestamp from a column. A row without a valid one cannot be written, but a
+   * record without a value keeps its time.
+   */
+  private Slot rowtime(
+      TimestampColumn timestamp, Definition definition, List<Term> terms, @Nullable Slot absent) {
     int index = definition.columns().stream().map(Column::name).toList().indexOf(timestamp.name());
     terms.set(index, Term.of(rows.stage().compute(timestamp.name(), terms.get(index))));
     Term millis =
         Term.lenient(
             "ROWTIME",
             SqlType.Primitive.BIGINT,
-            List.of(terms.get(index)),
-            a -> timestamp.rowtime(a.nullable(0)));
+            absent == null
+                ? List.of(terms.get(index))
+                : List.of(terms.get(index), Term.of(absent), Term.of(rows.time().rowtime())),
+            a ->
+                (a.integer(1, 0) & Scan.NO_VALUE) != 0
+                    ? a.bigint(2)
+                    : timestamp.rowtime(a.nullable(0)));
     Slot rowtime = rows.stage().compute(Column.ROWTIME.name(), millis);
     rows.stage().filter(plan.sql(rowtime) + " IS NOT NULL");
     return rowtime;

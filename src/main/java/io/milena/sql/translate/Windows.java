@@ -1,7 +1,5 @@
 package io.milena.sql.translate;
 
-import io.milena.sql.expression.Evaluator;
-import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlException;
@@ -14,10 +12,7 @@ import io.milena.sql.syntax.Query.WindowClause;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** The rules of event time: the windows of a record, and when it is too late for them. */
 final class Windows {
@@ -73,7 +68,7 @@ final class Windows {
           long first = Math.max(0, a.bigint(0) - size + advance) / advance * advance;
           for (long start = first; start <= a.bigint(0); start += advance) {
             long end = Math.addExact(start, size);
-            if (a.bigint(1) - end < graceMs) {
+            if (isOpen(end, graceMs, a.bigint(1))) {
               windows.add(List.of(start, end));
             }
           }
@@ -81,40 +76,32 @@ final class Windows {
         });
   }
 
+  /** Returns whether a tumbling or hopping window is still open in the partition of a row. */
+  static Term isOpen(Term end, long graceMs, Relation.Time time) {
+    return Term.strict(
+        "OPEN",
+        Primitive.BOOLEAN,
+        List.of(end, Term.of(time.streamTime())),
+        a -> isOpen(a.bigint(0), graceMs, a.bigint(1)));
+  }
+
+  private static boolean isOpen(long end, long graceMs, long streamTime) {
+    return streamTime - end < graceMs;
+  }
+
+  /** Returns the end of the only window of a row. */
+  static Term tumblingEnd(WindowClause window, Relation.Time time) {
+    long size = window.sizeMs();
+    return Term.strict(
+        "END",
+        Primitive.BIGINT,
+        List.of(Term.of(time.rowtime())),
+        a -> (a.bigint(0) / size + 1) * size);
+  }
+
   /** Converts a TIMESTAMP to milliseconds since the epoch. */
   static Term millis(Term timestamp) {
     return Term.strict(
         "MILLIS", Primitive.BIGINT, List.of(timestamp), a -> ((Instant) a.get(0)).toEpochMilli());
-  }
-
-  /** Returns the stream time of a row that was just read from a partition. */
-  static Term streamTime(Slot partition, Slot rowtime) {
-    return Term.lazy(
-        "STREAM_TIME",
-        Primitive.BIGINT,
-        List.of(Term.of(partition), Term.of(rowtime)),
-        new StreamTime(partition.index(), rowtime.index()));
-  }
-
-  /**
-   * Tracks the latest event time of each partition. Unlike a watermark, it depends neither on the
-   * progress of other partitions nor on a timer. It starts again when the query restarts.
-   */
-  private static final class StreamTime implements Evaluator {
-    private final int partition;
-    private final int rowtime;
-    private final Map<@Nullable Object, Long> latest = new HashMap<>();
-
-    StreamTime(int partition, int rowtime) {
-      this.partition = partition;
-      this.rowtime = rowtime;
-    }
-
-    @Override
-    public @Nullable Object evaluate(@Nullable Object[] frame) {
-      return frame[rowtime] instanceof Long time
-          ? latest.merge(frame[partition], time, Math::max)
-          : null;
-    }
   }
 }

@@ -17,7 +17,7 @@ class SourceClockTest {
 
   private static SourceClock clock(int partitions) {
     SourceClock clock = new SourceClock();
-    IntStream.range(0, partitions).forEach(clock::add);
+    IntStream.range(0, partitions).forEach(partition -> clock.add(partition, SourceClock.NONE));
     clock.setAssignmentComplete(true);
     return clock;
   }
@@ -74,7 +74,7 @@ class SourceClockTest {
     clock.onRecord(0, 1);
     clock.setAssignmentComplete(false);
     clock.onRecord(0, 100);
-    clock.add(1);
+    clock.add(1, SourceClock.NONE);
     clock.setAssignmentComplete(true);
     assertThat(clock.time()).isEqualTo(1);
 

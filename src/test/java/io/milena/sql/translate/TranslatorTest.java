@@ -10,6 +10,7 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,11 @@ class TranslatorTest {
           STREAM x AS SELECT t.id, n FROM s JOIN t ON c = t.id JOIN u ON c = k   # T_ID | N
           STREAM x AS SELECT n FROM s JOIN p WITHIN 1 DAY ON n + 1 = paid + 1    # ROWKEY | N
           STREAM x AS SELECT k, m FROM (SELECT id AS k, n AS m FROM s)           # K | M
+          STREAM x AS SELECT * FROM s PARTITION BY c                             # C | N A ID
+          STREAM x AS SELECT * FROM s JOIN t ON c = t.id PARTITION BY r          # T_R | S_N S_C S_A S_ID T_ID
+          TABLE x AS SELECT * FROM t RIGHT JOIN u ON id = k                      # T_ID | T_R U_K U_V
+          STREAM x AS SELECT s.id, r FROM s JOIN p WITHIN 1 DAY ON s.id = p.id JOIN t ON p.id = t.id # S_ID | R
+          TABLE x AS SELECT z.id, v FROM t JOIN u ON t.id = k JOIN t z ON k = z.id # Z_ID | V
           TABLE x AS SELECT COUNT(*) AS m, n, c FROM s GROUP BY c, n             # C N | M
           TABLE x AS SELECT 'all' AS k, COUNT(*) AS m FROM s GROUP BY 'all'      # K | M
           TABLE x AS SELECT k, r FROM t JOIN u ON id = k                         # K | R
@@ -79,6 +85,29 @@ class TranslatorTest {
     Definition sink = CATALOG.translate("CREATE " + statement).sink().definition();
     assertThat((names(sink, Column.Role.KEY) + " | " + names(sink, Column.Role.VALUE)).strip())
         .isEqualTo(columns);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      textBlock =
+          """
+          STREAM x AS SELECT * FROM s PARTITION BY c        # C | ID N A
+          TABLE x AS SELECT * FROM t RIGHT JOIN u ON id = k # U_K | T_ID T_R U_V
+          STREAM x AS SELECT s.id, r FROM s JOIN p WITHIN 1 DAY ON s.id = p.id JOIN t ON p.id = t.id # ID | S_ID R
+          """)
+  void aQueryOfTheFirstPlanVersionKeepsItsColumns(String statement, String columns) {
+    Definition sink = CATALOG.translate("CREATE " + statement, PlanVersion.V0).sink().definition();
+    assertThat(names(sink, Column.Role.KEY) + " | " + names(sink, Column.Role.VALUE))
+        .isEqualTo(columns);
+  }
+
+  @Test
+  void aQueryOfTheFirstPlanVersionKeepsTheNameOfItsState() {
+    String statement =
+        "CREATE TABLE x AS SELECT c, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 HOUR) WHERE n > 0"
+            + " GROUP BY c";
+    assertThat(CATALOG.translate(statement, PlanVersion.V0).routines()).containsKey("PROCESSED_4");
   }
 
   @Test
