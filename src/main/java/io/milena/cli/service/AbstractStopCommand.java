@@ -4,6 +4,8 @@ import io.milena.cli.BulkOperation;
 import io.milena.cli.DurationConverter;
 import io.milena.cli.Output;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -28,7 +30,14 @@ public abstract class AbstractStopCommand implements Callable<Integer> {
   @Override
   public final Integer call() throws IOException, InterruptedException {
     LocalService service = service();
+    Path cache = ServiceJava.startupCache(service.directory());
+    boolean hadCache = Files.exists(cache);
     boolean isKilled = service.stop(wait);
+    if (!hadCache && Files.exists(cache)) {
+      output.note(
+          "wrote the startup cache %s (%d MB), which speeds up later starts; MILENA_AOT=off disables it"
+              .formatted(cache, Files.size(cache) / 1_000_000));
+    }
     BulkOperation result = new BulkOperation(output, service.directory().kind());
     result.done(service.directory().path().toString(), isKilled ? "killed" : "stopped");
     return result.finish();

@@ -15,11 +15,11 @@ import java.util.stream.Stream;
 /** Builds the command line of a JVM whose class path differs from that of a node. */
 public final class ServiceJava {
 
-  /** The libraries for logging, compression, authentication and the schema registry's formats. */
+  /** The libraries for logging, compression, authentication, private APIs and schemas. */
   private static final String COMMON_LIBRARIES =
       "jackson-(core|databind|annotations)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni"
           + "|avro|protobuf-java(-util)?|proto-google-common-protos|gson|wire-\\w+-jvm|okio-jvm|kotlin-stdlib"
-          + "|json-schema-validator|itu|re2j";
+          + "|json-schema-validator|itu|re2j|jspecify";
 
   private ServiceJava() {}
 
@@ -49,7 +49,7 @@ public final class ServiceJava {
     List<String> flags = new ArrayList<>();
     if (!"off".equals(System.getenv("MILENA_AOT")) && Files.isRegularFile(Installation.classes())) {
       flags.add("-XX:+AutoCreateSharedArchive");
-      flags.add("-XX:SharedArchiveFile=" + directory.path().resolve("classes.jsa"));
+      flags.add("-XX:SharedArchiveFile=" + startupCache(directory));
     }
     Stream.of(System.getenv().getOrDefault(variable, "").split("\\s+"))
         .filter(flag -> !flag.isEmpty())
@@ -67,5 +67,9 @@ public final class ServiceJava {
     try (Stream<Path> jars = Files.list(Installation.current().nodeLibraries())) {
       return jars.filter(jar -> jar.getFileName().toString().matches(pattern)).sorted().toList();
     }
+  }
+
+  static Path startupCache(ServiceDirectory directory) {
+    return directory.path().resolve("classes.jsa");
   }
 }
