@@ -8,11 +8,14 @@ import io.milena.cli.Output;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** Runs SQL statements, from a prompt or from a script. */
 @Command(
@@ -29,10 +32,16 @@ import picocli.CommandLine.Option;
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena sql",
-      "  bin/milena sql -e 'SELECT customer, SUM(amount) FROM orders GROUP BY customer'",
+      "  bin/milena sql 'SELECT customer, SUM(amount) FROM orders GROUP BY customer'",
       "  bin/milena sql --file report.sql --output json"
     })
 public final class SqlCommand implements Callable<Integer> {
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "SQL",
+      description = "Run these statements and exit, as with --execute.")
+  private @Nullable String argument;
 
   @Option(
       names = {"-e", "--execute"},
@@ -52,10 +61,17 @@ public final class SqlCommand implements Callable<Integer> {
   @Override
   @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again if there is no terminal.
   public Integer call() throws IOException, InterruptedException {
-    if (statements != null && file != null) {
-      throw CliException.usage("specify either --execute or --file");
+    if (Stream.of(argument, statements, file).filter(Objects::nonNull).count() > 1) {
+      throw CliException.usage("specify only one of SQL, --execute and --file");
     }
-    String script = file == null ? statements : ScriptRunner.read(file);
+    // No statement is a single word, so a mistyped subcommand does not start a server.
+    if (argument != null && argument.matches("[\\w./-]*")) {
+      throw CliException.usage(
+          "'%s' is neither a command nor a statement: see 'bin/milena sql --help'"
+              .formatted(argument));
+    }
+    String inline = argument == null ? statements : argument;
+    String script = file == null ? inline : ScriptRunner.read(file);
     ScriptRunner runner = new ScriptRunner(options.connect(output), output);
     Console console = System.console();
     if (script == null && console != null && console.isTerminal()) {

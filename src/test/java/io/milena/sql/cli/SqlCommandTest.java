@@ -35,4 +35,10 @@ class SqlCommandTest {
     assertThat(run(1, "sql", "--file", script.toString())).contains(script + ": it is not UTF-8");
     assertThat(run(3, "sql", "--file", script + ".old")).contains("no such file");
   }
+
+  @Test
+  void argumentMustBeTheOnlyScript() {
+    assertThat(run(2, "sql", "SHOW STREAMS", "-e", "SHOW TABLES")).contains("specify only one");
+    assertThat(run(2, "sql", "stpo")).contains("neither a command nor a statement");
+  }
 }
