@@ -36,3 +36,11 @@ SELECT CUBE_EXPLODE(tags) FROM fm_avro WHERE id = 1 EMIT CHANGES;
 > fm_events 2 b {"userName": "ana", "amount": 6}
 SELECT username, SUM(amount) FROM FM_EVENTS GROUP BY username;
 < ["ana",11]
+
+-- A stream can have only key columns.
+CREATE STREAM fm_keys (id STRING KEY) WITH (KAFKA_TOPIC = 'fm_keys', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+> fm_keys 1 a {"other": 1}
+INSERT INTO fm_keys VALUES ('b');
+SELECT * FROM fm_keys;
+< ["a"]
+< ["b"]

@@ -95,6 +95,9 @@ record Layout(
     if (isKey && columns.isEmpty()) {
       return null;
     }
+    if (columns.isEmpty() && format != Format.NONE && !format.hasSchema() && path.isEmpty()) {
+      return new NoColumnsCodec(format);
+    }
     return switch (format) {
       case NONE -> throw new InvalidPayloadException("the format NONE cannot hold columns");
       case KAFKA -> PrimitiveCodec.of(columns);

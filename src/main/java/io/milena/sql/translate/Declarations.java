@@ -171,7 +171,8 @@ public final class Declarations {
   private static void checkColumns(Position position, Definition definition) {
     Set<String> names = new HashSet<>();
     definition.columns().forEach(column -> checkName(position, column.name(), names));
-    if (definition.columns(Role.VALUE).isEmpty()) {
+    if (definition.columns().isEmpty()
+        || (definition.columns(Role.VALUE).isEmpty() && definition.valueFormat().hasSchema())) {
       throw new SqlException(
           position,
           "No value columns are declared, and the topic '"
