@@ -15,6 +15,11 @@
       <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0}: %msg%n%ex{12}</pattern>
     </encoder>
   </appender>
+  <appender name="FATAL" class="io.milena.sql.server.FatalErrorAppender"/>
+  <logger name="org.apache.flink.util.FatalExitExceptionHandler" level="ERROR" additivity="false">
+    <appender-ref ref="FILE"/>
+    <appender-ref ref="FATAL"/>
+  </logger>
   <logger name="io.milena" level="${milena.sql.log.level:-INFO}"/>
   <!-- Flink logs warnings for every query. The server logs the failure of a query itself. -->
   <root level="${milena.sql.log.level:-ERROR}">

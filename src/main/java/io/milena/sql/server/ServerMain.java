@@ -153,7 +153,7 @@ public final class ServerMain {
     log().info("The SQL server has stopped");
   }
 
-  private static void halt() {
+  static void halt() {
     log()
         .error(
             "Flink has stopped after a fatal error. The persistent queries resume at the next"
