@@ -27,9 +27,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.runtime.jobgraph.JobType;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
 import org.slf4j.Logger;
@@ -48,6 +50,8 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
   /** The memory for sorting and hashing in a one-shot query, which spills to disk beyond it. */
   private static final int MANAGED_MEGABYTES_PER_SLOT = 96;
 
+  private static final int JOBS_PER_COLLECTION = 32;
+
   private static final String LOOPBACK = "127.0.0.1";
   private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration START_PAUSE = Duration.ofMillis(20);
@@ -60,6 +64,7 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
 
   private final MiniCluster cluster;
   private final Set<EmbeddedJob> jobs = ConcurrentHashMap.newKeySet();
+  private final AtomicLong endedJobs = new AtomicLong();
 
   private EmbeddedFlink(MiniCluster cluster) {
     this.cluster = cluster;
@@ -185,6 +190,9 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
           StatementException.await(cluster.submitJob(job.graph()), "start the query").getJobID();
       EmbeddedJob running = new EmbeddedJob(cluster, id, context);
       jobs.add(running);
+      if (job.graph().getJobType() == JobType.STREAMING) {
+        running.end().thenRunAsync(this::collectEndedJobs);
+      }
       running
           .end()
           .thenRun(() -> {
@@ -195,6 +203,17 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
     } catch (RuntimeException failure) {
       context.unregister();
       throw failure;
+    }
+  }
+
+  /**
+   * Flink's timer service has a finalizer, so each ended task survives one full collection. The JVM
+   * takes these tasks for live data and enlarges the heap, which delays the next collection, so
+   * that even more of them survive it. Regular collections limit their number.
+   */
+  private void collectEndedJobs() {
+    if (endedJobs.incrementAndGet() % JOBS_PER_COLLECTION == 0) {
+      System.gc();
     }
   }
 
