@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("sql")
 @Timeout(600)
+@ExtendWith(ServerLogCheck.class)
 class DialectIT {
   private static final Pattern STEP =
       Pattern.compile("(?m)^([A-Z>?].*(?:\n .*)*)((?:\n[<~=!] .*)*)");

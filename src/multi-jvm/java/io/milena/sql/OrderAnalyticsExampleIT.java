@@ -6,10 +6,12 @@ import io.milena.docs.ExampleReadme;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs {@code examples/order-analytics}. */
 @Tag("sql")
 @Timeout(600)
+@ExtendWith(ServerLogCheck.class)
 class OrderAnalyticsExampleIT {
 
   @Test

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Compares random filters, aggregates and joins with H2. The sources are a stream and two tables
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("sql")
 @Timeout(300)
+@ExtendWith(ServerLogCheck.class)
 class RandomQueriesIT {
   private static final long SEED = Seeds.single();
   private static final int ROWS = 40;

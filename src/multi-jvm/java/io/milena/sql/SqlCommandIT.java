@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("extended")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@ExtendWith(ServerLogCheck.class)
 class SqlCommandIT {
 
   @TempDir static Path directory;
@@ -60,7 +62,7 @@ class SqlCommandIT {
   void twoShellsQueryTopicWithoutAnySetup() throws Exception {
     // The settings of a start that fails must not be used for the next one.
     assertThat(server.command(2, "sql start --daemon -o unknown=1")).contains("'unknown' is not a");
-    FutureTask<String> other = new FutureTask<>(() -> server.command(0, "sql -e", "SHOW TOPICS"));
+    FutureTask<String> other = new FutureTask<>(() -> server.command(0, "sql", "SHOW TOPICS"));
     Thread.startVirtualThread(other);
 
     String output =

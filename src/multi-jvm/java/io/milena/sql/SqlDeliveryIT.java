@@ -19,11 +19,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that persistent queries lose no rows to idle partitions or to unwritable neighbors. */
 @Tag("sql")
+@ExtendWith(ServerLogCheck.class)
 class SqlDeliveryIT {
 
   private final String n = "D" + System.nanoTime();
@@ -164,20 +166,24 @@ class SqlDeliveryIT {
   }
 
   @Test
-void errorsAndNullGroupsAreCounted() throws Exception {
-createStream("A", 1);
-client.execute("CREATE TABLE ${n} AS SELECT k, SUM(CAST(v AS INT)) s FROM ${n}A GROUP BY k");
+  void errorsAndNullGroupsAreCounted() throws Exception {
+    createStream("A", 1);
+    client.execute("CREATE TABLE ${n} AS SELECT k, SUM(CAST(v AS INT)) s FROM ${n}A GROUP BY k");
 
-client.execute("INSERT INTO ${n}A VALUES ('a', 'n/a'), (NULL, '1'), ('a', '2')");
+    client.execute("INSERT INTO ${n}A VALUES ('a', 'n/a'), (NULL, '1'), ('a', '2')");
 
-assertThat(awaitRecords(2).getLast().value()).isEqualTo("{\"S\":2}");
-awaitCounter("expressionErrors", 1);
-awaitCounter("skippedRecords", 1);
-assertThat(SqlServerProcess.rows(client, "SELECT v FROM ${n}A WHERE CAST(v AS INT) IS NULL")).containsExactly("[\"n/a\"]", "Errors made 1 value NULL. The first error is: 'n/a' is not a number.");
-assertThat(SqlServerProcess.rows(client, "SELECT CAST(k AS INT) FROM ${n}")).containsExactly("[null]", "Errors made 1 value NULL. The first error is: 'a' is not a number.");
-}
+    assertThat(awaitRecords(2).getLast().value()).isEqualTo("{\"S\":2}");
+    awaitCounter("expressionErrors", 1);
+    awaitCounter("skippedRecords", 1);
+    assertThat(SqlServerProcess.rows(client, "SELECT v FROM ${n}A WHERE CAST(v AS INT) IS NULL"))
+        .containsExactly(
+            "[\"n/a\"]", "Errors made 1 value NULL. The first error is: 'n/a' is not a number.");
+    assertThat(SqlServerProcess.rows(client, "SELECT CAST(k AS INT) FROM ${n}"))
+        .containsExactly(
+            "[null]", "Errors made 1 value NULL. The first error is: 'a' is not a number.");
+  }
 
-@ParameterizedTest
+  @ParameterizedTest
   @ValueSource(strings = {"at_least_once", "exactly_once_v2"})
   void rowsThatTheTopicRejectsBecomeDeadLetters(String guarantee) throws Exception {
     createTopic(n + "A", Map.of("max.message.bytes", "8000000"));

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that no query exhausts the memory of the server, alone or together with many others. */
 @Tag("sql")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@ExtendWith(ServerLogCheck.class)
 class SqlMemoryIT {
 
   private static final int QUERIES = Integer.getInteger("milena.sql.queries", 1_000);
@@ -55,7 +57,9 @@ class SqlMemoryIT {
             directory.resolve("sql"),
             node.bootstrap(),
             "-Xmx512m",
+            "-Xlog:gc:" + directory.resolve("gc.log"),
             "-XX:SoftRefLRUPolicyMSPerMB=0");
+    server.expectErrors("OutOfMemoryError");
     server.start();
     server
         .client()
@@ -114,17 +118,40 @@ class SqlMemoryIT {
   /** A fatal error stops the TaskManager. No statement can cause one, so a program simulates it. */
   @Test
   void stoppedTaskManagerIsReplaced() throws Exception {
+    runProbe(0, EmbeddedFlinkProbe.class, Files.createDirectory(directory.resolve("probe")));
+  }
+
+  @Test
+  void fatalErrorInFlinkStopsTheProcess() throws Exception {
+    Path log = directory.resolve("fatal.log");
+    runProbe(1, FatalErrorProbe.class, log);
+    assertThat(log).content().contains("a simulated error");
+  }
+
+  private static void runProbe(int exitCode, Class<?> probe, Path argument) throws Exception {
     List<String> classPath = new ArrayList<>(server.classPath());
     classPath.add(Path.of("target", "test-classes").toString());
 
     new Scripts(Map.of())
         .run(
-            0,
+            exitCode,
             Path.of(System.getProperty("java.home"), "bin", "java") + " -XX:TieredStopAtLevel=1",
             "-cp",
             String.join(File.pathSeparator, classPath),
-            EmbeddedFlinkProbe.class.getName(),
-            Files.createDirectory(directory.resolve("probe")).toString());
+            probe.getName(),
+            argument.toString());
+  }
+
+  @Test
+  void endedContinuousQueriesAreCollected() throws IOException {
+    Path log = directory.resolve("gc.log");
+    int start = Files.readString(log).length();
+    for (int i = 0; i < 32; i++) {
+      assertThat(rows(server.client(), "SELECT v FROM one EMIT CHANGES LIMIT 1")).hasSize(1);
+    }
+    Await.until(
+        () -> Files.readString(log).substring(start).contains("System.gc()"),
+        "a full collection has run");
   }
 
   private record Usage(

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("sql")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@ExtendWith(ServerLogCheck.class)
 class SqlRecoveryIT {
 
   private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);

@@ -39,12 +39,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs persistent queries on a JobManager and two TaskManagers, against a secured node. */
 @Tag("sql")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@ExtendWith(ServerLogCheck.class)
 class SqlRemoteIT {
 
   private static final int KEYS = 8;

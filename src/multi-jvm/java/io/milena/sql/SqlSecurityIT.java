@@ -39,11 +39,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that statements have the permissions of their user, not those of the server. */
 @Tag("sql")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@ExtendWith(ServerLogCheck.class)
 class SqlSecurityIT {
 
   @TempDir static Path directory;
@@ -67,6 +69,8 @@ class SqlSecurityIT {
     administrator.put("bootstrap.servers", node.bootstrap());
     admin = Admin.create(Map.<String, Object>copyOf(administrator));
     server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());
+    // The clients of a query log errors when its user loses a permission or a token.
+    server.expectErrors("failed authentication", "authorization failed", "SplitFetcherManager");
     server.authenticateWith(administrator);
     startServer();
     server

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the catalog, the kinds of queries, the REST API and the commands with the shared server.
  */
 @Tag("sql")
+@ExtendWith(ServerLogCheck.class)
 class SqlServerIT {
 
   @TempDir Path directory;
@@ -630,6 +632,7 @@ class SqlServerIT {
 
   @Test
   void noPortIsUsableWithoutCredentials() throws Exception {
+    server.expectErrors("BlobServerConnection");
     assertThat(post("/ksql", "wrong", "{'ksql':'SHOW TOPICS;'}").statusCode()).isEqualTo(401);
     assertThat(
             PosixFilePermissions.toString(Files.getPosixFilePermissions(server.directory().path())))

@@ -50,6 +50,9 @@ import org.apache.kafka.common.utils.Utils;
  */
 public final class SqlServerProcess implements AutoCloseable {
 
+  /** A setting for the nodes of tests whose records have timestamps in 1970. */
+  static final String NO_RETENTION = "log.retention.ms=-1";
+
   private static SqlServerProcess shared;
 
   private final ServerDirectory directory;
@@ -61,6 +64,7 @@ public final class SqlServerProcess implements AutoCloseable {
   public SqlServerProcess(Path data, String bootstrap, String... jvmFlags) {
     clientSettings.put("bootstrap.servers", bootstrap);
     this.directory = new ServerDirectory(data);
+    ServerLogCheck.watch(directory.log());
     this.bootstrap = bootstrap;
     this.scripts =
         new Scripts(
@@ -92,7 +96,8 @@ public final class SqlServerProcess implements AutoCloseable {
       SqlServerProcess server =
           new SqlServerProcess(
               home.resolve("server"),
-              NodeProcesses.start(home.resolve("node"), "milena.http=127.0.0.1:0").bootstrap());
+              NodeProcesses.start(home.resolve("node"), "milena.http=127.0.0.1:0", NO_RETENTION)
+                  .bootstrap());
       server.start();
       shared = server;
     }
@@ -117,6 +122,11 @@ public final class SqlServerProcess implements AutoCloseable {
   /** Runs a script that uses this server, asserts that it succeeds, and returns its output. */
   public String script(String path) throws Exception {
     return scripts.run(0, path);
+  }
+
+  /** Allows the errors in the log that contain one of some texts. Any other one fails a test. */
+  public void expectErrors(String... texts) {
+    ServerLogCheck.watch(directory.log(), texts);
   }
 
   public String bootstrap() {

@@ -18,10 +18,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Uses ksqlDB's REST API on a node's HTTP port, with a real server. */
 @Tag("sql")
 @Timeout(300)
+@ExtendWith(ServerLogCheck.class)
 class SqlThroughNodeIT {
 
   private final HttpClient http = HttpClient.newHttpClient();
