@@ -107,10 +107,17 @@ final class Plan {
 
   /** Sets the records that the most recent scan reads. */
   void select(Scan.Selection selection) {
+    select(selection, true);
+  }
+
+  /**
+   * Like {@link #select(Scan.Selection)}, for a selection that may have needed no routine in V0.
+   */
+  void select(Scan.Selection selection, boolean wasRoutine) {
     scans.add(scans.removeLast().with(selection));
     // In V0, the stream time and the filter were routines. The name of a later operator identifies
     // its state in a checkpoint, so its number must not change.
-    routineNumbers++;
+    routineNumbers += wasRoutine ? 1 : 0;
   }
 
   /** Records that a column is computed from the value of a record. */

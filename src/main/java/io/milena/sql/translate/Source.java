@@ -83,7 +83,8 @@ final class Source {
     if (relation.isTable() || keepsWatermarks || !slots().containsAll(condition.inputs())) {
       relation.stage().filter(condition);
     } else {
-      plan.select(new Scan.Selection(slots(), condition.evaluator(), false));
+      plan.select(
+          new Scan.Selection(slots(), condition.evaluator(), false), condition.slot() == null);
     }
     isFiltered = true;
   }
