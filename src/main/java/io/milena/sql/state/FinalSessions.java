@@ -43,10 +43,7 @@ public record FinalSessions(Sessions sessions, long graceMs) implements Processo
     }
     all.add(added);
     all.sort(Comparator.comparingLong(Sessions::end));
-    while (all.size() > SessionWindows.CLOSED_SESSIONS_MAX
-        && !isOpen(all.get(SessionWindows.CLOSED_SESSIONS_MAX), streamTime)) {
-      context.emit(sessions.resultOf(all.removeFirst()));
-    }
+
     context.put(ENTRY, all);
     if (gapEnd(added) < timer) {
       context.expireAt(gapEnd(added));

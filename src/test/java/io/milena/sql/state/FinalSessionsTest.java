@@ -23,6 +23,18 @@ class FinalSessionsTest {
     }
   }
 
+  @Test
+  void partitionThatIsReplayedLaterJoinsTheSameSessions() {
+    TestContext context = new TestContext("key");
+    for (int partition = 0; partition < 2; partition++) {
+      for (long time = 100; time <= 30_000; time += 100) {
+        SESSIONS.process(List.of(time), time, context);
+      }
+    }
+    context.advance(SESSIONS, Long.MAX_VALUE);
+    assertThat(context.rows).hasSize(300);
+  }
+
   private static List<List<?>> sessions(long seed, boolean isLive) {
     Random random = new Random(seed);
     TestContext context = new TestContext("key");
