@@ -113,8 +113,7 @@ final class ProduceValidation implements BatchInspector {
       SchemaRule rule =
           new SchemaRule(schemas.known(), schemas.codecs(), partition.topic(), requested);
       Rejected rejection =
-          RecordInspection.validate(
-              records, rule, () -> clock.monotonicNanos() - beginNanos > WORK_NANOS_MAX);
+          RecordInspection.validate(records, rule, clock::monotonicNanos, WORK_NANOS_MAX);
       if (isCurrent || !rule.hasMissedSchemas()) {
         return CompletableFuture.completedFuture(Optional.ofNullable(rejection));
       }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.protocol.Errors;
@@ -53,10 +53,12 @@ public final class RecordInspection {
    * Validates the first batch. Returns a rejection that lists the invalid records (KIP-467), or
    * null if the batch is valid.
    *
-   * @param isTimedOut checked before each record; returns true to abort the validation
+   * @param nanoTime a monotonic clock
+   * @param workNanosMax the time after which the batch is rejected. Waiting for memory does not
+   *     count, because other batches cause it.
    */
   public static AppendOutcome.@Nullable Rejected validate(
-      MemoryRecords records, Rule rule, BooleanSupplier isTimedOut) {
+      MemoryRecords records, Rule rule, LongSupplier nanoTime, long workNanosMax) {
     ByteBuffer batch = records.buffer();
     int position = batch.position();
     try {
@@ -68,7 +70,7 @@ public final class RecordInspection {
       try (var _ = BLOCKS.reserve(CompressedBatches.blockBytes(batch, position, size));
           DataInputStream in =
               new DataInputStream(CompressedBatches.decompress(batch, position, size))) {
-        return validate(in, BatchLayout.recordCount(batch, position), rule, isTimedOut);
+        return validate(in, BatchLayout.recordCount(batch, position), rule, nanoTime, workNanosMax);
       }
     } catch (IOException | RuntimeException unreadable) {
       // The log's own validation describes a malformed batch in more detail.
@@ -78,8 +80,10 @@ public final class RecordInspection {
   }
 
   private static AppendOutcome.@Nullable Rejected validate(
-      DataInputStream in, int count, Rule rule, BooleanSupplier isTimedOut) throws IOException {
+      DataInputStream in, int count, Rule rule, LongSupplier nanoTime, long workNanosMax)
+      throws IOException {
     RecordFaults faults = RecordFaults.withoutRules();
+    long deadlineNanos = nanoTime.getAsLong() + workNanosMax;
     for (int i = 0; i < count; i++) {
       int size = ByteUtils.readVarint(in);
       if (size > RECORD_BYTES_MAX) {
@@ -89,11 +93,13 @@ public final class RecordInspection {
                 .formatted(size, RECORD_BYTES_MAX));
         break;
       }
-      if (isTimedOut.getAsBoolean()) {
+      long nowNanos = nanoTime.getAsLong();
+      if (nowNanos - deadlineNanos > 0) {
         faults.add(i, "validating the batch takes too long: send smaller batches");
         break;
       }
       try (var _ = MEMORY.reserve((long) TREE_BYTES_PER_BYTE * size)) {
+        deadlineNanos += nanoTime.getAsLong() - nowNanos;
         byte[] record = new byte[size];
         in.readFully(record);
         String fault = fault(ByteBuffer.wrap(record), rule);
