@@ -54,7 +54,12 @@ final class LogScanner {
 
     this.groupId = groupId;
 
-    this.examiner = new RecordExaminer(partition, decoder, environment, topic);
+    this.examiner =
+        new RecordExaminer(
+            partition,
+            decoder,
+            environment.filters(),
+            () -> environment.retentionMs().applyAsLong(topic));
   }
 
   /**
@@ -116,7 +121,10 @@ final class LogScanner {
           batch.lastOffset(),
           record ->
               partition.onReread(
-                  record.offset(), record.sizeInBytes(), examiner.termsOf(record, now), now));
+                  record.offset(),
+                  record.sizeInBytes(),
+                  examiner.termsOf(record, batch.isRedrive(), now),
+                  now));
       partition.rereadTo(batch.lastOffset() + 1);
     }
     return false;
@@ -185,7 +193,7 @@ final class LogScanner {
                   record.offset(),
                   record.sizeInBytes(),
                   startsBatch[0],
-                  examiner.termsOf(record, now),
+                  examiner.termsOf(record, batch.isRedrive(), now),
                   now);
               startsBatch[0] = false;
             }

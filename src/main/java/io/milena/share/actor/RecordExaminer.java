@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.record.internal.Record;
 
@@ -30,28 +32,30 @@ final class RecordExaminer {
 
   private final SharePartition partition;
   private final BatchDecoder decoder;
-  private final ShareEnvironment environment;
-  private final String topic;
+  private final Function<String, Predicate<Record>> filters;
+  private final LongSupplier topicRetentionMs;
   private ShareGroupConfig config = EffectiveGroupConfig.DEFAULT.share();
   private Predicate<Record> filter = _ -> true;
   private long retentionMs;
 
   RecordExaminer(
-      SharePartition partition, BatchDecoder decoder, ShareEnvironment environment, String topic) {
+      SharePartition partition,
+      BatchDecoder decoder,
+      Function<String, Predicate<Record>> filters,
+      LongSupplier topicRetentionMs) {
     this.partition = partition;
     this.decoder = decoder;
-    this.environment = environment;
-    this.topic = topic;
+    this.filters = filters;
+    this.topicRetentionMs = topicRetentionMs;
   }
 
   /** Applies the current settings of the group and the topic. */
   void update(ShareGroupConfig current) {
     if (!current.filter().equals(config.filter())) {
-      filter =
-          current.filter().isEmpty() ? _ -> true : environment.filters().apply(current.filter());
+      filter = current.filter().isEmpty() ? _ -> true : filters.apply(current.filter());
     }
     config = current;
-    retentionMs = current.isDelayEnabled() ? environment.retentionMs().applyAsLong(topic) : -1;
+    retentionMs = current.isDelayEnabled() ? topicRetentionMs.getAsLong() : -1;
   }
 
   /** Returns false if the filter excludes a record. One that is too large to test fails instead. */
@@ -63,11 +67,12 @@ final class RecordExaminer {
     }
   }
 
-  DeliveryTerms termsOf(LogRecord record, Moment now) {
+  DeliveryTerms termsOf(LogRecord record, boolean isRedrive, Moment now) {
     ByteBuffer key = null;
     try {
       key = config.isOrderedByKey() ? record.key() : null;
-      if (!record.isComplete()) {
+      // A redriven record names its group in a header, which replaces the filter.
+      if (!record.isComplete() && !(isRedrive && record.hasKeyAndHeaders())) {
         var _ = filter.test(record); // This throws if the filter needs a missing part.
       }
       boolean needsHeaders = config.isDelayEnabled() || config.isExpiryEnabled();
@@ -120,7 +125,7 @@ final class RecordExaminer {
 
   private boolean recheck(LogRecord record, boolean isRedrive, Moment now) {
     if (isRedrive || matches(record)) {
-      return partition.recheck(record.offset(), termsOf(record, now), now);
+      return partition.recheck(record.offset(), termsOf(record, isRedrive, now), now);
     }
     partition.onExcluded(record.offset());
     return false;
