@@ -7,6 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +32,8 @@ public final class DeliveryHeaders {
 
   /** The time from which the record is dead-lettered, in the format of {@link #DELIVER_AT}. */
   public static final String EXPIRES_AT = "expires-at";
+
+  private static final Set<String> NAMES = Set.of(DELIVER_AT, DELIVER_AFTER_MS, EXPIRES_AT);
 
   private static final String TIME_FORMAT =
       "epoch milliseconds, or a time such as 2030-01-31T12:00:00Z";
@@ -84,7 +90,33 @@ public final class DeliveryHeaders {
     if (retentionMs >= 0 && delayMs > retentionMs) {
       throw tooLate(delayMs, "the topic's retention.ms");
     }
+    // If a record has already outlived its retention, its timestamp does not predict its deletion.
+    if (retentionMs >= 0
+        && timestampMs >= 0
+        && nowMs - timestampMs < retentionMs
+        && retentionMs < dueAtMs - timestampMs) {
+      throw new IllegalArgumentException(
+          "Retention could delete the record before it is due. Give it a newer timestamp, shorten"
+              + " the delay, or raise the topic's retention.ms.");
+    }
     return dueAtMs;
+  }
+
+  /**
+   * Returns the headers of a record without those that describe an earlier failure. The times that
+   * this failure has disabled are removed too, because they would otherwise apply again.
+   */
+  public static List<Header> withoutEarlierFailure(Header[] headers) {
+    List<Header> kept = new ArrayList<>();
+    boolean isDisabled = false;
+    for (Header header : Arrays.asList(headers).reversed()) {
+      isDisabled |= endsEarlierHeaders(header);
+      if (!header.key().startsWith(ShareDeadLetter.HEADER_PREFIX)
+          && !(isDisabled && NAMES.contains(header.key()))) {
+        kept.add(header);
+      }
+    }
+    return kept.reversed();
   }
 
   /** Returns a positive time, or 0 if the header is missing. */

@@ -14,7 +14,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -173,22 +172,10 @@ class QueueRulesTest {
     assertThat(left.take("timeout=0")).isEmpty();
     List<JsonNode> letters = right.take(1);
     right.decide("reject", letters, Map.of());
-    Await.until(
-        () ->
-            admin
-                    .listOffsets(Map.of(new TopicPartition("dlq.left", 0), OffsetSpec.latest()))
-                    .all()
-                    .get()
-                    .values()
-                    .iterator()
-                    .next()
-                    .offset()
-                == 2,
-        "the second letter");
-    assertThat(left.take("timeout=0")).isEmpty();
 
-    assertThat(right.take(1).getFirst().path("headers"))
-        .hasSameSizeAs(letters.getFirst().path("headers"));
+    JsonNode headers = left.take(1).getFirst().path("headers");
+    assertThat(headers.toString()).contains("rejected").doesNotContain("expires-at");
+    assertThat(headers).hasSize(letters.getFirst().path("headers").size() - 1);
   }
 
   @Test

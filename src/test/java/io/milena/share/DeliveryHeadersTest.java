@@ -72,6 +72,30 @@ class DeliveryHeadersTest {
         .isEqualTo(new DeliveryTerms(0, nowMs + 4_000, 0, ""));
   }
 
+  @ParameterizedTest
+  @CsvSource({"9, 7, true", "7, 7, false", "9, -1, false"})
+  void sixDayOldRecordFailsIfRetentionEndsBeforeItIsDue(
+      int dueDay, int retentionDays, boolean fails) {
+    long dayMs = Duration.ofDays(1).toMillis();
+    Header[] headers = parse("deliver-at=" + dueDay * dayMs);
+
+    assertThat(
+            DeliveryHeaders.termsOf(
+                    ENABLED, null, headers, 0, Math.max(-1, retentionDays * dayMs), 6 * dayMs)
+                .problem())
+        .matches(fails ? ".*retention.ms.*" : "");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a=1 expires-at=1 __dlq.errors.cause=expired b=2, a=1 b=2",
+    "deliver-at=x deliver-after-ms=1 __dlq.errors.cause=invalid-header expires-at=9, expires-at=9",
+    "expires-at=9 __dlq.errors.cause=rejected, expires-at=9"
+  })
+  void disabledTimesAreRemovedWithTheirFailure(String headers, String kept) {
+    assertThat(DeliveryHeaders.withoutEarlierFailure(parse(headers))).containsExactly(parse(kept));
+  }
+
   @Test
   void relativeDelayRequiresTimestamp() {
     Header[] headers = {new RecordHeader("deliver-after-ms", new byte[] {'5'})};
@@ -95,11 +119,13 @@ class DeliveryHeadersTest {
   }
 
   private static DeliveryTerms terms(ShareGroupConfig config, String key, String headers) {
-    Header[] parsed =
-        Arrays.stream(headers.split(" (?!\\d)"))
-            .map(each -> each.split("=", 2))
-            .map(each -> new RecordHeader(each[0], each[1].getBytes(UTF_8)))
-            .toArray(Header[]::new);
-    return DeliveryHeaders.termsOf(config, UTF_8.encode(key), parsed, 1_000, 60_000, 1_000);
+    return DeliveryHeaders.termsOf(config, UTF_8.encode(key), parse(headers), 1_000, 60_000, 1_000);
+  }
+
+  private static Header[] parse(String headers) {
+    return Arrays.stream(headers.split(" (?!\\d)"))
+        .map(each -> each.split("=", 2))
+        .map(each -> new RecordHeader(each[0], each[1].getBytes(UTF_8)))
+        .toArray(Header[]::new);
   }
 }

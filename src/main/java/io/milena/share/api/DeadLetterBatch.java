@@ -1,5 +1,6 @@
 package io.milena.share.api;
 
+import io.milena.share.DeliveryHeaders;
 import io.milena.share.FailureCause;
 import io.milena.share.ShareDeadLetter;
 import io.milena.storage.batch.BatchLayout;
@@ -70,8 +71,7 @@ final class DeadLetterBatch {
     }
     Header[] headers =
         Stream.concat(
-                Stream.of(original.headers())
-                    .filter(header -> !header.key().startsWith(ShareDeadLetter.HEADER_PREFIX)),
+                DeliveryHeaders.withoutEarlierFailure(original.headers()).stream(),
                 context.stream())
             .toArray(Header[]::new);
     if (letters.isEmpty() && mayCompress) {
