@@ -5,11 +5,15 @@ import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.BatchReader;
 import io.milena.storage.batch.BatchWriter;
 import io.milena.storage.batch.LogRecord;
+import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -20,6 +24,9 @@ import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
  * That method holds all retained records in memory, whereas this class holds one key at a time.
  */
 final class BatchFilter {
+
+  /** This level has a window of 8 MiB. Higher ones need hundreds of MB outside the heap. */
+  private static final Compression STRONG_ZSTD = Compression.zstd().level(19).build();
 
   /**
    * How to treat one batch.
@@ -58,20 +65,42 @@ final class BatchFilter {
     } else if (retained.cardinality() == batch.countOrNull() && !setsHorizon) {
       batch.writeTo(out);
     } else {
-      // The batch can grow if its producer compressed it better than the default level does.
       int bytesMax =
           Math.clamp(
               2L * batch.sizeInBytes(), 4 * RecordLimits.RECORD_BYTES_MAX, Integer.MAX_VALUE);
       out.write(
-          BatchWriter.rewrite(
+          rewrite(
               batch,
-              retained::get,
-              Compression.of(batch.compressionType()).build(),
-              batch.timestampType() == TimestampType.LOG_APPEND_TIME
-                  ? batch.maxTimestamp()
-                  : RecordBatch.NO_TIMESTAMP,
+              retained,
               setsHorizon ? OptionalLong.of(deleteHorizonMs) : batch.deleteHorizonMs(),
               bytesMax));
+    }
+  }
+
+  /**
+   * Returns a batch with the records at some indexes. It can grow if its producer compressed it
+   * better than the default level does, in which case zstd is tried again at a high level.
+   *
+   * @throws RecordTooLargeException if it still exceeds the limit. Keeping the original instead
+   *     would restore deleted keys once their tombstones expire.
+   */
+  static ByteBuffer rewrite(
+      RecordBatch batch, BitSet retained, OptionalLong deleteHorizonMs, int bytesMax) {
+    long appendTimeMs =
+        batch.timestampType() == TimestampType.LOG_APPEND_TIME
+            ? batch.maxTimestamp()
+            : RecordBatch.NO_TIMESTAMP;
+    Function<Compression, ByteBuffer> writer =
+        compression ->
+            BatchWriter.rewrite(
+                batch, retained::get, compression, appendTimeMs, deleteHorizonMs, bytesMax);
+    try {
+      return writer.apply(Compression.of(batch.compressionType()).build());
+    } catch (RecordTooLargeException tooLarge) {
+      if (batch.compressionType() != CompressionType.ZSTD) {
+        throw tooLarge;
+      }
+      return writer.apply(STRONG_ZSTD);
     }
   }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.Seeds;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
@@ -19,6 +21,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -49,6 +52,25 @@ class BatchFilterTest {
         assertThat(batch.buffer()).as("seed %d", Seeds.single()).isEqualTo(expected.buffer());
       }
     }
+  }
+
+  @Test
+  void batchThatNeedsALargeWindowIsRewrittenWithinTheLimit() {
+    byte[] noise = new byte[900_000];
+    new Random(1).nextBytes(noise);
+    SimpleRecord[] records = new SimpleRecord[5];
+    Arrays.fill(records, new SimpleRecord(Arrays.copyOf(noise, 3_900_000)));
+    RecordBatch batch =
+        MemoryRecords.withRecords(Compression.zstd().level(19).build(), records).firstBatch();
+    BitSet retained = new BitSet();
+    retained.set(1, records.length);
+
+    ByteBuffer result =
+        BatchFilter.rewrite(batch, retained, OptionalLong.empty(), 2 * batch.sizeInBytes());
+
+    assertThat(MemoryRecords.readableRecords(result).records())
+        .hasSize(records.length - 1)
+        .allMatch(each -> each.offset() > 0 && each.value().equals(records[0].value()));
   }
 
   private MemoryRecords randomBatch(CompressionType compression) {
