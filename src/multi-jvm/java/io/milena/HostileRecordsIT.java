@@ -24,9 +24,11 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -148,6 +150,19 @@ class HostileRecordsIT {
                 "POST /records:resend",
                 "{'topic':'dlq.huge','to':'origin','records':[{'partition':0,'offset':0}]}"))
         .contains(TOO_LARGE);
+  }
+
+  @Test
+  void storedBatchThatFillsTheResponseMemoryIsReportedAsOversized() throws Exception {
+    byte[] noise = new byte[9_000_000];
+    new Random(1).nextBytes(noise);
+    create("noise", Map.of("max.message.bytes", "10000000"));
+    produce(List.of(job("noise", noise)));
+    declare("noise", Map.of());
+
+    assertThat(call("GET /records?topic=noise", "")).contains(TOO_LARGE);
+    assertThat(call("GET /stream?topics=noise&from=earliest&follow=false", "")).contains(TOO_LARGE);
+    assertThat(call("POST /jobs:take?group=noise&topic=noise", "")).contains(TOO_LARGE);
   }
 
   @Test
@@ -308,9 +323,14 @@ class HostileRecordsIT {
       }
       Await.until(
           () ->
-              call("GET /records?topic=escaped&limit=1", "")
-                  .contains("too many records are waiting"),
-          "the limit");
+              http.sendAsync(
+                      request("GET /stream?topics=escaped&from=19&follow=false", ""),
+                      HttpResponse.BodyHandlers.discarding())
+                  .thenApply(_ -> false)
+                  .completeOnTimeout(true, 3, TimeUnit.SECONDS)
+                  .get(),
+          "a stream that waits for memory");
+      assertThat(json(call("GET /records?topic=escaped&limit=1", "")).path("records")).hasSize(1);
       assertThat(call("GET /stream?topics=huge&from=1&follow=false", "")).contains("small");
     } finally {
       for (Socket each : stalled) {

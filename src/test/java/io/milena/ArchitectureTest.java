@@ -17,6 +17,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.milena.storage.batch.BatchReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Checks the compiled classes against the dependency and purity rules of docs/architecture.md. */
 @AnalyzeClasses(packages = "io.milena", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -171,6 +173,15 @@ class ArchitectureTest {
                               .equals("org.apache.kafka.common.record.internal")
                           && call.getName().matches("iterator|streamingIterator|records|filterTo")))
           .because("only BatchReader limits the memory for a record");
+
+  @ArchTest
+  static final ArchRule httpReadersCountTheirOwnDecompressors =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.milena.http..", "io.milena.share.http..")
+          .should()
+          .callMethod(BatchReader.class, "open", RecordBatch.class)
+          .because("appends would wait for the shared decompressors while a response is rendered");
 
   @ArchTest
   static final ArchRule pureCoresUseNoFilesOrSockets =

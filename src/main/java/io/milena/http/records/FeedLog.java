@@ -6,6 +6,7 @@ import io.milena.http.PartitionOffsets;
 import io.milena.http.stream.Cursor;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
+import io.milena.http.transport.ResponseMemory;
 import io.milena.metadata.image.TopicImage;
 import io.milena.storage.batch.OversizedRecordException;
 import java.io.IOException;
@@ -72,7 +73,8 @@ public record FeedLog(
   @Override
   public Read read(long from, long to, long bytesMax, Predicate<Record> reader) {
     Semaphore arrivals = new Semaphore(0);
-    Cursor cursor = new Cursor(feed, from, committedOnly, arrivals::release);
+    Cursor cursor =
+        new Cursor(feed, from, committedOnly, ResponseMemory.Budget.REQUESTS, arrivals::release);
     long bytes = 0;
     try {
       for (int regions = 1; fill(cursor, to, arrivals); regions++) {

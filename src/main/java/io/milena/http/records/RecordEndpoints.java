@@ -265,7 +265,7 @@ public final class RecordEndpoints {
 
     /** Tests a record, and removes the fields that it has from {@code absent}. */
     private boolean accepts(Record record, Decoding decoding, List<FieldCondition> absent) {
-      try (var _ = Rendering.admit(record.sizeInBytes(), decoding.usesSchemas())) {
+      try (var _ = Rendering.reserve(record.sizeInBytes(), decoding.usesSchemas())) {
         DecodedRecord shown = decoding.show(record);
         try {
           absent.removeIf(shown::matches);
@@ -277,7 +277,7 @@ public final class RecordEndpoints {
     }
 
     private byte[] write(FeedLog log, Record record, Decoding decoding) {
-      try (var _ = Rendering.admit(record.sizeInBytes(), decoding.usesSchemas())) {
+      try (var _ = Rendering.reserve(record.sizeInBytes(), decoding.usesSchemas())) {
         return write(log.feed().partition(), decoding.show(record), log.transaction().get());
       }
     }

@@ -37,7 +37,7 @@ public final class Cursor {
   private volatile boolean fetching;
   private volatile Feed.@Nullable Chunk arrived;
   private @Nullable Iterator<? extends RecordBatch> batches;
-  private final ResponseMemory memory = new ResponseMemory();
+  private final ResponseMemory memory;
   private @Nullable BatchReader records;
   private long batchEnd;
   private @Nullable String transaction;
@@ -57,13 +57,16 @@ public final class Cursor {
    *
    * @param next the first offset to read
    * @param committedOnly whether to skip aborted records and stop at the last stable offset
+   * @param budget the budget in which the open batch counts
    * @param arrival runs on any thread when a remote fetch completes and {@link #fill} should be
    *     called again
    */
-  public Cursor(Feed feed, long next, boolean committedOnly, Runnable arrival) {
+  public Cursor(
+      Feed feed, long next, boolean committedOnly, ResponseMemory.Budget budget, Runnable arrival) {
     this.feed = feed;
     this.next = next;
     this.committedOnly = committedOnly;
+    this.memory = new ResponseMemory(budget);
     this.arrival = arrival;
   }
 
@@ -200,6 +203,7 @@ public final class Cursor {
     if (reader == null) {
       return null;
     }
+    requireRoomFor(reader.sizeBytes());
     next = reader.offset() + 1;
     return reader.read();
   }
@@ -216,7 +220,7 @@ public final class Cursor {
     if (reader == null) {
       return false;
     }
-    try (var _ = Rendering.admit(reader.sizeBytes(), usesSchemas)) {
+    try (var _ = Rendering.admit(memory, reader.sizeBytes(), usesSchemas)) {
       next = reader.offset() + 1;
       action.accept(reader.read());
       return true;
@@ -259,12 +263,16 @@ public final class Cursor {
   private void open(RecordBatch batch) {
     batch.ensureValid();
     long heldBytes = Math.max(READ_BYTES, batch.sizeInBytes()) + BatchReader.bufferBytes(batch);
-    if (!ResponseMemory.hasRoomFor(heldBytes)) {
+    requireRoomFor(heldBytes);
+    memory.resize(heldBytes);
+    records = BatchReader.openReserved(batch);
+  }
+
+  private void requireRoomFor(long sizeBytes) {
+    if (!memory.hasRoomFor(sizeBytes)) {
       close();
       throw HttpFailure.noResponseMemory();
     }
-    memory.resize(heldBytes);
-    records = BatchReader.openReserved(batch);
   }
 
   private boolean isWanted(RecordBatch batch) {

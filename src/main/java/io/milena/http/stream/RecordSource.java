@@ -57,6 +57,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
   private static final Object COMMIT_TIMER = "commit";
   private static final Duration MEMORY_WAIT = Duration.ofMillis(200);
   private static final Object MEMORY_TIMER = "memory";
+  private static final Duration RELEASE_CHECK = Duration.ofSeconds(1);
+  private static final Object RELEASE_TIMER = "release";
 
   private final StreamContext context;
   private final StreamPlan plan;
@@ -98,7 +100,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         long end,
         Queue<PartitionReader> ready,
         Runnable wake) {
-      this.cursor = new Cursor(feed, first, committedOnly, this);
+      this.cursor = new Cursor(feed, first, committedOnly, ResponseMemory.Budget.STREAMS, this);
       this.end = end;
       this.first = first;
       this.ready = ready;
@@ -153,7 +155,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private long left = plan.limit().orElse(Long.MAX_VALUE);
 
     /** The text in the encoder. */
-    private final ResponseMemory encoded = new ResponseMemory();
+    private final ResponseMemory encoded = new ResponseMemory(ResponseMemory.Budget.STREAMS);
 
     private long rejectedBytes;
     private boolean sentSinceTick;
@@ -269,6 +271,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         woken();
         return;
       }
+      if (key.equals(RELEASE_TIMER)) {
+        releaseIfBackpressured();
+        return;
+      }
       if (shared != null && key.equals(COMMIT_TIMER)) {
         shared.tick();
         return;
@@ -278,6 +284,21 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         push(out, keepAlive);
       }
       sentSinceTick = false;
+    }
+
+    /** Frees the open batch for other streams. It is read again when the client continues. */
+    private void releaseIfBackpressured() {
+      if (current != null && !isAvailable(out) && ResponseMemory.Budget.STREAMS.isShort()) {
+        current.cursor.close();
+        putBack();
+      }
+      scheduleRelease();
+    }
+
+    private void scheduleRelease() {
+      if (current != null && !isTimerActive(RELEASE_TIMER)) {
+        scheduleOnce(RELEASE_TIMER, RELEASE_CHECK);
+      }
     }
 
     private void topicsChanged() {
@@ -427,12 +448,13 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         failStage(failure);
         return;
       }
+      scheduleRelease();
       if (encoder.sizeBytes() > 0) {
         sentSinceTick = true;
         if (shared != null) {
           shared.sending(positions());
         }
-        socket.holdUntilSent(encoder.sizeBytes());
+        socket.holdUntilSent(ResponseMemory.Budget.STREAMS, encoder.sizeBytes());
         encoded.resize(0);
         push(out, encoder.take());
       }

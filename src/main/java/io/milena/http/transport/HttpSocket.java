@@ -370,8 +370,8 @@ public final class HttpSocket {
   }
 
   /** Counts records that are about to be sent as {@link ResponseMemory} until they have been. */
-  public void holdUntilSent(int sizeBytes) {
-    unsent.add(sizeBytes);
+  public void holdUntilSent(ResponseMemory.Budget budget, int sizeBytes) {
+    unsent.add(budget, sizeBytes);
   }
 
   /** Returns whether disconnects must be detected. */

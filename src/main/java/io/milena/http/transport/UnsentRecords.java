@@ -8,33 +8,35 @@ import java.util.ArrayDeque;
  */
 final class UnsentRecords {
 
-  private final ResponseMemory memory = new ResponseMemory();
-  private final ArrayDeque<Integer> sizes = new ArrayDeque<>(0);
+  private record Buffer(int sizeBytes, ResponseMemory memory) {}
+
+  private final ArrayDeque<Buffer> buffers = new ArrayDeque<>(0);
   private long sentOfFirst;
   private boolean isClosed;
 
-  synchronized void add(int sizeBytes) {
+  synchronized void add(ResponseMemory.Budget budget, int sizeBytes) {
     if (!isClosed) {
-      sizes.add(sizeBytes);
+      ResponseMemory memory = new ResponseMemory(budget);
+      buffers.add(new Buffer(sizeBytes, memory));
       memory.add(sizeBytes);
     }
   }
 
   synchronized void onSent(long bytes) {
     sentOfFirst += bytes;
-    while (!sizes.isEmpty() && sentOfFirst >= sizes.element()) {
-      int size = sizes.remove();
-      sentOfFirst -= size;
-      memory.add(-size);
+    while (!buffers.isEmpty() && sentOfFirst >= buffers.element().sizeBytes()) {
+      Buffer sent = buffers.remove();
+      sentOfFirst -= sent.sizeBytes();
+      sent.memory().resize(0);
     }
-    if (sizes.isEmpty()) {
+    if (buffers.isEmpty()) {
       sentOfFirst = 0;
     }
   }
 
   synchronized void close() {
     isClosed = true;
-    sizes.clear();
-    memory.resize(0);
+    buffers.forEach(each -> each.memory().resize(0));
+    buffers.clear();
   }
 }

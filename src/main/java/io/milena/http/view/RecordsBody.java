@@ -5,7 +5,9 @@ import akka.http.javadsl.model.HttpMethods;
 import akka.http.javadsl.model.HttpResponse;
 import akka.util.ByteString;
 import akka.util.ByteStringBuilder;
+import io.milena.common.WorkingMemory;
 import io.milena.http.Exchange;
+import io.milena.http.HttpFailure;
 import io.milena.http.transport.ResponseMemory;
 import java.util.List;
 
@@ -21,7 +23,7 @@ public final class RecordsBody {
   private static final ByteString COMMA = ByteString.fromString(",");
 
   private final Exchange exchange;
-  private final ResponseMemory memory = new ResponseMemory();
+  private final ResponseMemory memory = new ResponseMemory(ResponseMemory.Budget.REQUESTS);
 
   public RecordsBody(Exchange exchange) {
     this.exchange = exchange;
@@ -34,6 +36,28 @@ public final class RecordsBody {
     if (exchange.responded().isDone()) {
       clear();
     }
+  }
+
+  /**
+   * Like {@link #hold}, for bytes that the request can still do without.
+   *
+   * @throws HttpFailure 503 if memory is short
+   */
+  public void reserve(long sizeBytes) {
+    if (sizeBytes > 0 && !memory.hasRoomFor(sizeBytes)) {
+      throw HttpFailure.noResponseMemory();
+    }
+    hold(sizeBytes);
+  }
+
+  /** Stops counting some of the bytes that were held. */
+  public void release(long sizeBytes) {
+    hold(-sizeBytes);
+  }
+
+  /** Calls {@link Rendering#admit} for a record of this body. */
+  public WorkingMemory.Reservation admit(int sizeBytes, boolean usesSchemas) {
+    return Rendering.admit(memory, sizeBytes, usesSchemas);
   }
 
   /** Stops counting everything that was held. */
@@ -52,7 +76,7 @@ public final class RecordsBody {
     }
     ByteString body = parts.append(ByteString.fromString(after)).result();
     if (!exchange.request().method().equals(HttpMethods.HEAD)) {
-      exchange.socket().holdUntilSent(body.size());
+      exchange.socket().holdUntilSent(ResponseMemory.Budget.REQUESTS, body.size());
     }
     return HttpResponse.create()
         .withEntity(type, body.size() <= COPIED_BYTES_MAX ? body.compact() : body);

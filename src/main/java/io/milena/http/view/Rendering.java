@@ -20,18 +20,24 @@ public final class Rendering {
    * Waits for the memory to read, filter and convert one record. The caller adds the text to its
    * {@link ResponseMemory} before it closes the reservation.
    *
+   * @param share the memory that the caller already holds
    * @param sizeBytes the decompressed size of the record
    * @param usesSchemas whether it may be decoded with a schema
    * @throws HttpFailure 503 if too much text is waiting for clients
    */
-  public static WorkingMemory.Reservation admit(int sizeBytes, boolean usesSchemas) {
-    WorkingMemory.Reservation reservation =
-        MEMORY.reserve(
-            BYTES_PER_BYTE * sizeBytes + (usesSchemas ? Codec.workingBytes(sizeBytes) : 0));
-    if (!ResponseMemory.hasRoomFor(sizeBytes)) {
+  public static WorkingMemory.Reservation admit(
+      ResponseMemory share, int sizeBytes, boolean usesSchemas) {
+    WorkingMemory.Reservation reservation = reserve(sizeBytes, usesSchemas);
+    if (!share.hasRoomFor(sizeBytes)) {
       reservation.close();
       throw HttpFailure.noResponseMemory();
     }
     return reservation;
+  }
+
+  /** Like {@link #admit}, for a caller that has already checked that the text has room. */
+  public static WorkingMemory.Reservation reserve(int sizeBytes, boolean usesSchemas) {
+    return MEMORY.reserve(
+        BYTES_PER_BYTE * sizeBytes + (usesSchemas ? Codec.workingBytes(sizeBytes) : 0));
   }
 }

@@ -5,7 +5,6 @@ import io.milena.http.HttpFailure;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordJson;
 import io.milena.http.view.RecordsBody;
-import io.milena.http.view.Rendering;
 import io.milena.share.AcquiredRange;
 import io.milena.share.relay.GroupTopic;
 import io.milena.share.relay.TakeResult;
@@ -71,10 +70,13 @@ final class DeliveryJson {
     ArrayDeque<AcquiredRange> ranges = new ArrayDeque<>(locked.ranges());
     for (RecordBatch batch : locked.records().batches()) {
       batch.ensureValid();
-      try (BatchReader records = BatchReader.open(batch)) {
+      // Appends need the shared memory for decompressors, so it must not be held during a wait.
+      long bufferBytes = BatchReader.bufferBytes(batch);
+      body.reserve(bufferBytes);
+      try (BatchReader records = BatchReader.openReserved(batch)) {
         while (!ranges.isEmpty() && records.advanceTo(ranges.element().firstOffset())) {
           AcquiredRange range = ranges.element();
-          try (var _ = Rendering.admit(records.sizeBytes(), format.decoding().usesSchemas())) {
+          try (var _ = body.admit(records.sizeBytes(), format.decoding().usesSchemas())) {
             if (!add(locked, records.read(), range.deliveryCount(), lockMs)) {
               return false;
             }
@@ -83,6 +85,8 @@ final class DeliveryJson {
             ranges.remove();
           }
         }
+      } finally {
+        body.release(bufferBytes);
       }
     }
     return true;

@@ -4,6 +4,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.stream.Cursor;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
+import io.milena.http.transport.ResponseMemory;
 import io.milena.storage.batch.LogRecord;
 import io.milena.storage.batch.OversizedRecordException;
 import java.io.IOException;
@@ -118,7 +119,7 @@ final class ReplyReader {
       cursor = null;
     }
     if (cursor == null && feed != null && feed.topicId().equals(partition.topicId())) {
-      cursor = new Cursor(feed, nextOffset, true, waker);
+      cursor = new Cursor(feed, nextOffset, true, ResponseMemory.Budget.REQUESTS, waker);
       feed.watch(waker);
     }
     return cursor;

@@ -4,7 +4,6 @@ import io.milena.broker.Stages;
 import io.milena.http.Client;
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
-import io.milena.http.transport.ResponseMemory;
 import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.AcquireLimits;
@@ -126,10 +125,7 @@ final class TakeRound {
   private TakeResult hold(TakeResult result) {
     long sizeBytes =
         result.partitions().stream().mapToLong(each -> each.records().sizeInBytes()).sum();
-    if (sizeBytes > 0 && !ResponseMemory.hasRoomFor(sizeBytes)) {
-      throw HttpFailure.noResponseMemory();
-    }
-    body.hold(sizeBytes);
+    body.reserve(sizeBytes);
     return result;
   }
 

@@ -3,6 +3,7 @@ package io.milena.http.rest.consumer;
 import io.milena.http.HttpFailure;
 import io.milena.http.stream.Cursor;
 import io.milena.http.stream.Feed;
+import io.milena.http.transport.ResponseMemory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -88,7 +89,7 @@ final class ConsumerPoll<T> {
     long sizeBytes;
 
     Collected(Feed feed, long first) {
-      this.cursor = new Cursor(feed, first, true, waker);
+      this.cursor = new Cursor(feed, first, true, ResponseMemory.Budget.REQUESTS, waker);
       this.first = first;
       this.next = first;
     }
