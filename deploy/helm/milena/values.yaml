@@ -37,6 +37,8 @@ security:
   enabled: true
   # The Secret with the files that `milena certs init --export DIR` writes. The chart never generates secrets.
   existingSecret: ""
+  # The step of a rotation to the CA in existingSecret: trust, switch, retire or finish (docs/operations/rotate-credentials.md).
+  rotation: ""
 
 rack:
   # The label of the pod whose value becomes broker.rack. Kubernetes 1.35 and later copy this label from the machine.

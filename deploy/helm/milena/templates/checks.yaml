@@ -25,6 +25,15 @@
   {{- fail (printf "scaleDownTo is %d, but replicas is %d. If it remains from an earlier scale-down, set scaleDownTo=0" $scaleDownTo $replicas) }}
 {{- end }}
 
+{{- with .Values.security.rotation }}
+  {{- if not $.Values.security.enabled }}
+    {{- fail "security.rotation has no effect without security.enabled. Remove it" }}
+  {{- end }}
+  {{- if and (has . (list "trust" "switch")) $.Values.sql.enabled (not $.Values.sql.existingSecret) }}
+    {{- fail "The SQL server cannot use the administrator's credentials while security.rotation replaces them. Set sql.existingSecret to a Secret whose client.properties has another user and trusts both CAs" }}
+  {{- end }}
+{{- end }}
+
 {{- $external := .Values.external }}
 {{- if $external.enabled }}
   {{- if not .Values.security.enabled }}

@@ -17,7 +17,7 @@
   "milena.http" "0.0.0.0:8080"
   "milena.secure" .Values.security.enabled
   "milena.cluster.join" (eq $contacts 1 | ternary "none" (join "," $join)) }}
-{{- range concat (keys $managed) (list "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory") }}
+{{- range concat (keys $managed) (list "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory" "milena.cluster.ca-rotation") }}
 {{- if hasKey $config . }}
 {{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}
 {{- end }}
@@ -29,6 +29,9 @@
 {{- $hosts = concat $hosts (list $external.bootstrapHost (get $config "milena.certificate-hosts" | include "milena.text")) }}
 {{- $_ := set $managed "milena.certificate-hosts" (compact $hosts | join ",") }}
 {{- $_ := set $managed "milena.cluster.ca-directory" "/etc/milena/ca" }}
+{{- with .Values.security.rotation }}
+{{- $_ := set $managed "milena.cluster.ca-rotation" . }}
+{{- end }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap

@@ -18,6 +18,9 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.placement.LeaderBalance;
 import io.milena.node.caching.WarmUp;
+import io.milena.node.certificates.CaRotation;
+import io.milena.node.certificates.ClientProperties;
+import io.milena.node.certificates.RotationState.Step;
 import io.milena.node.disks.RegistrationFile;
 import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.joining.ClusterSystem;
@@ -154,8 +157,23 @@ final class ClusterMembership {
           clusterAddress(cluster),
           incarnation.directories().mayHaveLostRecords(),
           incarnation.directories().hasLostDirectory(),
-          new RegistrationFile(incarnation.data().root(), incarnation.directories()));
+          new RegistrationFile(incarnation.data().root(), incarnation.directories()),
+          CaRotation.of(config.dataDirectory()).state());
       registration.addUsers(() -> InitialUsers.of(config));
+    }
+  }
+
+  /** Completes the part of a CA rotation's step that needs the metadata quorum. */
+  void completeRotationStep(Services services) {
+    CaRotation rotation = CaRotation.of(config.dataDirectory());
+    // Every node repeats this, because the old key can undo it until the last one has retired it.
+    if (rotation.isAt(Step.SWITCH, Step.RETIRE, Step.FINISH)) {
+      services.registration().revokeCredentials(ClientProperties.password(config.dataDirectory()));
+    }
+    if (rotation.isAt(Step.FINISH)) {
+      rotation.end();
+    } else if (rotation.state().isPresent()) {
+      rotation.followNodes(services.metadata(), incarnation.threads().io());
     }
   }
 

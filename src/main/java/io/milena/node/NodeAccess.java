@@ -10,7 +10,11 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.settings.AccessControl;
+import io.milena.node.certificates.CaRotation;
+import io.milena.node.certificates.ClientProperties;
 import io.milena.node.certificates.NodeCertificates;
+import io.milena.node.certificates.RotationState.Step;
+import io.milena.node.certificates.SecuredCredentials;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;
@@ -21,11 +25,14 @@ import io.milena.security.AclAuthorizer;
 import io.milena.security.Authorizer;
 import io.milena.security.ClusterSecret;
 import io.milena.security.PluginAuthorizer;
+import io.milena.security.TokenSecret;
 import io.milena.security.quota.QuotaManager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Endpoint;
 
 /**
@@ -49,6 +56,7 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
    * Creates the components, which then follow the users, ACLs and quotas in the metadata.
    *
    * @param values the node's effective static configuration
+   * @param isRegistered whether the node has registered, so that its metadata is current
    */
   static NodeAccess of(
       NodeConfig config,
@@ -56,6 +64,7 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
       Authorizer authorizer,
       ClusterSecret secret,
       MetadataService metadata,
+      BooleanSupplier isRegistered,
       Clock clock) {
     TokenHandlers.Settings tokens =
         AuthorizerSettings.tokens(
@@ -64,6 +73,14 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
                 ? new NodeCertificates(config.dataDirectory())
                     .derive(secret.derive("delegation tokens"))
                 : "");
+    Optional<String> adminPassword = Optional.empty();
+    if (protectsNewKey(config)) {
+      tokens =
+          new TokenHandlers.Settings(
+              new TokenSecret(""), tokens.lifetimeMsMax(), tokens.expiryMs());
+      adminPassword = Optional.of(ClientProperties.password(config.dataDirectory()));
+    }
+    Credentials stored = new ClusterCredentials(metadata, tokens.secret(), clock);
     QuotaManager quotas = NodeSettings.quotas(values);
     metadata.subscribe(quotas);
     if (authorizer instanceof AclAuthorizer acls) {
@@ -71,8 +88,16 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
     }
     return new NodeAccess(
         new AccessControl(authorizer, secret, config.security().ofNodes(), quotas),
-        new ClusterCredentials(metadata, tokens.secret(), clock),
+        config.isSecured() ? new SecuredCredentials(stored, isRegistered, adminPassword) : stored,
         tokens);
+  }
+
+  /**
+   * Returns whether the node has a new CA key while the metadata may contain changes by someone who
+   * has the old one. The node then disables tokens, because a join token yields the new key.
+   */
+  private static boolean protectsNewKey(NodeConfig config) {
+    return CaRotation.of(config.dataDirectory()).isAt(Step.SWITCH, Step.RETIRE);
   }
 
   /** Starts a custom authorizer, and waits until it is ready. */
@@ -97,7 +122,7 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
    */
   List<PrivateApi> joinApis(NodeConfig config, MetadataService metadata, Clock clock, Executor io) {
     String secret = config.cluster().secret().isPresent() ? "" : guard.secret().text();
-    PrivateApi info = new ClusterInfoApi(metadata, secret);
+    PrivateApi info = new ClusterInfoApi(metadata, protectsNewKey(config) ? "" : secret);
     if (!config.isSecured()) {
       return List.of(info);
     }

@@ -70,6 +70,7 @@ final class NodeStarter {
   private final Clock clock;
   private final ClusterMembership membership;
   private final ShutdownStack stack = new ShutdownStack();
+  private final AtomicBoolean registered = new AtomicBoolean();
   private final AtomicBoolean ready = new AtomicBoolean();
 
   private NodeStarter(Incarnation incarnation) {
@@ -180,6 +181,8 @@ final class NodeStarter {
         incarnation.clusterIdentity().clusterId().toString(), nodeId, kafka.settings());
     server.accept();
     membership.register(cluster, services.registration(), discovery, kafka);
+    membership.completeRotationStep(services);
+    registered.set(true);
 
     BrokerMetrics metrics = brokerMetrics(services, server);
     RequestAuthenticator users = config.http().port() >= 0 || jmx.hasPort() ? users(access) : null;
@@ -219,6 +222,7 @@ final class NodeStarter {
             identity.staticConfig(), config.listeners(), incarnation.plugins(), clock),
         incarnation.clusterIdentity().secret(),
         metadata,
+        registered::get,
         clock);
   }
 

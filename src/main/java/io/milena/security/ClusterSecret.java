@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The shared secret with which the nodes of a cluster authenticate each other. A node presents a
@@ -27,9 +28,15 @@ public final class ClusterSecret {
   private static final String ALGORITHM = "HmacSHA256";
   private static final int NAME_BYTES = 16;
 
+  /** Separates the original secret from its replacement in the {@link #text}. */
+  public static final String REPLACEMENT = "\nreplacement=";
+
+  private final String original;
+  private final String key;
   private final String text;
   private final Uuid clusterId;
   private final byte[] proof;
+  private final byte[] otherProof;
   private final String systemName;
 
   /**
@@ -38,11 +45,33 @@ public final class ClusterSecret {
    * @param text the stored or configured secret
    */
   public ClusterSecret(String text, Uuid clusterId) {
+    this(text, clusterId, null);
+  }
+
+  private ClusterSecret(String text, Uuid clusterId, @Nullable ClusterSecret other) {
+    String[] parts = text.split(REPLACEMENT, 2);
+    this.original = parts[0];
+    this.key = parts[parts.length - 1];
     this.text = text;
     this.clusterId = clusterId;
-    this.proof = derived("proof", clusterId);
+    this.proof = derived(key, "proof");
+    this.otherProof = other == null ? proof : other.proof;
     this.systemName =
-        "milena-" + encoded(ByteBuffer.wrap(derived("actor system", clusterId), 0, NAME_BYTES));
+        "milena-" + encoded(ByteBuffer.wrap(derived(original, "actor system"), 0, NAME_BYTES));
+  }
+
+  /**
+   * Returns the secret that replaces this one. It keeps the {@link #systemName}, because actor
+   * systems with different names cannot form a cluster. In a secured cluster, that name grants
+   * nothing without a node's certificate.
+   */
+  public ClusterSecret replacedBy(String replacement) {
+    return new ClusterSecret(original + REPLACEMENT + replacement, clusterId);
+  }
+
+  /** Returns a copy that also accepts the proof of another secret. */
+  public ClusterSecret alsoAccepting(ClusterSecret other) {
+    return new ClusterSecret(text, clusterId, other);
   }
 
   /** Generates the text of a new, cryptographically random secret. */
@@ -69,7 +98,7 @@ public final class ClusterSecret {
   public boolean isProvedBy(ByteBuffer view) {
     byte[] bytes = new byte[Math.min(PROOF_BYTES, view.remaining())];
     view.get(bytes);
-    return MessageDigest.isEqual(proof, bytes);
+    return MessageDigest.isEqual(proof, bytes) || MessageDigest.isEqual(otherProof, bytes);
   }
 
   /**
@@ -90,13 +119,13 @@ public final class ClusterSecret {
 
   /** Derives a secret for the given purpose, which only the nodes of this cluster can compute. */
   public String derive(String purpose) {
-    return encoded(ByteBuffer.wrap(derived(purpose, clusterId)));
+    return encoded(ByteBuffer.wrap(derived(key, purpose)));
   }
 
-  private byte[] derived(String purpose, Uuid clusterId) {
+  private byte[] derived(String secret, String purpose) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(new SecretKeySpec(text.getBytes(StandardCharsets.UTF_8), ALGORITHM));
+      mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), ALGORITHM));
       return mac.doFinal((purpose + " of " + clusterId).getBytes(StandardCharsets.UTF_8));
     } catch (GeneralSecurityException impossible) {
       throw new IllegalStateException("Every JDK must support " + ALGORITHM, impossible);

@@ -89,6 +89,13 @@ public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
       return CompletableFuture.supplyAsync(
           () -> joinHandler.apply(ClusterInfo.of(metadata.image())), files);
     }
+    if (!tokens.isEnabled()) {
+      logRejection(context);
+      return CompletableFuture.completedStage(
+          JoinResponse.rejected(
+              "join tokens are disabled during a CA rotation: give this node the new CA with"
+                  + " milena.cluster.ca-directory, or finish the rotation first"));
+    }
     DelegationToken known = metadata.image().security().delegationTokens().get(id);
     if (known == null
         || !known.owner().equals(JoinToken.OWNER)

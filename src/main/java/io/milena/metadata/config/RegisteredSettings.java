@@ -24,11 +24,15 @@ public final class RegisteredSettings {
   /** The class that validates requests to alter configurations (KIP-133). */
   public static final String ALTER_CONFIG_POLICY = "alter.config.policy.class.name";
 
+  /** The step that the node has reached in replacing the cluster's CA, and the new CA's ID. */
+  public static final String CA_ROTATION = "milena.cluster.ca-rotation";
+
   static final String LOG_DIRS = "log.dirs";
 
   private static final List<String> NAMES =
       List.of(
           LOG_DIRS,
+          CA_ROTATION,
           CordonedDirs.CONFIG,
           CREATE_TOPIC_POLICY,
           ALTER_CONFIG_POLICY,

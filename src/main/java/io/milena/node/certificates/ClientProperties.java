@@ -25,6 +25,10 @@ public final class ClientProperties {
   private static final Pattern DEFAULT_TRUST_STORE =
       Pattern.compile("(?m)^ssl\\.truststore\\.location=(/[^\\\\\r\n]*/security/trusted\\.pem)$");
 
+  /** Matches the login setting, including its continuation lines. */
+  private static final Pattern LOGIN =
+      Pattern.compile("(?m)^sasl\\.jaas\\.config\\b(.*\\\\\\R)*.*");
+
   private ClientProperties() {}
 
   /**
@@ -44,6 +48,19 @@ public final class ClientProperties {
     write(file, password(dataDirectory), "ssl.truststore.location=" + trustStore(dataDirectory));
   }
 
+  /** Sets the login to the password that the current CA yields, and keeps the other settings. */
+  static void resetLogin(Path dataDirectory) throws IOException {
+    Path file = dataDirectory.resolve(ImplicitClientSettings.FILE_NAME);
+    String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    AtomicFileWriter.writeSecret(
+        file, LOGIN.matcher(text).replaceAll(login(password(dataDirectory))));
+  }
+
+  private static String login(String password) {
+    return "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=\"%s\" password=\"%s\";"
+        .formatted(SecuredDefaults.ADMINISTRATOR, password);
+  }
+
   /** Writes a file that contains the CA certificate itself, so that it works on any machine. */
   static void writePortable(Path directory, CertificateAuthority authority) throws IOException {
     write(
@@ -60,11 +77,11 @@ public final class ClientProperties {
         # The administrator's credentials: keep this file private. bin/milena finds it in a data directory; otherwise pass it with --command-config.
         security.protocol=SASL_SSL
         sasl.mechanism=SCRAM-SHA-512
-        sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="%s" password="%s";
+        %s
         ssl.truststore.type=PEM
         %s
         """
-            .formatted(SecuredDefaults.ADMINISTRATOR, password, trustStore));
+            .formatted(login(password), trustStore));
   }
 
   /**

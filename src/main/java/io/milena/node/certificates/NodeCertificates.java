@@ -17,6 +17,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.TreeSet;
+import javax.security.auth.x500.X500Principal;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -42,6 +44,8 @@ import org.apache.kafka.common.Uuid;
  * DIR/security/trusted.pem   the CA certificates that clients must trust; not secret
  * DIR/security/advertised    the node's advertised hosts, one per line
  * </pre>
+ *
+ * <p>During a {@link CaRotation}, {@code ca.pem} also contains the other CA, in second place.
  */
 public final class NodeCertificates {
 
@@ -99,7 +103,7 @@ public final class NodeCertificates {
   }
 
   /** Loads the CA in a directory that has the files {@code ca.pem} and {@code ca.key}. */
-  private static CertificateAuthority authorityIn(Path directory) throws IOException {
+  static CertificateAuthority authorityIn(Path directory) throws IOException {
     return authority(
         Files.readString(directory.resolve(AUTHORITY))
             + Files.readString(directory.resolve(AUTHORITY_KEY)),
@@ -141,18 +145,68 @@ public final class NodeCertificates {
   }
 
   /**
-   * Copies the CA from a directory, unless this node has it already.
+   * Stores a CA, unless this node has it already.
    *
    * @return false if this node has a different CA, which is left unchanged
    */
-  boolean importAuthority(Path source) throws IOException {
-    CertificateAuthority given = authorityIn(source);
+  boolean importAuthority(CertificateAuthority given) throws IOException {
     if (hasAuthority()) {
       // The keys are compared, because nodes renew the CA's certificate.
       return authority().certificate().getPublicKey().equals(given.certificate().getPublicKey());
     }
     begin(given, Pem.of(List.of(given.certificate())));
     return true;
+  }
+
+  /** Trusts a second CA for connections between nodes, and from clients on this machine. */
+  void addAuthority(X509Certificate other) throws IOException {
+    writeAuthorities(authority().certificate(), List.of(other));
+    trust(List.of(other));
+  }
+
+  /**
+   * Makes a trusted CA the one that issues certificates, and deletes those of the previous CA. If
+   * this method is interrupted, it must be repeated before the files are used.
+   */
+  void switchAuthority(CertificateAuthority next) throws IOException {
+    List<X509Certificate> previous =
+        withoutKeysOf(List.of(next.certificate()), certificates(AUTHORITY));
+    writeAuthorities(next.certificate(), previous);
+    AtomicFileWriter.writeSecret(file(AUTHORITY_KEY), Pem.of(next.key()));
+    for (String name : List.of(NODE, SecuredDefaults.LISTENER)) {
+      if (Files.exists(file(name))) {
+        X500Principal issuer = certificates(name).getFirst().getIssuerX500Principal();
+        if (previous.stream().anyMatch(old -> old.getSubjectX500Principal().equals(issuer))) {
+          Files.delete(file(name));
+        }
+      }
+    }
+  }
+
+  /** Stops trusting the second CA. The CAs that the operator has added remain trusted. */
+  void removeOtherAuthorities() throws IOException {
+    AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), trustedWithoutOtherAuthorities());
+    writeAuthorities(authority().certificate(), List.of());
+  }
+
+  private String trustedWithoutOtherAuthorities() throws IOException {
+    return Pem.of(withoutKeysOf(otherAuthorities(), certificates(SecuredDefaults.TRUSTED)));
+  }
+
+  private List<X509Certificate> otherAuthorities() throws IOException {
+    return certificates(AUTHORITY).stream().skip(1).toList();
+  }
+
+  private void writeAuthorities(X509Certificate own, List<X509Certificate> others)
+      throws IOException {
+    AtomicFileWriter.write(file(AUTHORITY), Pem.of(List.of(own)) + Pem.of(others));
+  }
+
+  /** Compares the keys, because a CA that was renewed has several certificates. */
+  private static List<X509Certificate> withoutKeysOf(
+      List<X509Certificate> excluded, List<X509Certificate> all) {
+    List<PublicKey> keys = excluded.stream().map(X509Certificate::getPublicKey).toList();
+    return all.stream().filter(each -> !keys.contains(each.getPublicKey())).toList();
   }
 
   /** Stores the CA that a node of the cluster sent in its join response. */
@@ -180,7 +234,7 @@ public final class NodeCertificates {
       return new JoinResponse(
           "",
           Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)),
-          Files.readString(file(SecuredDefaults.TRUSTED)),
+          trustedWithoutOtherAuthorities(),
           cluster);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
@@ -247,7 +301,7 @@ public final class NodeCertificates {
     trusted.remove(old.certificate());
     trusted.add(renewed.certificate());
     AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), Pem.of(trusted));
-    AtomicFileWriter.write(file(AUTHORITY), Pem.of(List.of(renewed.certificate())));
+    writeAuthorities(renewed.certificate(), otherAuthorities());
     return renewed;
   }
 

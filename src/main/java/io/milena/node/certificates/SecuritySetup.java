@@ -1,15 +1,19 @@
 package io.milena.node.certificates;
 
+import io.milena.node.certificates.RotationState.Step;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
+import io.milena.security.CertificateAuthority;
+import io.milena.security.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +27,84 @@ public final class SecuritySetup {
   private static final Duration EXPIRY_WARNING = Duration.ofDays(30);
 
   private SecuritySetup() {}
+
+  /**
+   * Takes the step in {@code milena.cluster.ca-rotation}, or cancels a rotation if there is none.
+   *
+   * @param hasJoined whether the data directory already belongs to a cluster
+   * @throws StartupException if the step is rejected
+   */
+  public static void rotate(NodeConfig config, boolean hasJoined) {
+    CaRotation rotation = CaRotation.of(config.dataDirectory());
+    try {
+      if (config.akka().hasPath(ClusterSettings.CA_ROTATION)) {
+        rotation.take(rotationStep(config), givenAuthority(config), hasJoined);
+        if (rotation.state().isPresent()) {
+          issueCertificates(config);
+          config.security().load();
+        }
+        if (rotation.isAt(Step.SWITCH)) {
+          ClientProperties.resetLogin(config.dataDirectory());
+        }
+      } else if (rotation.cancel()) {
+        issueCertificates(config);
+        config.security().load();
+      }
+    } catch (IOException failure) {
+      throw unusable(failure);
+    }
+  }
+
+  private static Step rotationStep(NodeConfig config) {
+    String setting = ClusterSettings.CA_ROTATION;
+    if (!config.isSecured() || !config.akka().hasPath(ClusterSettings.CA_DIRECTORY)) {
+      throw StartupException.wrongConfiguration(
+          setting + " requires --secure, and the new CA in " + ClusterSettings.CA_DIRECTORY);
+    }
+    String value = config.akka().getString(setting);
+    return Step.parse(value)
+        .orElseThrow(() ->
+            StartupException.wrongConfiguration(
+                "%s is '%s': it must be one of %s"
+                    .formatted(setting, value, List.of(Step.values()))));
+  }
+
+  /**
+   * Returns the cluster secret for this node's step of a CA rotation, or the stored one if no
+   * rotation is in progress.
+   */
+  public static ClusterSecret rotatedSecret(NodeConfig config, ClusterSecret stored) {
+    Optional<RotationState> state = CaRotation.of(config.dataDirectory()).state();
+    if (state.isEmpty()) {
+      return stored;
+    }
+    if (config.cluster().secret().isPresent()) {
+      LOG.warn(
+          "The CA rotation does not replace the cluster secret, because {} sets it. It grants no"
+              + " access without a certificate from the cluster's CA",
+          ClusterSettings.SECRET);
+      return stored;
+    }
+    ClusterSecret next =
+        stored.replacedBy(NodeCertificates.derive(givenAuthority(config), "cluster secret"));
+    return switch (state.get().step()) {
+      case TRUST -> stored.alsoAccepting(next);
+      case SWITCH -> next.alsoAccepting(stored);
+      case RETIRE, FINISH -> next;
+    };
+  }
+
+  private static CertificateAuthority givenAuthority(NodeConfig config) {
+    Path source = Path.of(config.akka().getString(ClusterSettings.CA_DIRECTORY));
+    try {
+      return NodeCertificates.authorityIn(source);
+    } catch (IOException failure) {
+      throw StartupException.wrongConfiguration(
+          "the CA in %s (%s) cannot be imported (%s): create one with 'bin/milena certs init --export DIR'"
+              .formatted(source, ClusterSettings.CA_DIRECTORY, failure),
+          failure);
+    }
+  }
 
   /**
    * Copies the CA of {@code milena.cluster.ca-directory} into the data directory, and issues the
@@ -43,11 +125,14 @@ public final class SecuritySetup {
     }
     Path source = Path.of(config.akka().getString(setting));
     try {
-      if (!new NodeCertificates(config.dataDirectory()).importAuthority(source)) {
+      NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+      if (!new CaRotation(certificates).isAt(Step.TRUST)
+          && !certificates.importAuthority(givenAuthority(config))) {
         String remedy =
             hasJoined
-                ? "The CA of a cluster cannot be replaced: provide the original CA, or remove the"
-                    + " setting"
+                ? "Either provide the original CA, or begin to replace it with "
+                    + ClusterSettings.CA_ROTATION
+                    + "=trust"
                 : "The node has not joined a cluster yet: to use the new CA, empty the data"
                     + " directory "
                     + config.dataDirectory();
@@ -57,10 +142,7 @@ public final class SecuritySetup {
                     source, setting, SecuredDefaults.directory(config.dataDirectory()), remedy));
       }
     } catch (IOException failure) {
-      throw StartupException.wrongConfiguration(
-          "the CA in %s (%s) cannot be imported (%s): create one with 'bin/milena certs init --export DIR'"
-              .formatted(source, setting, failure),
-          failure);
+      throw unusable(failure);
     }
     issueCertificates(config);
     return true;

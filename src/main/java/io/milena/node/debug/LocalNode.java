@@ -9,6 +9,7 @@ import io.milena.network.transport.TlsContext;
 import io.milena.node.Banner;
 import io.milena.node.settings.ShareableSettings;
 import io.milena.node.settings.StartOptions;
+import io.milena.security.ClusterSecret;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -93,7 +94,8 @@ final class LocalNode {
   /** Adds the secrets in the node's settings and data directory. */
   void addSecretsTo(Redactor redactor) {
     settings.ifPresent(known -> known.hidden().forEach(redactor::add));
-    redactor.add(read(data.path().resolve("metadata/cluster.secret")));
+    String secrets = read(data.path().resolve("metadata/cluster.secret"));
+    Stream.of(secrets.split(ClusterSecret.REPLACEMENT, 2)).forEach(redactor::add);
     read(data.path().resolve(ImplicitClientSettings.FILE_NAME))
         .lines()
         .filter(line -> line.startsWith(SaslConfigs.SASL_JAAS_CONFIG))

@@ -3,6 +3,8 @@ package io.milena.node.joining;
 import io.milena.cluster.ClusterInfo;
 import io.milena.cluster.KnownNodes;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
+import io.milena.node.certificates.CaRotation;
+import io.milena.node.certificates.RotationState.Step;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.ClusterSettings;
@@ -76,6 +78,7 @@ public record ClusterIdentity(
    */
   public static ClusterIdentity of(NodeConfig config, DataDirectory data) {
     Optional<LogDirectory.Meta> owner = verifiedOwner(config, data);
+    SecuritySetup.rotate(config, owner.isPresent());
     boolean hasAuthority = SecuritySetup.importAuthority(config, owner.isPresent());
     if (owner.isPresent()) {
       ClusterIdentity known = ofOwner(config, data, copied(config, data, owner.get()));
@@ -316,8 +319,14 @@ public record ClusterIdentity(
   private static ClusterSecret ownedSecret(NodeConfig config, DataDirectory data, Uuid clusterId) {
     try {
       Optional<String> stored = SecretFile.read(data.metadata());
-      return new ClusterSecret(
-          config.cluster().secret().or(() -> stored).orElseGet(clusterId::toString), clusterId);
+      String text = config.cluster().secret().or(() -> stored).orElseGet(clusterId::toString);
+      ClusterSecret secret =
+          SecuritySetup.rotatedSecret(config, new ClusterSecret(text, clusterId));
+      if (!secret.text().equals(text) && CaRotation.of(data.root()).isAt(Step.RETIRE)) {
+        forgetIdentity(data);
+        SecretFile.write(data.metadata(), secret.text());
+      }
+      return secret;
     } catch (IOException failure) {
       throw unusable(data.metadata(), failure);
     }

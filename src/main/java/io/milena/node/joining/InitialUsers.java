@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
-import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
@@ -55,22 +54,22 @@ public final class InitialUsers {
     }
     List<ScramChange> users = new ArrayList<>();
     new TreeMap<>(passwords)
-        .forEach((name, password) -> {
-          for (ScramMechanism mechanism :
-              List.of(ScramMechanism.SCRAM_SHA_256, ScramMechanism.SCRAM_SHA_512)) {
-            users.add(
-                new ScramChange(
-                    name.toString(),
-                    mechanism,
-                    Optional.of(ScramPasswords.credential(mechanism, password.toString()))));
-          }
-        });
+        .forEach((name, password) -> users.addAll(user(name.toString(), password.toString())));
     for (ScramChange formatted : FormattedUsers.read(config.dataDirectory())) {
       if (!passwords.containsKey(formatted.user())) {
         users.add(formatted);
       }
     }
     return users;
+  }
+
+  /** Returns the changes that set a user's password for both SCRAM mechanisms. */
+  static List<ScramChange> user(String name, String password) {
+    return ScramPasswords.MECHANISMS.stream()
+        .map(mechanism ->
+            new ScramChange(
+                name, mechanism, Optional.of(ScramPasswords.credential(mechanism, password))))
+        .toList();
   }
 
   /**

@@ -14,10 +14,13 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.raft.RaftStatus;
+import io.milena.node.certificates.RotationState;
 import io.milena.node.disks.RegistrationFile;
 import io.milena.node.disks.StartingFile;
+import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -96,6 +99,7 @@ public final class Registration {
    *     flushed
    * @param hasLostDirectory whether a log directory was replaced or removed
    * @param history stores the history of registrations
+   * @param rotation its state in a rotation of the CA, if one is in progress
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
    */
@@ -104,7 +108,10 @@ public final class Registration {
       NodeImage.ClusterAddress clusterAddress,
       boolean mayHaveLostRecords,
       boolean hasLostDirectory,
-      RegistrationFile history) {
+      RegistrationFile history,
+      Optional<RotationState> rotation) {
+    Map<String, String> settings = new HashMap<>(staticConfig);
+    settings.put(RegisteredSettings.CA_ROTATION, rotation.map(RotationState::text).orElse(""));
     MetadataCommand.RegisterNode command =
         new MetadataCommand.RegisterNode(
             self.nodeId(),
@@ -119,7 +126,7 @@ public final class Registration {
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
             ClusterFeatures.ofThisRelease(),
             Runtime.getRuntime().maxMemory(),
-            RegisteredSettings.select(staticConfig),
+            RegisteredSettings.select(settings),
             history.beginAttempt(self.incarnation()),
             hasLostDirectory);
     if (clusterIdentity.copyOf().isPresent()) {
@@ -174,12 +181,32 @@ public final class Registration {
     }
     List<ScramChange> first = users.get();
     if (!first.isEmpty()) {
-      submitUntilDecided(new MetadataCommand.AlterScramCredentials(first))
-          .results()
-          .forEach(result ->
-              throwIfRejected(
-                  result.error(), result.message(), "create user " + result.key() + " for"));
+      setUsers(first);
     }
+  }
+
+  /**
+   * Replaces the administrator's password, and deletes all delegation tokens and join tokens.
+   *
+   * @throws StartupException see {@link #register}
+   */
+  public void revokeCredentials(String adminPassword) {
+    setUsers(InitialUsers.user(SecuredDefaults.ADMINISTRATOR, adminPassword));
+    for (String id : metadata.image().security().delegationTokens().keySet()) {
+      MetadataReply.Done reply =
+          submitUntilDecided(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()));
+      if (reply.error() != Errors.DELEGATION_TOKEN_NOT_FOUND) {
+        throwIfRejected(reply.error(), reply.message(), "delete token " + id + " for");
+      }
+    }
+  }
+
+  private void setUsers(List<ScramChange> users) {
+    submitUntilDecided(new MetadataCommand.AlterScramCredentials(users))
+        .results()
+        .forEach(result ->
+            throwIfRejected(
+                result.error(), result.message(), "create user " + result.key() + " for"));
   }
 
   /**

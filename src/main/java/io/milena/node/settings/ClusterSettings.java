@@ -55,6 +55,9 @@ public record ClusterSettings(
   /** The setting for the CA with which a new node bootstraps or joins a secured cluster. */
   public static final String CA_DIRECTORY = "milena.cluster.ca-directory";
 
+  /** The setting with the step of a rotation to the CA in {@link #CA_DIRECTORY}. */
+  public static final String CA_ROTATION = "milena.cluster.ca-rotation";
+
   /**
    * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
    */

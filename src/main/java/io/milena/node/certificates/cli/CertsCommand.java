@@ -5,6 +5,7 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
+import io.milena.node.certificates.CaRotation;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
@@ -75,6 +76,20 @@ public final class CertsCommand implements Callable<Integer> {
       throw Failures.failed("read the certificates", failure);
     }
     output.either(table, report);
+    nodes.certificates().forEach(this::printRotation);
     return ExitCode.OK;
+  }
+
+  private void printRotation(NodeCertificates node) {
+    CaRotation rotation = new CaRotation(node);
+    rotation
+        .state()
+        .ifPresent(state ->
+            output.note(
+                "%s is at step '%s' of a CA rotation: %s"
+                    .formatted(
+                        node.file(""),
+                        state.step(),
+                        rotation.obstacle().orElse("ready for the next step"))));
   }
 }
