@@ -313,22 +313,33 @@ public final class Connection {
    * Returns the cluster's CA certificate, taken from the verified chain that the broker presents.
    */
   X509Certificate caCertificate() {
-    Map<String, String> given = userProperties();
-    if (!isEncrypted(protocol(given))) {
+    if (!usesTls()) {
       throw CliException.usage(
           "the cluster at %s is not secured (start --secure), so nodes join it without a token"
               .formatted(bootstrap()));
     }
     InetSocketAddress address = parse(bootstrap().split(",")[0].strip());
-    try (Socket connected = new Socket()) {
-      connected.connect(address, timeoutMs());
-      connected.setSoTimeout(timeoutMs());
-      return ServerCertificateChain.of(
-              TlsContext.ofClient(given)
-                  .connect(connected, address.getHostString(), address.getPort()))
-          .getLast();
+    try {
+      return certificates(address, timeoutMs()).getLast();
     } catch (IOException | ConfigException failure) {
       throw Failures.failed("retrieve the certificate of " + address, failure);
+    }
+  }
+
+  /** Returns whether the client settings enable TLS. */
+  public boolean usesTls() {
+    return isEncrypted(protocol(userProperties()));
+  }
+
+  /** Returns the verified certificate chain of a TLS listener. */
+  public List<X509Certificate> certificates(InetSocketAddress address, int timeoutMs)
+      throws IOException {
+    TlsContext tls = TlsContext.ofClient(userProperties());
+    try (Socket connected = new Socket()) {
+      connected.connect(address, timeoutMs);
+      connected.setSoTimeout(timeoutMs);
+      return ServerCertificateChain.of(
+          tls.connect(connected, address.getHostString(), address.getPort()));
     }
   }
 

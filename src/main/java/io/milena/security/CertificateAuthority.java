@@ -22,6 +22,9 @@ import javax.security.auth.x500.X500Principal;
  */
 public record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
 
+  /** The common name in the certificates that nodes issue for themselves. */
+  public static final String NODE_NAME = "Milena node";
+
   /**
    * A private key with its certificate chain.
    *

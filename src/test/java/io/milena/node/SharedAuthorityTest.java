@@ -6,16 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.ClientAccess;
 import io.milena.broker.nodes.JoinApi;
 import io.milena.broker.nodes.JoinResponse;
+import io.milena.cli.Commands;
 import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.NodeCertificates;
+import io.milena.security.CertificateAuthority;
 import io.milena.security.JoinToken;
+import io.milena.security.Pem;
 import io.milena.testing.process.FreePorts;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,10 +88,36 @@ class SharedAuthorityTest {
     assertThat(certificates.certificates("listener.pem").getFirst().getSubjectAlternativeNames())
         .contains(List.of(2, "balancer.example"), List.of(2, "other.example"));
 
+    clusterCommandNamesTheNodeWithoutTheOperatorsCertificate(certificates);
+
     nodes.removeLast().close();
     NodeCertificates.exportNewAuthority(directory.resolve("another"), Instant.now());
     assertThatThrownBy(() -> start("b", addresses.getLast(), join, "another"))
         .hasMessageContainingAll("differs from this node's CA", "provide the original CA");
+  }
+
+  private void clusterCommandNamesTheNodeWithoutTheOperatorsCertificate(NodeCertificates first)
+      throws IOException {
+    String[] command = {
+      "cluster",
+      "--bootstrap=" + nodes.getFirst().bootstrap(),
+      "--command-config=" + directory.resolve("a/client.properties"),
+      "--timeout=60s"
+    };
+    assertThat(Commands.run(ExitCode.OK, command)).doesNotContain("certs use");
+
+    Duration day = Duration.ofDays(1);
+    CertificateAuthority company = CertificateAuthority.create("Company", Instant.now(), day);
+    CertificateAuthority.Identity own =
+        company.issue("a", List.of("127.0.0.1"), Instant.now(), day);
+    first.trust(List.of(company.certificate()));
+    first.installListenerCertificate(Pem.of(own.key()), Pem.of(own.chain()));
+
+    Await.await("the certificate has been reloaded")
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(() ->
+            assertThat(Commands.run(ExitCode.OK, command))
+                .contains("nodes [%d] present".formatted(nodes.getLast().node().nodeId())));
   }
 
   @Test

@@ -97,6 +97,7 @@ public final class ClusterCommand implements Callable<Integer> {
                 "%s: node %d (see 'bin/milena cluster rebalance --status')".formatted(mode, node)));
         quarantine.lines().forEach(output::line);
       }
+      CertificateReport.warning(connection, view.running()).ifPresent(output::warning);
       return view.leaderless().isPresent() ? ExitCode.UNREACHABLE : ExitCode.OK;
     }
   }

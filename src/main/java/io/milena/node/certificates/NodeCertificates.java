@@ -56,8 +56,6 @@ public final class NodeCertificates {
   private static final Duration CA_VALIDITY = Duration.ofDays(10 * 365);
   private static final Duration VALIDITY = Duration.ofDays(365);
 
-  private static final String SUBJECT = "Milena node";
-
   private final Path directory;
 
   /** Accesses the certificates of a data directory, which need not exist yet. */
@@ -261,7 +259,7 @@ public final class NodeCertificates {
       Set<String> wanted =
           hosts.isEmpty() ? hosts(certificates(isThere ? name : NODE).getFirst()) : hosts;
       if (!isThere || isReplaced(certificates(name).getFirst(), authority, wanted, isEarly, now)) {
-        Identity issued = authority.issue(SUBJECT, wanted, now, VALIDITY);
+        Identity issued = authority.issue(CertificateAuthority.NODE_NAME, wanted, now, VALIDITY);
         AtomicFileWriter.writeSecret(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
         created.add(name);
       }
