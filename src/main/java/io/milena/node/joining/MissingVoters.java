@@ -1,6 +1,8 @@
 package io.milena.node.joining;
 
+import io.milena.cluster.ClusterInfo;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
+import io.milena.node.disks.StartingFile.Awaits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +14,21 @@ import java.util.function.Predicate;
 final class MissingVoters {
 
   private MissingVoters() {}
+
+  /**
+   * Returns whether the operator may have to start other nodes. If all of them are listening, the
+   * startup is merely slow.
+   */
+  static Awaits awaits(
+      List<ClusterInfo.Member> known, int self, Predicate<ClusterAddress> isInUse) {
+    List<ClusterAddress> others =
+        known.stream()
+            .filter(node -> node.nodeId() != self)
+            .map(ClusterInfo.Member::address)
+            .toList();
+    boolean areKnown = !others.isEmpty() && !others.contains(ClusterAddress.UNKNOWN);
+    return areKnown && others.stream().allMatch(isInUse) ? Awaits.ITSELF : Awaits.OTHERS;
+  }
 
   /**
    * Returns a human-readable description.
@@ -40,7 +57,7 @@ final class MissingVoters {
     int majority = voters.size() / 2 + 1;
     int needed = majority - (voters.size() - missing.size());
     return missing.isEmpty() || needed <= 0
-        ? "the metadata quorum has no reachable leader yet"
+        ? "a majority of the voters is listening, but no leader has responded to this node yet"
         : "the metadata quorum needs %d more of %s. Start them too; 'bin/milena start --nodes N --data DIR' starts all nodes of one machine at once. If nodes have moved, specify their Kafka listeners with --join HOST:PORT,..."
             .formatted(needed, String.join(", ", missing));
   }

@@ -281,19 +281,28 @@ public final class Registration {
                         + " this node has; see the log of this node");
               } else if (isAlone) {
                 report(StartingFile.Awaits.ITSELF, "reading and writing the metadata");
-              } else if (status == null) {
+              } else if (metadata.image().balance().isDecommissioning(self.nodeId())
+                  && !metadata.image().hasReplicasOn(self.nodeId())) {
                 report(
-                    StartingFile.Awaits.OTHERS,
-                    "waiting for other nodes: this node is too busy to list them");
+                    awaits(),
+                    "this node was decommissioned according to its own metadata, and is waiting for"
+                        + " the metadata quorum to confirm that");
+              } else if (status == null) {
+                report(awaits(), "waiting for other nodes: this node is too busy to list them");
               } else {
                 report(
-                    StartingFile.Awaits.OTHERS,
+                    awaits(),
                     "waiting for other nodes: "
                         + MissingVoters.describe(
                             voters, self.nodeId(), member::address, DuplicateNodeCheck::isInUse));
               }
               return null;
             });
+  }
+
+  private StartingFile.Awaits awaits() {
+    return MissingVoters.awaits(
+        clusterIdentity.known(), self.nodeId(), DuplicateNodeCheck::isInUse);
   }
 
   private void report(StartingFile.Awaits awaits, String description) {
