@@ -2,6 +2,7 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
+import io.milena.node.settings.HostPort;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -95,6 +96,9 @@ record ClusterLayout(
       options.addAll(List.of("--join", peers(number)));
     }
     start.http().ifPresent(http -> options.addAll(List.of("--http", addToPort(http, number - 1))));
+    start
+        .cluster()
+        .ifPresent(first -> options.addAll(List.of("--cluster", addToPort(first, number - 1))));
     options.addAll(start.nodeArguments());
     return options;
   }
@@ -125,6 +129,11 @@ record ClusterLayout(
     start
         .http()
         .ifPresent(http -> lines.add("milena.http = \"" + addToPort(http, number - 1) + "\""));
+    if (start.cluster().isPresent()) {
+      HostPort own = HostPort.parse("--cluster", addToPort(start.cluster().get(), number - 1));
+      lines.add("milena.cluster.host = \"" + own.host() + "\"");
+      lines.add("milena.cluster.port = " + own.port());
+    }
     if (start.http().orElse("auto").equals("auto")) {
       lines.add("milena.http-port.first-port = " + (FIRST_HTTP_PORT + number - 1));
     }

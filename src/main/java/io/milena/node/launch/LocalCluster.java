@@ -163,7 +163,7 @@ final class LocalCluster {
         "Milena cluster of %d nodes is ready after %d ms\n"
             .formatted(start.nodes(), Progress.since(startNanos).toMillis()));
     for (Banner node : nodes) {
-      String http = node.httpUrl().map(url -> "  HTTP " + url.replaceFirst(".*//", "")).orElse("");
+      String http = node.httpUrl().map(url -> "  HTTP " + url).orElse("");
       text.append(
           "  node %d  Kafka %s%s  pid %d\n"
               .formatted(node.nodeId(), node.kafkaAddresses().getFirst(), http, node.pid()));

@@ -52,9 +52,12 @@ record StartArguments(
             nodeArguments.addAll(List.of(StartOption.SETTING.flag(), "milena.secure=true"));
         case CONFIG ->
             nodeArguments.addAll(List.of(flag, Path.of(value).toAbsolutePath().toString()));
-        case CLUSTER, JOIN, SETTING -> nodeArguments.addAll(List.of(flag, value));
+        case JOIN, SETTING -> nodeArguments.addAll(List.of(flag, value));
         default -> {}
       }
+    }
+    if (values.containsKey(StartOption.CLUSTER) && !values.containsKey(StartOption.NODES)) {
+      nodeArguments.addAll(List.of(StartOption.CLUSTER.flag(), values.get(StartOption.CLUSTER)));
     }
     StartArguments start = new StartArguments(values, isDebug, List.copyOf(nodeArguments));
     if (start.nodes() > 0) {
@@ -70,6 +73,10 @@ record StartArguments(
 
   Optional<String> kafka() {
     return Optional.ofNullable(values.get(StartOption.KAFKA));
+  }
+
+  Optional<String> cluster() {
+    return Optional.ofNullable(values.get(StartOption.CLUSTER));
   }
 
   Optional<String> http() {
@@ -164,12 +171,9 @@ record StartArguments(
   }
 
   private void checkClusterOptions() {
-    for (StartOption option : List.of(StartOption.JOIN, StartOption.CLUSTER)) {
-      if (values.containsKey(option)) {
-        throw usage(
-            option.flag()
-                + " cannot be combined with --nodes, which connects the local nodes automatically");
-      }
+    if (values.containsKey(StartOption.JOIN)) {
+      throw usage(
+          "--join cannot be combined with --nodes, which connects the local nodes automatically");
     }
     String kafka = kafka().orElse("");
     if (kafka.endsWith(":0")) {

@@ -42,7 +42,8 @@ public enum StartOption {
   CLUSTER(
       "--cluster",
       "HOST:PORT",
-      "Address for inter-node traffic. Default: the Kafka port plus 10000."),
+      "Address for inter-node traffic. Default: the Kafka port plus 10000. With --nodes, the"
+          + " address of the first node."),
   SETTING("-o", "KEY=VALUE", "A setting, by its Kafka name. Overrides all files. Repeatable."),
   CONFIG(
       "--config",
