@@ -67,7 +67,9 @@ final class BundleCommand implements Callable<Integer> {
   @Option(
       names = "--file",
       paramLabel = "FILE",
-      description = "The file to create. Default: milena-bundle-TIME.zip.")
+      description =
+          "The file to create. Default: milena-bundle-TIME.zip in the current directory, or in the"
+              + " temporary directory if that is read-only.")
   private @Nullable Path file;
 
   @Mixin private Connection connection = new Connection();
@@ -94,12 +96,13 @@ final class BundleCommand implements Callable<Integer> {
     Path target =
         file != null
             ? file
-            : Path.of(
-                "milena-bundle-"
-                    + DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss")
-                        .withZone(ZoneOffset.UTC)
-                        .format(Instant.now())
-                    + ".zip");
+            : defaultDirectory()
+                .resolve(
+                    "milena-bundle-"
+                        + DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss")
+                            .withZone(ZoneOffset.UTC)
+                            .format(Instant.now())
+                        + ".zip");
     List<String> missing = write(target, nodes, isBootstrapGiven || local.isPresent());
     if (output.isJson()) {
       ObjectNode result = Output.object().put("file", target.toString());
@@ -110,6 +113,11 @@ final class BundleCommand implements Callable<Integer> {
       output.line("wrote " + target + "; review it before you share it");
     }
     return ExitCode.OK;
+  }
+
+  /** In a container, the current directory is often read-only. */
+  private static Path defaultDirectory() {
+    return Path.of(Files.isWritable(Path.of(".")) ? "" : System.getProperty("java.io.tmpdir"));
   }
 
   /** Writes the bundle, and returns the parts that could not be collected. */
