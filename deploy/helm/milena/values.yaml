@@ -28,6 +28,7 @@ resources:
   limits: {memory: 4Gi}
 
 storage:
+  # To change this later, see "Enlarge the volumes" in docs/operations/kubernetes.md.
   size: 20Gi
   # The default is the default StorageClass.
   className: ""
@@ -93,6 +94,8 @@ priorityClassName: ""
 
 # These values apply only to the pods of the nodes.
 affinity: {}
+# Leaves a pod pending rather than running two nodes on one machine. Recommended in production.
+requireSeparateMachines: false
 # By default, the nodes are spread over machines and zones where possible.
 topologySpreadConstraints: []
 podLabels: {}

@@ -64,6 +64,13 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* Converts a quantity to bytes, because Kubernetes stores 1024Gi as 1Ti. */}}
+{{- define "milena.bytes" -}}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 }}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (trimSuffix $unit (toString .)) (get $units $unit) | printf "%.0f" }}
+{{- end }}
+
 {{/* The claim of the volume "data". The argument is a `storage` value. */}}
 {{- define "milena.claim" -}}
 - metadata:

@@ -7,6 +7,20 @@
 {{- $selector := include "milena.selector" (list . "node") | fromYaml }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
   {{- $labels := dig "spec" "selector" "matchLabels" dict . }}
+  {{- $set := . }}
+  {{- range $component, $values := dict "node" $.Values "connect" $.Values.connect "sql" $.Values.sql }}
+    {{- $isKept := or (eq $component "node") $values.enabled }}
+    {{- if and $isKept (deepEqual $labels (include "milena.selector" (list $ $component) | fromYaml)) }}
+      {{- $claim := (first $set.spec.volumeClaimTemplates).spec }}
+      {{- $size := $claim.resources.requests.storage }}
+      {{- if ne (include "milena.bytes" $size) (include "milena.bytes" $values.storage.size) }}
+        {{- fail (printf "Kubernetes cannot change the volume size of the StatefulSet %s from %v to %v. Volumes cannot shrink. To enlarge them, raise spec.resources.requests.storage of each PersistentVolumeClaim data-%[1]s-N, run 'kubectl -n %[4]s delete statefulset %[1]s --cascade=orphan', which keeps the pods running, and repeat this upgrade without other changes" $set.metadata.name $size $values.storage.size $.Release.Namespace) }}
+      {{- end }}
+      {{- if ne ($claim.storageClassName | default "") ($values.storage.className | default "") }}
+        {{- fail (printf "Kubernetes cannot change the StorageClass of the StatefulSet %s. Set its storage.className to %q" $set.metadata.name ($claim.storageClassName | default "")) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
   {{- if deepEqual $labels $selector }}
     {{- if ne .metadata.name $name }}
       {{- fail (printf "fullnameOverride cannot be changed after the installation, because renaming the StatefulSet %s to %s would replace the cluster with an empty one. Set fullnameOverride=%[1]s" .metadata.name $name) }}

@@ -26,7 +26,14 @@ spec:
     spec:
       {{- include "milena.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: {{ add .Values.safeToStopWaitSeconds 120 }}
-      affinity: {{ toJson .Values.affinity }}
+      {{- $affinity := deepCopy (.Values.affinity | default dict) }}
+      {{- if .Values.requireSeparateMachines }}
+      {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "milena.selector" $nodes | fromYaml)) }}
+      {{- $terms := append (dig "podAntiAffinity" $required list $affinity) $term }}
+      {{- $affinity = mergeOverwrite $affinity (dict "podAntiAffinity" (dict $required $terms)) }}
+      {{- end }}
+      affinity: {{ toJson $affinity }}
       topologySpreadConstraints:
         {{- with .Values.topologySpreadConstraints }}
         {{- toYaml . | nindent 8 }}

@@ -284,6 +284,20 @@ class HelmChartIT {
   }
 
   @Test
+  void upgradeExplainsHowToEnlargeVolumes() throws Exception {
+    createNamespace("enlarge");
+    helm(0, "enlarge", SECURED + ",storage.size=1024Gi,sql.enabled=true");
+    helm(0, "enlarge", "--reuse-values --set requireSeparateMachines=true");
+
+    for (String value : List.of("storage.size", "sql.storage.size")) {
+      assertThat(helm(1, "enlarge", "--reuse-values --set " + value + "=2Ti"))
+          .contains("--cascade=orphan");
+    }
+    assertThat(helm(1, "enlarge", "--reuse-values --set storage.className=fast"))
+        .contains("cannot change the StorageClass");
+  }
+
+  @Test
   void upgradeCannotRenameTheNodes() throws Exception {
     createNamespace("rename");
     helm(0, "rename", SECURED + ",fullnameOverride=m-kafka,sql.enabled=true");
