@@ -9,6 +9,7 @@ import io.milena.storage.SegmentSnapshot.Gap;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.scrub.LogScrub;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.util.Collection;
@@ -344,13 +345,15 @@ final class LogCleaner {
         "Compaction of {} is postponed until the missing records at offset {} are repaired",
         handle.partition(),
         gaps.getFirst().firstOffset());
-    synchronized (this) {
-      State state = state(handle);
-      state.awaitsRepair = true;
-      state.resting = null;
-      state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
-    }
+    awaitRepair(handle);
     return true;
+  }
+
+  private synchronized void awaitRepair(ReplicaHandle handle) {
+    State state = state(handle);
+    state.awaitsRepair = true;
+    state.resting = null;
+    state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
   }
 
   /** Checks both ends, because another replica may have lost only a part of the same records. */
@@ -371,6 +374,15 @@ final class LogCleaner {
       return;
     }
     if (outdated[0]) {
+      return;
+    }
+    if (failure instanceof CorruptSegmentException corrupt
+        && due.handle().onCorruptRead(corrupt.offset())) {
+      LOG.warn(
+          "Compaction of {} is postponed until corruption is repaired: {}",
+          due.handle().partition(),
+          corrupt.getMessage());
+      awaitRepair(due.handle());
       return;
     }
     synchronized (this) {
