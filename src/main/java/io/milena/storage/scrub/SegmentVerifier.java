@@ -8,6 +8,7 @@ import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentReader;
+import io.milena.storage.segment.SegmentSummary;
 import io.milena.storage.segment.UncachedFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -43,6 +44,11 @@ final class SegmentVerifier implements Closeable {
   private int resumedAt = -1;
 
   private boolean isOffsetConfirmed = true;
+
+  /** The header checksum and the total size of the batches that {@link #next} has returned. */
+  private long headerChecksum;
+
+  private int verifiedBytes;
 
   private SegmentVerifier(
       SegmentSnapshot log, int index, SegmentReader reader, @Nullable UncachedFile uncached) {
@@ -94,7 +100,7 @@ final class SegmentVerifier implements Closeable {
     if (position >= sizeBytes) {
       if (log.isMissingRecordsAfter(index, nextOffset)) {
         corruption = corruption("offsets up to " + (endOffset - 1) + " are missing", false);
-      } else if (resumedAt < 0 && !reader.hasOriginalHeaders()) {
+      } else if (resumedAt < 0 && (!reader.hasOriginalHeaders() || hasForeignBatches())) {
         String fault = segment.file() + ": its batch headers do not match their checksum";
         corruption =
             new Corruption(
@@ -111,7 +117,20 @@ final class SegmentVerifier implements Closeable {
     isOffsetConfirmed = position != resumedAt;
     position += batch.sizeBytes();
     nextOffset = batch.nextOffset();
+    headerChecksum += SegmentSummary.checksumOf(batch);
+    verifiedBytes += batch.sizeBytes();
     return batch;
+  }
+
+  /** Returns whether a sealed segment consists of valid batches other than those written to it. */
+  private boolean hasForeignBatches() {
+    SegmentSummary written = segment.flushedSummary();
+    return !log.isActive(index)
+        && written != null
+        && verifiedBytes == sizeBytes
+        && written.sizeBytes() == sizeBytes
+        && written.headerChecksum() != SegmentSummary.UNKNOWN
+        && written.headerChecksum() != headerChecksum;
   }
 
   /** Returns the position after the batch that {@link #next} returned last. */
