@@ -7,9 +7,12 @@ import io.milena.storage.compaction.LogCompactor;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentSummary;
+import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -140,10 +143,15 @@ public final class CleanableLog {
     if (!view.verifyInherited(candidate.firstUncleanableOffset(), pace)) {
       return new Result(candidate.firstDirtyOffset(), false, 0, 0);
     }
+    List<TransactionIndex.Entry> aborted = new ArrayList<>();
+    for (Segment segment : view.segments()) {
+      aborted.addAll(segment.abortedTransactions());
+    }
     LogCompactor.Outcome outcome =
         new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)
             .compact(
                 candidate,
+                aborted,
                 producers,
                 purgeLimit,
                 highWatermark,

@@ -417,8 +417,12 @@ final class PublishedView implements LogView {
     List<AbortedTransaction> found = new ArrayList<>();
     for (int i = floor(startOffset); i < segments.length; i++) {
       @Nullable TransactionIndex index = segments[i].transactions();
-      if (index != null && index.collect(startOffset, upperBoundOffset, found)) {
-        break;
+      try {
+        if (index != null && index.collect(startOffset, upperBoundOffset, found)) {
+          break;
+        }
+      } catch (TransactionIndex.CorruptIndexException corrupt) {
+        throw new CorruptSegmentException(segments[i], corrupt);
       }
     }
     found.sort(java.util.Comparator.comparingLong(AbortedTransaction::firstOffset));

@@ -112,6 +112,19 @@ public final class CompactionLog {
     return producers.firstUndecidedOffset().orElse(endOffset());
   }
 
+  /** Reads the transaction indexes of all segments. */
+  public static List<TransactionIndex.Entry> aborted(Path directory) throws IOException {
+    List<TransactionIndex.Entry> entries = new ArrayList<>();
+    for (Path log : logFiles(directory)) {
+      long baseOffset = LogFiles.offsetOf(log.getFileName().toString());
+      Path index = LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX);
+      if (Files.exists(index)) {
+        entries.addAll(TransactionIndex.read(index));
+      }
+    }
+    return entries;
+  }
+
   public static CompactionPlanner.Log describe(
       Path directory, LogConfig config, long lastStableOffset, long checkpoint) throws IOException {
     List<CompactionSource> segments = new ArrayList<>();

@@ -4,14 +4,12 @@ import io.milena.storage.batch.BatchReader;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.batch.LogRecord;
 import io.milena.storage.producer.ProducerStates;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.SegmentBatches;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -114,6 +112,8 @@ public final class LogCompactor {
    * Compacts the cleanable range of a log.
    *
    * @param candidate the log and range that {@link CompactionPlanner} chose
+   * @param aborted the aborted transactions of all segments, because a marker may come long after
+   *     the compacted range
    * @param producers the last batch of each known producer, captured after the candidate's bounds
    * @param purgeLimit tombstones and markers at and after this offset are retained even if they
    *     expired
@@ -124,6 +124,7 @@ public final class LogCompactor {
    */
   public Outcome compact(
       CompactionPlanner.Candidate candidate,
+      List<TransactionIndex.Entry> aborted,
       Map<Long, ProducerStates.LastBatch> producers,
       long purgeLimit,
       long highWatermark,
@@ -131,7 +132,6 @@ public final class LogCompactor {
       Swapper swapper)
       throws IOException, InterruptedException {
     List<CompactionSource> sources = candidate.sources();
-    List<TransactionIndex.Entry> aborted = abortedTransactions(candidate.log().segments());
     Run run = new Run(candidate, producers, purgeLimit, nowMs, aborted);
     if (!run.buildMap(sources)) {
       return run.stopped();
@@ -156,24 +156,6 @@ public final class LogCompactor {
       }
     }
     return run.completed();
-  }
-
-  /**
-   * Reads the indexes of all segments, because a marker may come long after the compacted range.
-   */
-  private static List<TransactionIndex.Entry> abortedTransactions(List<CompactionSource> sources)
-      throws IOException {
-    List<TransactionIndex.Entry> entries = new ArrayList<>();
-    for (CompactionSource source : sources) {
-      Path file =
-          source
-              .logFile()
-              .resolveSibling(LogFiles.prefix(source.baseOffset()) + LogFiles.TRANSACTION_INDEX);
-      if (Files.exists(file)) {
-        entries.addAll(TransactionIndex.read(file));
-      }
-    }
-    return entries;
   }
 
   /** The offset map and statistics of one compaction run. */

@@ -4,6 +4,7 @@ import io.milena.storage.CleanableLog;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.OptionalLong;
@@ -58,7 +59,8 @@ public final class LogScrub {
 
   /**
    * Verifies and repairs the batches that a reader of an offset depends on: the batch with that
-   * offset, and those that lead to it from the preceding index entry.
+   * offset, and those that lead to it from the preceding index entry. If they are valid, the
+   * transaction indexes are verified.
    *
    * @return the outcome for the last corruption among them
    */
@@ -86,9 +88,28 @@ public final class LogScrub {
         }
         outcome = repair.outcome() == RepairOutcome.VALID ? outcome : repair.outcome();
         // Compaction may have removed the offset, in which case readers continue in the next file.
-        if (batch != null || outcome != RepairOutcome.VALID || log.isActive(index)) {
+        if (outcome != RepairOutcome.VALID) {
           return outcome;
         }
+        if (batch != null || log.isActive(index)) {
+          return repairTransactionIndexes(log, log.indexOf(offset));
+        }
+      }
+    }
+  }
+
+  /** Checks all later segments too, because a marker can be far behind its transaction. */
+  private RepairOutcome repairTransactionIndexes(SegmentSnapshot log, int firstIndex)
+      throws IOException, InterruptedException {
+    for (int index = firstIndex; ; index++) {
+      try {
+        log.segment(index).abortedTransactions();
+      } catch (CorruptSegmentException _) {
+        return new SegmentRepair(log, index, owner, sources, listener, isOffline)
+            .rebuildTransactionIndex(TransactionIndexCheck.WRONG_CHECKSUM);
+      }
+      if (log.isActive(index)) {
+        return RepairOutcome.VALID;
       }
     }
   }

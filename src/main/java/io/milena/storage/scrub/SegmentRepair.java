@@ -160,16 +160,18 @@ final class SegmentRepair {
    * Marks the segment for a rescan, which rebuilds its indexes when the log is next opened, and
    * reopens the log now if another replica can take over.
    */
-  void rebuildTransactionIndex(String fault) throws IOException, InterruptedException {
+  RepairOutcome rebuildTransactionIndex(String fault) throws IOException, InterruptedException {
     if (!isCurrent()) {
-      return;
+      return RepairOutcome.POSTPONED;
     }
     requireRescan();
     Corruption corruption =
         inIndex(
             "the transaction index of %s (%s), which is rebuilt when the log is next opened"
                 .formatted(segment.file(), fault));
-    listener.accept(corruption, repair(corruption));
+    RepairOutcome result = repair(corruption);
+    listener.accept(corruption, result);
+    return result;
   }
 
   /** Makes recovery scan the segment when the log is next opened. */

@@ -3,13 +3,13 @@ package io.milena.storage.scrub;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.MarkerReader;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * transaction that began in an earlier segment cannot be verified.
  */
 final class TransactionIndexCheck {
+
+  static final String WRONG_CHECKSUM = "it does not match its checksum";
 
   private final Segment segment;
   private final LogView view;
@@ -39,12 +41,14 @@ final class TransactionIndexCheck {
   TransactionIndexCheck(Segment segment, LogView view, long endOffset) throws IOException {
     this.segment = segment;
     this.view = view;
-    TransactionIndex index = segment.transactions();
-    for (TransactionIndex.Entry entry :
-        index == null ? List.<TransactionIndex.Entry>of() : index.entries()) {
-      if (entry.lastOffset() < endOffset) {
-        unmatched.put(entry.lastOffset(), entry);
+    try {
+      for (TransactionIndex.Entry entry : segment.abortedTransactions()) {
+        if (entry.lastOffset() < endOffset) {
+          unmatched.put(entry.lastOffset(), entry);
+        }
       }
+    } catch (CorruptSegmentException _) {
+      fault = WRONG_CHECKSUM;
     }
   }
 

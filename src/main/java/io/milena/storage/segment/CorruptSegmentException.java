@@ -14,6 +14,11 @@ public final class CorruptSegmentException extends IOException {
     this(segment, segment.baseOffset(), fault);
   }
 
+  /** Reports that the transaction index of a segment is corrupt. */
+  public CorruptSegmentException(Segment segment, TransactionIndex.CorruptIndexException cause) {
+    this(segment, String.valueOf(cause.getMessage()));
+  }
+
   CorruptSegmentException(Segment segment, long offset, String fault) {
     this(segment, offset, fault, -1);
   }

@@ -13,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -495,6 +496,20 @@ public final class Segment {
   /** Returns the index of the transactions aborted in this segment, or null if there is none. */
   public @Nullable TransactionIndex transactions() {
     return transactions;
+  }
+
+  /**
+   * Returns the transactions that were aborted in this segment, in marker order.
+   *
+   * @throws CorruptSegmentException if the transaction index is corrupt
+   */
+  public List<TransactionIndex.Entry> abortedTransactions() throws IOException {
+    TransactionIndex index = transactions;
+    try {
+      return index == null ? List.of() : index.entries();
+    } catch (TransactionIndex.CorruptIndexException corrupt) {
+      throw new CorruptSegmentException(this, corrupt);
+    }
   }
 
   /** Opens the transaction index if its file exists. */

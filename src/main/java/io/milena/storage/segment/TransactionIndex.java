@@ -43,9 +43,8 @@ public final class TransactionIndex implements Closeable {
 
   private volatile Path file;
   private @Nullable ReopenableFileChannel channel;
-  private volatile int entryCount;
+  private volatile Content content = Content.EMPTY;
   private long lastEntryOffset = -1;
-  private long hash;
 
   /** The number of changes to the file, and how many of them are known to be on disk. */
   private final AtomicLong changes = new AtomicLong();
@@ -72,6 +71,18 @@ public final class TransactionIndex implements Closeable {
     }
   }
 
+  /** The number of entries that have been written, and their hash. */
+  private record Content(int count, long hash) {
+    static final Content EMPTY = new Content(0, 0);
+  }
+
+  /** Thrown if the file no longer contains the entries that were written to it. */
+  public static final class CorruptIndexException extends IOException {
+    private CorruptIndexException(Path file) {
+      super(file.getFileName() + " does not match its checksum");
+    }
+  }
+
   /** Returns an empty index. Its file is created with the first entry, and must not exist yet. */
   public static TransactionIndex create(Path file) {
     return new TransactionIndex(file);
@@ -87,14 +98,14 @@ public final class TransactionIndex implements Closeable {
   /** Reads all entries of an existing index file and closes it again. */
   public static List<Entry> read(Path file) throws IOException {
     try (TransactionIndex index = new TransactionIndex(file)) {
-      index.entryCount = (int) (Files.size(file) / ENTRY_BYTES);
-      return index.entries();
+      return index.readEntries((int) (Files.size(file) / ENTRY_BYTES));
     }
   }
 
   /** Returns the number of entries and their checksum. */
   SegmentSummary.Entries summary() {
-    return new SegmentSummary.Entries(entryCount, (int) hash);
+    Content written = content;
+    return new SegmentSummary.Entries(written.count(), (int) written.hash());
   }
 
   static SegmentSummary.Entries summaryOf(List<Entry> entries) {
@@ -126,15 +137,14 @@ public final class TransactionIndex implements Closeable {
         .putLong(entry.lastOffset())
         .putLong(entry.lastStableOffset())
         .flip();
-    long position = (long) entryCount * ENTRY_BYTES;
+    Content before = content;
+    long position = (long) before.count() * ENTRY_BYTES;
     FileChannel target = channel();
     while (bytes.hasRemaining()) {
       position += target.write(bytes, position);
     }
     lastEntryOffset = entry.lastOffset();
-    hash = hashOf(hash, List.of(entry));
-    int published = (int) (position / ENTRY_BYTES);
-    entryCount = published;
+    content = new Content(before.count() + 1, hashOf(before.hash(), List.of(entry)));
     changes.incrementAndGet();
   }
 
@@ -158,9 +168,28 @@ public final class TransactionIndex implements Closeable {
     return false;
   }
 
-  /** Returns all entries in order. */
+  /**
+   * Returns all entries in order. Every read is verified, because a lost entry would make the
+   * records of an aborted transaction appear committed.
+   *
+   * @throws CorruptIndexException if the file has been changed, truncated or deleted
+   */
   public List<Entry> entries() throws IOException {
-    int count = entryCount;
+    while (true) {
+      Content written = content;
+      List<Entry> entries = readEntries(written.count());
+      if (written.equals(new Content(entries.size(), hashOf(0, entries)))) {
+        return entries;
+      }
+      // A concurrent truncation publishes the new content before it shortens the file.
+      if (written.equals(content)) {
+        throw new CorruptIndexException(file);
+      }
+    }
+  }
+
+  /** Reads the first entries without verifying them. Returns fewer if the file is too short. */
+  private List<Entry> readEntries(int count) throws IOException {
     List<Entry> entries = new ArrayList<>(count);
     if (count == 0) {
       return entries;
@@ -174,7 +203,7 @@ public final class TransactionIndex implements Closeable {
       while (chunk.hasRemaining()) {
         int read = source.read(chunk, position + chunk.position());
         if (read < 0) {
-          throw new IOException(file + " is shorter than its " + count + " entries");
+          return entries;
         }
       }
       chunk.flip();
@@ -187,7 +216,7 @@ public final class TransactionIndex implements Closeable {
   }
 
   public boolean isEmpty() {
-    return entryCount == 0;
+    return content.count() == 0;
   }
 
   /** Removes the transactions whose marker is at or after an offset. */
@@ -216,10 +245,9 @@ public final class TransactionIndex implements Closeable {
   }
 
   private void setEntryCount(int entries) throws IOException {
-    entryCount = entries;
-    List<Entry> all = entries();
+    List<Entry> all = readEntries(entries);
     lastEntryOffset = all.isEmpty() ? -1 : all.getLast().lastOffset();
-    hash = hashOf(0, all);
+    content = new Content(all.size(), hashOf(0, all));
   }
 
   /** Syncs the file if it has changed since the last flush. */
@@ -247,9 +275,8 @@ public final class TransactionIndex implements Closeable {
   void delete() throws IOException {
     close();
     Files.deleteIfExists(file);
-    entryCount = 0;
+    content = Content.EMPTY;
     lastEntryOffset = -1;
-    hash = 0;
   }
 
   private synchronized ReopenableFileChannel channel() {

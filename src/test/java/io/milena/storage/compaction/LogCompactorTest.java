@@ -81,6 +81,7 @@ class LogCompactorTest {
     return new LogCompactor(directory, CONFIG, memory, pace)
         .compact(
             candidate,
+            CompactionLog.aborted(directory),
             log.producers.lastBatches(),
             Long.MAX_VALUE,
             log.endOffset(),
@@ -423,6 +424,7 @@ class LogCompactorTest {
         new LogCompactor(log.directory, CONFIG, 1 << 20, _ -> false)
             .compact(
                 candidate,
+                List.of(),
                 Map.of(),
                 Long.MAX_VALUE,
                 log.endOffset(),

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.storage.Batches;
+import io.milena.storage.CleanableLog;
 import io.milena.storage.LogFixtures;
 import io.milena.storage.LogLoader;
 import io.milena.storage.SegmentSnapshot;
@@ -605,6 +606,42 @@ class LogScrubTest {
     Files.deleteIfExists(root.resolve("local").resolve(LogLoader.EPOCHS_FILE));
     assertThat(repairOffline()).isEqualTo(1);
     assertThat(local.corruptRanges).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void corruptTransactionIndexOfOpenLogIsNeverUsed(boolean isEmptied) throws Exception {
+    appendAbortedTransaction();
+    Path index = LogFiles.file(root.resolve("local"), 0, LogFiles.TRANSACTION_INDEX);
+    if (isEmptied) {
+      Files.write(index, new byte[0]);
+    } else {
+      flipBit(index, 9);
+    }
+    assertThatThrownBy(() -> local.log.view().abortedTransactions(0, 4))
+        .isInstanceOf(CorruptSegmentException.class);
+    CleanableLog cleanable = CleanableLog.snapshot(local.log, 4, 4, 1);
+    assertThatThrownBy(() -> cleanable.compact(1 << 12, _ -> true, 1, local))
+        .isInstanceOf(CorruptSegmentException.class);
+    assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
+    allowsRecopy = true;
+    assertThat(local.scrubWith(sources).repairAt(1)).isEqualTo(RECOPYING);
+  }
+
+  @Test
+  void sealedSegmentOfAnotherPartitionIsFound() throws Exception {
+    appendToBoth(BATCH, 1);
+    local.log.roll(0);
+    appendToBoth(BATCH, 1);
+    local.log.flush(2);
+    ScrubbedReplica other = new ScrubbedReplica(root.resolve("other"), Map.of());
+    other.append(LogFixtures.batch(2, 1, 100), 1);
+    other.log.discard();
+    ScrubbedReplica.overwrite(
+        local.files().firstKey(), Files.readAllBytes(other.files().firstKey()));
+    assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
+    allowsRecopy = true;
+    assertThat(local.scrub(sources)).containsExactly(RECOPYING);
   }
 
   @Test
