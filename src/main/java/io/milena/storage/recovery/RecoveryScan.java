@@ -189,7 +189,11 @@ public final class RecoveryScan {
       scan(segment, Math.min(listed.sizeBytes(), sizeBytes), sizeBytes);
       boolean hasRanges = report.corruptRanges.size() > rangesBefore;
       String fault = name(segment) + " does not have the batches that the manifest lists";
-      if (sizeBytes < listed.sizeBytes() && base >= known.compactedOffset()) {
+      // A shorter file that has all the listed offsets was replaced rather than truncated.
+      boolean isTruncated =
+          sizeBytes < listed.sizeBytes()
+              && (hasRanges || segment.nextOffset() < listed.nextOffset());
+      if (isTruncated && base >= known.compactedOffset()) {
         if (!hasRanges) {
           onLoss(segment.nextOffset(), fault);
         }
