@@ -140,7 +140,7 @@ public final class CleanableLog {
   public Result compact(long dedupeBufferBytes, CompactionThrottle pace, long nowMs, Owner owner)
       throws IOException, InterruptedException {
     // Compaction would give a batch with a corrupt base offset a valid place in the manifest.
-    if (!view.verifyInherited(candidate.firstUncleanableOffset(), pace)) {
+    if (!view.verifySealed(candidate.firstUncleanableOffset(), pace)) {
       return new Result(candidate.firstDirtyOffset(), false, 0, 0);
     }
     List<TransactionIndex.Entry> aborted = new ArrayList<>();

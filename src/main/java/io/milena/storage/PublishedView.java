@@ -229,18 +229,20 @@ final class PublishedView implements LogView {
   }
 
   /**
-   * Verifies the inherited batches of the sealed segments that start below an offset.
+   * Verifies all batch headers and the inherited batches of the sealed segments that start below an
+   * offset.
    *
    * @return false if the throttle has stopped the verification
    * @throws CorruptSegmentException if a batch is corrupt
    */
-  boolean verifyInherited(long endOffset, CompactionThrottle pace) throws IOException {
+  boolean verifySealed(long endOffset, CompactionThrottle pace) throws IOException {
     for (int i = 0; i < segments.length - 1 && segments[i].baseOffset() < endOffset; i++) {
       SegmentReader reader = reader(i);
       SegmentReader.Located first = reader.find(segments[i].baseOffset());
       if (first != null) {
         reader.requireValid(first, reader.sizeBytes());
       }
+      segments[i].verifyHeaders();
       if (segments[i].isInherited() && !pace.proceed(reader.sizeBytes())) {
         return false;
       }

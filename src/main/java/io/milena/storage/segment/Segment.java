@@ -53,6 +53,13 @@ public final class Segment {
   private volatile @Nullable SegmentIndex offsetIndex;
   private volatile @Nullable SegmentIndex timeIndex;
   private volatile @Nullable TransactionIndex transactions;
+
+  /** The content whose batch headers did not match its summary, or null if there has been none. */
+  private volatile @Nullable Version wrongHeaders;
+
+  /** Identifies the content of a sealed segment, which only a truncation or a repair changes. */
+  private record Version(@Nullable SegmentSummary summary, int overwrites) {}
+
   private volatile boolean sealed;
   private volatile boolean isDisposed;
   private volatile boolean precedesPermanentGap;
@@ -510,6 +517,26 @@ public final class Segment {
     } catch (TransactionIndex.CorruptIndexException corrupt) {
       throw new CorruptSegmentException(this, corrupt);
     }
+  }
+
+  /**
+   * Reads all batch headers of a sealed segment, and compares them with its summary.
+   *
+   * @throws CorruptSegmentException if they differ. {@link #hasWrongHeaders} then returns true
+   *     until the segment is repaired or truncated.
+   */
+  public void verifyHeaders() throws IOException {
+    SegmentSummary written = summary;
+    Version version = new Version(written, overwrites());
+    if (written != null && !written.matches(channel())) {
+      wrongHeaders = version;
+      throw new CorruptSegmentException(this, "its batch headers do not match their checksum");
+    }
+  }
+
+  boolean hasWrongHeaders() {
+    Version wrong = wrongHeaders;
+    return wrong != null && wrong.equals(new Version(summary, overwrites()));
   }
 
   /** Opens the transaction index if its file exists. */

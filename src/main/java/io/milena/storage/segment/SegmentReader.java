@@ -97,9 +97,13 @@ public record SegmentReader(
   /**
    * Returns false if the segment is in the compacted part of the log, and its batch headers do not
    * match the manifest. The neighbors of a batch cannot confirm its base offset there. The first
-   * call for an inherited segment reads all of its headers.
+   * call for an inherited segment reads all of its headers. It also returns false after {@link
+   * Segment#verifyHeaders} has failed.
    */
   public boolean hasOriginalHeaders() throws IOException {
+    if (segment.hasWrongHeaders()) {
+      return false;
+    }
     Segment.Inherited inherited = segment.inherited();
     if (inherited == null
         || baseOffset() >= expected.compactedOffset()
