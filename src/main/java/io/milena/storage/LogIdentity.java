@@ -10,11 +10,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies that a log's directory belongs to the topic for which it is opened.
+ * Verifies that a log's directory belongs to the partition for which it is opened.
  *
  * <p>{@code partition.metadata} is only synced by the first flush of the log, so a machine crash
  * can leave it empty or missing. So can an incomplete copy of a log. Records without a topic ID may
@@ -58,7 +59,11 @@ final class LogIdentity {
     }
     boolean hasRecords = hasRecords(directory);
     if (hasRecords) {
-      quarantine(directory, partition);
+      quarantine(
+          directory,
+          partition,
+          "has records but no topic ID in partition.metadata or the manifest. The machine may"
+              + " have crashed before the first flush");
     } else if (inManifest.isPresent()) {
       deleteManifest(directory);
     }
@@ -66,21 +71,38 @@ final class LogIdentity {
     return !hasRecords;
   }
 
+  /**
+   * Replaces the directory of another partition of the same topic with an empty one.
+   *
+   * @param manifest the manifest in the directory, or null if there is none
+   * @return true if the directory was quarantined
+   */
+  static boolean quarantineIfForeign(
+      Path directory, TopicPartition partition, @Nullable LogManifest manifest) throws IOException {
+    if (manifest == null || manifest.partition() == partition.partition()) {
+      return false;
+    }
+    quarantine(directory, partition, "belongs to partition " + manifest.partition());
+    PartitionMetadataFile.write(directory, manifest.topicId());
+    return true;
+  }
+
   private static void deleteManifest(Path directory) throws IOException {
     Files.deleteIfExists(directory.resolve(LogManifest.NAME));
     Files.deleteIfExists(directory.resolve(LogManifest.RECENT_EPOCHS));
   }
 
-  private static void quarantine(Path directory, TopicPartition partition) throws IOException {
+  private static void quarantine(Path directory, TopicPartition partition, String reason)
+      throws IOException {
     Path movedAside =
         directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
     Files.move(directory, movedAside);
     Files.createDirectory(directory);
     LOG.error(
-        "{} starts with an empty log, because its directory has records but no topic ID in"
-            + " partition.metadata or the manifest. The machine may have crashed before the first"
-            + " flush. The records are quarantined in {}; see docs/operations/deletion.md",
+        "{} starts with an empty log, because its directory {}. The records are quarantined in {};"
+            + " see docs/operations/deletion.md",
         partition,
+        reason,
         movedAside);
   }
 

@@ -172,16 +172,20 @@ public final class LogLoader {
     return names.contains(LogManifest.RECENT_EPOCHS) || logEndOffset > describedEnd;
   }
 
+  /** Returns the file that names the log's topic and partition, or null if there is none. */
+  @Nullable LogManifest identity() {
+    return manifest != null ? manifest : recent;
+  }
+
   void load() throws IOException {
     if (names.isEmpty()) {
       openActive(); // The log was never written to. There may be thousands of these.
       return;
     }
     listSegments();
-    if (manifest != null) {
-      PartitionMetadataFile.restore(directory, manifest.topicId(), report);
-    } else if (recent != null) {
-      PartitionMetadataFile.restore(directory, recent.topicId(), report);
+    LogManifest identity = identity();
+    if (identity != null) {
+      PartitionMetadataFile.restore(directory, identity.topicId(), report);
     }
     listed.reportLosses(segments.navigableKeySet(), state.logStartOffset(), report);
     if (manifest == null || manifest.segments().isEmpty()) {

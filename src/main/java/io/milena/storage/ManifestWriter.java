@@ -252,6 +252,7 @@ final class ManifestWriter {
     long endOffset = summaries.isEmpty() ? 0 : summaries.getLast().nextOffset();
     return new LogManifest(
         topicId(),
+        log.partition.partition(),
         summaries.isEmpty() ? 0 : log.logStartOffset,
         log.firstLostOffset,
         compaction,
@@ -300,7 +301,7 @@ final class ManifestWriter {
     }
     Path file = log.directory.resolve(LogManifest.RECENT_EPOCHS);
     try {
-      overwrite(file, LogManifest.ofEpochs(topicId(), epochs), false);
+      overwrite(file, LogManifest.ofEpochs(topicId(), log.partition.partition(), epochs), false);
     } catch (IOException e) {
       Files.deleteIfExists(file);
       if (!LogFailedException.isShortage(e)) {

@@ -101,7 +101,11 @@ public final class PartitionLog implements ReplicatedLog {
       boolean isOwn =
           topicId.isEmpty() || LogIdentity.ensureTopicId(directory, partition, topicId.get());
       LogLoader loader = new LogLoader(directory, config, state, clock.wallClockMs());
-      if (!isOwn && state.recoveryPoint() > state.logStartOffset()) {
+      boolean isForeign = LogIdentity.quarantineIfForeign(directory, partition, loader.identity());
+      if (isForeign) {
+        loader = new LogLoader(directory, config, state, clock.wallClockMs());
+      }
+      if (isForeign || (!isOwn && state.recoveryPoint() > state.logStartOffset())) {
         loader.report.onLoss(state.logStartOffset(), "its records were quarantined");
       }
       loader.load();

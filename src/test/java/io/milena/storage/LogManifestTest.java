@@ -20,12 +20,15 @@ import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -209,6 +212,51 @@ class LogManifestTest {
     assertThat(log.truncateTo(4)).isEqualTo(4);
     assertThat(open(KILLED).firstMissingOffset()).isEmpty();
     assertThat(log.logEndOffset()).isEqualTo(4);
+  }
+
+  @Test
+  void compactionRejectsABaseOffsetThatChangedWhileTheLogWasOpen() throws IOException {
+    log.updateCompaction(CompactionState.of(6, 0, 0));
+    flip(segment(2), Long.BYTES - 1, 1);
+
+    assertThatThrownBy(() ->
+            CleanableLog.snapshot(log, 8, 8, 1)
+                .compact(1 << 12, _ -> true, 1, change -> change.accept(log)))
+        .isInstanceOf(CorruptSegmentException.class)
+        .hasMessageContaining("batch headers");
+    assertThat(new SegmentSnapshot(log).reader(1).hasOriginalHeaders()).isFalse();
+  }
+
+  @Test
+  void shorterSegmentWithTheSameOffsetsIsLostFromItsStart() throws IOException {
+    log.close();
+    ByteBuffer foreign = LogFixtures.batch(1, 2, 5).buffer().putInt(BatchLayout.MAGIC - 4, 0);
+    Files.write(segment(0), Utils.toArray(foreign));
+
+    assertThat(open(CLOSED).firstMissingOffset()).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void directoryOfAnotherPartitionIsQuarantined(boolean isClosed) throws IOException {
+    if (isClosed) {
+      log.close();
+    }
+    log.discard();
+    PartitionLog.Opened opened =
+        PartitionLog.open(
+            directory,
+            new TopicPartition("t", 1),
+            Optional.empty(),
+            log.config(),
+            new ManualClock(),
+            isClosed ? CLOSED : KILLED);
+    log = opened.log();
+
+    assertThat(opened.report().firstMissingOffset()).hasValue(0);
+    assertThat(log.logEndOffset()).isZero();
+    assertThat(LogFiles.names(disk.root()))
+        .anyMatch(name -> name.endsWith(LogFiles.STRAY_DIRECTORY));
   }
 
   @Test

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * 0.2.0, which does not maintain it, deletes it when it opens the log after a rollback.
  *
  * @param topicId the topic ID, or {@link Uuid#ZERO_UUID} if the log has none
+ * @param partition the number of the partition, which no other file of the log contains
  * @param logStartOffset the offset from which the leader epochs are known
  * @param firstLostOffset the start of a loss that has been neither repaired nor accepted, or {@link
  *     #NO_LOSS}
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LogManifest(
     Uuid topicId,
+    int partition,
     long logStartOffset,
     long firstLostOffset,
     CompactionState compaction,
@@ -46,7 +48,7 @@ public record LogManifest(
   public static final String NAME = "manifest.tmp";
 
   /**
-   * The name of a file in the same format that has only the topic ID and the leader epochs. It is
+   * The name of a file in the same format that has only the identity and the leader epochs. It is
    * overwritten, without a sync, before the first batch of each epoch, and deleted when the log is
    * closed. It protects the leader epochs of the batches that the manifest does not describe yet.
    */
@@ -56,7 +58,7 @@ public record LogManifest(
   public static final long NO_LOSS = Long.MAX_VALUE;
 
   private static final short VERSION = 0;
-  private static final int FIXED_BYTES = 86;
+  private static final int FIXED_BYTES = 90;
   private static final int PAIR_BYTES = Long.BYTES + Integer.BYTES;
   private static final int SEGMENT_BYTES = 60;
 
@@ -66,8 +68,9 @@ public record LogManifest(
   }
 
   /** Returns the content of the file {@link #RECENT_EPOCHS}. */
-  public static LogManifest ofEpochs(Uuid topicId, LeaderEpochHistory epochs) {
-    return new LogManifest(topicId, 0, NO_LOSS, CompactionState.NONE, epochs, Map.of(), List.of());
+  public static LogManifest ofEpochs(Uuid topicId, int partition, LeaderEpochHistory epochs) {
+    return new LogManifest(
+        topicId, partition, 0, NO_LOSS, CompactionState.NONE, epochs, Map.of(), List.of());
   }
 
   /** Returns the exclusive end of the offsets that this manifest describes. */
@@ -91,6 +94,7 @@ public record LogManifest(
       return null;
     }
     Uuid topicId = new Uuid(in.getLong(), in.getLong());
+    int partition = in.getInt();
     long logStartOffset = in.getLong();
     long firstLostOffset = in.getLong();
     CompactionState compaction =
@@ -123,6 +127,7 @@ public record LogManifest(
     }
     return new LogManifest(
         topicId,
+        partition,
         logStartOffset,
         firstLostOffset,
         compaction,
@@ -142,6 +147,7 @@ public record LogManifest(
     out.putShort(VERSION)
         .putLong(topicId.getMostSignificantBits())
         .putLong(topicId.getLeastSignificantBits())
+        .putInt(partition)
         .putLong(logStartOffset)
         .putLong(firstLostOffset)
         .putLong(compaction.cleanOffset())
