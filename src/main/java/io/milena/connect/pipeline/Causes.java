@@ -134,9 +134,9 @@ public final class Causes {
   /** Returns the remedy for a transform that fails on a record without a value. */
   public static String tombstoneRemedy(String alias) {
     return ("To let tombstones bypass the transform, add 'tombstone' to predicates, and set"
-                + " predicates.tombstone.type ="
-                + " org.apache.kafka.connect.transforms.predicates.RecordIsTombstone,"
-                + " transforms.%1$s.predicate = tombstone and transforms.%1$s.negate = true")
+            + " predicates.tombstone.type ="
+            + " org.apache.kafka.connect.transforms.predicates.RecordIsTombstone,"
+            + " transforms.%1$s.predicate = tombstone and transforms.%1$s.negate = true")
         .formatted(alias);
   }
 

@@ -148,7 +148,7 @@ final class Supervisor {
     Map<String, String> settings = connector.config();
     if (!ConnectorSettings.isAsApplied(settings)) {
       return "created or changed through the REST API or the console: 'bin/milena connect apply"
-                 + " FILE --dry-run' shows how it differs from a file";
+          + " FILE --dry-run' shows how it differs from a file";
     }
     String uncopied = settings.get(ConnectorSettings.UNCOPIED_TABLES);
     if (uncopied != null) {
