@@ -191,7 +191,8 @@ class MetadataQuorumTest {
     node.startAlone();
     node.registerAndUnfence();
     Map<String, String> large =
-        Map.of("leader.replication.throttled.replicas", "0:0,".repeat(7_000) + "0:0");
+        Map.of(
+            "leader.replication.throttled.replicas", "100000000:100000000,".repeat(1_400) + "0:0");
     List<NewTopic> topics =
         IntStream.range(0, 200)
             .mapToObj(i -> new NewTopic("large-" + i, 1, 1, Map.of(), large, false))
