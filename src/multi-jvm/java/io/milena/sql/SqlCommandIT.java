@@ -61,6 +61,7 @@ class SqlCommandIT {
   @Order(1)
   void twoShellsQueryTopicWithoutAnySetup() throws Exception {
     // The settings of a start that fails must not be used for the next one.
+    server.expectErrors("'unknown' is not a setting");
     assertThat(server.command(2, "sql start --daemon -o unknown=1")).contains("'unknown' is not a");
     FutureTask<String> other = new FutureTask<>(() -> server.command(0, "sql", "SHOW TOPICS"));
     Thread.startVirtualThread(other);
