@@ -166,6 +166,9 @@ final class PublishedView implements LogView {
         break;
       }
       SegmentReader reader = reader(i);
+      if (i < segments.length - 1 || verifiesAll) {
+        reader.requireOriginalFile();
+      }
       SegmentReader.Located first = reader.find(startOffset);
       if (first == null) {
         checkGap(i, budget != null);

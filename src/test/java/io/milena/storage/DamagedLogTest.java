@@ -19,8 +19,11 @@ import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RegionReader;
 import io.milena.storage.segment.SegmentFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -101,9 +105,78 @@ class DamagedLogTest {
           history.removeLast();
         }
       }
+      assertDetectsForeignSegment(subject, stopped.copy(), batches, random);
+      assertSurvivesWhileOpen(subject, stopped.copy(), batches, random, history);
       subject.resume(opened.log());
     }
     subject.log.discard();
+  }
+
+  /** Damages a file other than a segment under an open log. */
+  private static void assertSurvivesWhileOpen(
+      RandomLog subject,
+      MemoryDisk disk,
+      List<MutableRecordBatch> batches,
+      Random random,
+      List<String> history)
+      throws Exception {
+    PartitionLog log = subject.open(disk).log();
+    DiskDamage damage = DiskDamage.inflict(disk, subject.backups, random);
+    if (damage != null
+        && damage.path().getNameCount() > 1
+        && !damage.path().toString().contains(LogFiles.LOG)) {
+      history.add(damage + " while the log was open");
+      assertDescribes(log.view(), batches, true);
+      history.removeLast();
+    }
+    log.discard();
+  }
+
+  /**
+   * Overwrites a segment with valid batches that have the same offsets, sizes and leader epochs, as
+   * those of another partition can. The new file may have fewer batches.
+   */
+  private static void assertDetectsForeignSegment(
+      RandomLog subject, MemoryDisk disk, List<MutableRecordBatch> batches, Random random)
+      throws Exception {
+    PartitionLog log = subject.open(disk).log();
+    List<SegmentFile> files = log.view().segmentFiles(log.logEndOffset());
+    if (files.isEmpty()) {
+      log.discard();
+      return;
+    }
+    SegmentFile victim = files.get(random.nextInt(files.size()));
+    boolean staysOpen = victim.sealed() && random.nextBoolean();
+    if (!staysOpen) {
+      log.close();
+    }
+    Path file = LogFiles.file(log.directory(), victim.baseOffset(), LogFiles.LOG);
+    byte[] bytes = Files.readAllBytes(file);
+    int sizeBytes = 0;
+    for (MutableRecordBatch batch :
+        MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)).batches()) {
+      batch.setMaxTimestamp(batch.timestampType(), batch.maxTimestamp() + 1);
+      sizeBytes += batch.sizeInBytes();
+      if (random.nextInt(8) == 0) {
+        break;
+      }
+    }
+    Files.write(file, Arrays.copyOf(bytes, sizeBytes));
+
+    if (!staysOpen) {
+      PartitionLog.Opened opened =
+          subject.open(disk, new OpenState(log.logEndOffset(), log.logStartOffset(), true));
+      log = opened.log();
+      if (hasLoss(opened.report())) {
+        assertThat(firstLostOffset(opened.report()))
+            .as("the start of the loss after %s was replaced", file)
+            .isLessThanOrEqualTo(Math.max(victim.baseOffset(), log.logStartOffset()));
+        log.discard();
+        return;
+      }
+    }
+    assertDescribes(log.view(), batches, true);
+    log.discard();
   }
 
   /** Returns the batches of the log, or null if the stop has interrupted an operation. */
@@ -288,7 +361,12 @@ class DamagedLogTest {
     if (!batches.isEmpty()) {
       assertThat(view.latestLeaderEpoch()).isEqualTo(batches.getLast().partitionLeaderEpoch());
     }
-    assertAbortedTransactions(view, batches);
+    lookups.expect(
+        true,
+        () -> {
+          assertAbortedTransactions(view, batches);
+          return true;
+        });
     return lookups.hasFailed;
   }
 

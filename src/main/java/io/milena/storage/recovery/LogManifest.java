@@ -57,10 +57,10 @@ public record LogManifest(
   /** The first lost offset of a log that has lost nothing. */
   public static final long NO_LOSS = Long.MAX_VALUE;
 
-  private static final short VERSION = 0;
+  private static final short VERSION = 1;
   private static final int FIXED_BYTES = 90;
   private static final int PAIR_BYTES = Long.BYTES + Integer.BYTES;
-  private static final int SEGMENT_BYTES = 60;
+  private static final int SEGMENT_BYTES = 68;
 
   public LogManifest {
     snapshots = Map.copyOf(snapshots);
@@ -117,6 +117,7 @@ public record LogManifest(
               in.getInt(),
               in.getLong(),
               in.getLong(),
+              in.getLong(),
               new Entries(in.getInt(), in.getInt()),
               new Entries(in.getInt(), in.getInt()),
               new Entries(in.getInt(), in.getInt())));
@@ -166,6 +167,7 @@ public record LogManifest(
           .putLong(segment.nextOffset())
           .putInt(segment.sizeBytes())
           .putLong(segment.headerChecksum())
+          .putLong(segment.firstBatchCrc())
           .putLong(segment.maxTimestampMs());
       for (Entries index : List.of(segment.offsets(), segment.times(), segment.aborted())) {
         out.putInt(index.count()).putInt(index.checksum());

@@ -186,10 +186,13 @@ public final class RecoveryScan {
     int wrongEpochsBefore = epochs.wrongEpochs();
     SegmentSummary listed = known.manifest().summary(base);
     if (listed != null) {
+      if (SegmentSummary.isReplaced(segment.channel(), listed.firstBatchCrc())) {
+        onLoss(base, name(segment) + " has been replaced with another segment");
+      }
       scan(segment, Math.min(listed.sizeBytes(), sizeBytes), sizeBytes);
       boolean hasRanges = report.corruptRanges.size() > rangesBefore;
       String fault = name(segment) + " does not have the batches that the manifest lists";
-      // A shorter file that has all the listed offsets was replaced rather than truncated.
+      // A shorter file that has all the listed offsets was not truncated.
       boolean isTruncated =
           sizeBytes < listed.sizeBytes()
               && (hasRanges || segment.nextOffset() < listed.nextOffset());

@@ -101,11 +101,12 @@ final class SegmentVerifier implements Closeable {
       if (log.isMissingRecordsAfter(index, nextOffset)) {
         corruption = corruption("offsets up to " + (endOffset - 1) + " are missing", false);
       } else if (resumedAt < 0 && (!reader.hasOriginalHeaders() || hasForeignBatches())) {
-        String fault = segment.file() + ": its batch headers do not match their checksum";
-        corruption =
-            new Corruption(
-                position, position, segment.baseOffset(), endOffset, false, false, fault);
+        corruption = wholeSegment("its batch headers do not match their checksum");
       }
+      return null;
+    }
+    if (verifier == null && segment.isReplaced()) {
+      corruption = wholeSegment("it has been replaced with another segment");
       return null;
     }
     BatchVerifier batches = verifier();
@@ -120,6 +121,18 @@ final class SegmentVerifier implements Closeable {
     headerChecksum += SegmentSummary.checksumOf(batch);
     verifiedBytes += batch.sizeBytes();
     return batch;
+  }
+
+  /** Describes a corruption that has no position, so that it cannot be overwritten. */
+  private Corruption wholeSegment(String fault) {
+    return new Corruption(
+        sizeBytes,
+        sizeBytes,
+        segment.baseOffset(),
+        endOffset,
+        false,
+        false,
+        segment.file() + ": " + fault);
   }
 
   /** Returns whether a sealed segment consists of valid batches other than those written to it. */

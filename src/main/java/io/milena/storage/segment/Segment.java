@@ -64,6 +64,7 @@ public final class Segment {
   private volatile boolean isDisposed;
   private volatile boolean precedesPermanentGap;
   private volatile int overwrites;
+  private volatile long firstBatchCrc = SegmentSummary.UNKNOWN;
   private final long fileId;
 
   /** The suffix that is appended to the file names. */
@@ -169,6 +170,7 @@ public final class Segment {
     sizeBytes = stored.sizeBytes();
     nextOffset = stored.nextOffset();
     headerChecksum = stored.headerChecksum();
+    firstBatchCrc = stored.firstBatchCrc();
     maxTimestamp = stored.maxTimestampMs();
   }
 
@@ -188,7 +190,10 @@ public final class Segment {
     SegmentIndex allTimes = readIndex(SegmentIndex.Kind.TIME, LogFiles.TIME_INDEX);
     SegmentIndex offsets = allOffsets.prefix(stored.offsets());
     SegmentIndex times = allTimes.prefix(stored.times());
-    if (offsets == null || times == null || !abortedSummary().equals(stored.aborted())) {
+    if (offsets == null
+        || times == null
+        || !abortedSummary().equals(stored.aborted())
+        || isReplaced()) {
       return false;
     }
     unseal(offsets, times);
@@ -213,8 +218,9 @@ public final class Segment {
     }
   }
 
-  /** Stops maintaining the header checksum, because a header is corrupt or a placeholder. */
+  /** Stops maintaining the header checksums, because a header is corrupt or a placeholder. */
   public void forgetHeaderChecksum() {
+    firstBatchCrc = SegmentSummary.UNKNOWN;
     headerChecksum = SegmentSummary.UNKNOWN;
   }
 
@@ -257,6 +263,7 @@ public final class Segment {
             nextOffset,
             sizeBytes,
             headerChecksum,
+            firstBatchCrc,
             maxTimestamp < 0 ? Long.MIN_VALUE : maxTimestamp,
             offsetIndex().summary(),
             timeIndex().summary(),
@@ -534,6 +541,13 @@ public final class Segment {
     }
   }
 
+  /** Returns whether the log file has been overwritten with another valid segment. */
+  public boolean isReplaced() throws IOException {
+    long expected = firstBatchCrc;
+    // A concurrent truncation resets the field before it changes the file.
+    return SegmentSummary.isReplaced(channel(), expected) && expected == firstBatchCrc;
+  }
+
   boolean hasWrongHeaders() {
     Version wrong = wrongHeaders;
     return wrong != null && wrong.equals(new Version(summary, overwrites()));
@@ -621,6 +635,9 @@ public final class Segment {
    * Extends the segment by a batch that has been written, and adds an index entry if one is due.
    */
   public void indexBatch(BatchHeader batch, int indexIntervalBytes) throws IOException {
+    if (sizeBytes == 0) {
+      firstBatchCrc = batch.crc();
+    }
     if (firstTimestamp == Long.MIN_VALUE) {
       firstTimestamp = batch.maxTimestamp();
     }
@@ -691,6 +708,7 @@ public final class Segment {
     sizeBytes = 0;
     nextOffset = baseOffset;
     headerChecksum = 0;
+    firstBatchCrc = SegmentSummary.UNKNOWN;
     summary = null;
     flushedSummary = null;
     inherited = null;
@@ -741,6 +759,7 @@ public final class Segment {
   private void shortenSummaries(int position) throws IOException {
     if (position == 0) {
       headerChecksum = 0;
+      firstBatchCrc = SegmentSummary.UNKNOWN;
     } else if (headerChecksum != SegmentSummary.UNKNOWN) {
       long removed = SegmentSummary.checksumOf(channel(), position, sizeBytes);
       headerChecksum = removed == SegmentSummary.UNKNOWN ? removed : headerChecksum - removed;

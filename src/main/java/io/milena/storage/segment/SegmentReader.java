@@ -323,6 +323,7 @@ public record SegmentReader(
    * @throws CorruptSegmentException if one of them is corrupt
    */
   public void requireValid(Located first, int endPosition) throws IOException {
+    requireOriginalFile();
     int limit = inheritedBytes();
     int to = Math.min(endPosition, limit);
     if (first.positionBytes() < to
@@ -344,6 +345,7 @@ public record SegmentReader(
    */
   public void requireValidBytes(long firstOffset, int from, int to) throws IOException {
     if (from >= inheritedBytes()) {
+      requireOriginalFile();
       return;
     }
     long offset = firstOffset;
@@ -362,6 +364,17 @@ public record SegmentReader(
           segment, offset, "the batch at offset " + offset + " is missing");
     }
     requireValid(first, to);
+  }
+
+  /**
+   * Verifies the identity of the file, which normally costs one small read.
+   *
+   * @throws CorruptSegmentException if the file has been overwritten with another segment
+   */
+  public void requireOriginalFile() throws IOException {
+    if (segment.isReplaced()) {
+      throw new CorruptSegmentException(segment, "it has been replaced with another segment");
+    }
   }
 
   private int verifiedEnd(Located first, long enough, int limit) throws IOException {

@@ -1,7 +1,9 @@
 package io.milena.storage.segment;
 
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchLayout;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,8 @@ import java.util.List;
  * @param nextOffset the offset after the last batch, or the base offset if there is none
  * @param headerChecksum the sum of {@link #checksumOf} over the batches, or {@link #UNKNOWN}. It
  *     protects the base offsets where compaction has left gaps.
+ * @param firstBatchCrc the CRC field of the first batch, or {@link #UNKNOWN}. It identifies the
+ *     file, because no batch names its partition.
  * @param maxTimestampMs the largest timestamp, or a negative value if there is none
  */
 public record SegmentSummary(
@@ -23,12 +27,13 @@ public record SegmentSummary(
     long nextOffset,
     int sizeBytes,
     long headerChecksum,
+    long firstBatchCrc,
     long maxTimestampMs,
     Entries offsets,
     Entries times,
     Entries aborted) {
 
-  /** The header checksum of a segment in which recovery has found a corrupt range. */
+  /** A checksum that is not known, for example because recovery has found a corrupt range. */
   public static final long UNKNOWN = Long.MIN_VALUE;
 
   private static final long ODD_MULTIPLIER = 0x9e3779b97f4a7c15L;
@@ -46,7 +51,15 @@ public record SegmentSummary(
   /** Returns a summary that only states that a segment exists. */
   public static SegmentSummary empty(long baseOffset) {
     return new SegmentSummary(
-        baseOffset, baseOffset, 0, 0, Long.MIN_VALUE, Entries.NONE, Entries.NONE, Entries.NONE);
+        baseOffset,
+        baseOffset,
+        0,
+        0,
+        UNKNOWN,
+        Long.MIN_VALUE,
+        Entries.NONE,
+        Entries.NONE,
+        Entries.NONE);
   }
 
   /** Summarizes a segment that compaction has just written as {@code .cleaned} files. */
@@ -55,9 +68,13 @@ public record SegmentSummary(
     try (FileChannel channel = FileChannel.open(log, StandardOpenOption.READ)) {
       long nextOffset = baseOffset;
       long checksum = 0;
+      long firstBatchCrc = UNKNOWN;
       long maxTimestampMs = Long.MIN_VALUE;
       BatchScanner scanner = BatchScanner.allHeaders(channel, 0, channel.size());
       for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
+        if (scanner.position() == 0) {
+          firstBatchCrc = batch.crc();
+        }
         nextOffset = batch.nextOffset();
         checksum += checksumOf(batch);
         maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp());
@@ -73,6 +90,7 @@ public record SegmentSummary(
           nextOffset,
           (int) scanner.validEnd(),
           checksum,
+          firstBatchCrc,
           maxTimestampMs,
           SegmentIndex.read(SegmentIndex.Kind.OFFSET, offsets).summary(),
           SegmentIndex.read(SegmentIndex.Kind.TIME, times).summary(),
@@ -112,6 +130,18 @@ public record SegmentSummary(
       wrong.add(file);
     }
     return wrong;
+  }
+
+  /**
+   * Returns whether a log file starts with a valid batch other than the expected one. Corruption
+   * cannot cause that, so the file has been replaced, for example with that of another partition.
+   */
+  public static boolean isReplaced(FileChannel log, long firstBatchCrc) throws IOException {
+    ByteBuffer field = ByteBuffer.allocate(Integer.BYTES);
+    return firstBatchCrc != UNKNOWN
+        && log.read(field, BatchLayout.CRC) == Integer.BYTES
+        && field.getInt(0) != firstBatchCrc
+        && BatchScanner.sharingBuffer(log, 0, log.size()).next() != null;
   }
 
   private static Path cleaned(Path directory, long baseOffset, String kind) {

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import akka.stream.javadsl.Source;
 import io.milena.storage.Batches;
 import io.milena.storage.CleanableLog;
 import io.milena.storage.LogFixtures;
@@ -639,6 +640,9 @@ class LogScrubTest {
     other.log.discard();
     ScrubbedReplica.overwrite(
         local.files().firstKey(), Files.readAllBytes(other.files().firstKey()));
+    assertThatThrownBy(() -> local.log.view().readForFollower(0, 1 << 20, true))
+        .hasMessageContaining("replaced with another segment");
+    assertThat(local.scrubWith(sources).repairAt(0)).isEqualTo(UNREPAIRABLE);
     assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
     allowsRecopy = true;
     assertThat(local.scrub(sources)).containsExactly(RECOPYING);
