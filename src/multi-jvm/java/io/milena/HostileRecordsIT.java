@@ -309,6 +309,8 @@ class HostileRecordsIT {
   void clientsThatDoNotReadHoldLimitedMemoryUntilTheyDisconnect() throws Exception {
     create("escaped", Map.of());
     produce(Collections.nCopies(20, job("escaped", repeat("\1", 450_000))));
+    create("plain", Map.of());
+    produce(List.of(job("plain", repeat("small", 1))));
     List<Socket> stalled = new ArrayList<>();
     try {
       for (int i = 0; i < STALLED_CLIENTS; i++) {
@@ -331,7 +333,7 @@ class HostileRecordsIT {
                   .get(),
           "a stream that waits for memory");
       assertThat(json(call("GET /records?topic=escaped&limit=1", "")).path("records")).hasSize(1);
-      assertThat(call("GET /stream?topics=huge&from=1&follow=false", "")).contains("small");
+      assertThat(call("GET /stream?topics=plain&from=0&follow=false", "")).contains("small");
     } finally {
       for (Socket each : stalled) {
         each.close();

@@ -111,6 +111,24 @@ class ResponseBudgetsTest {
   }
 
   @Test
+  void smallBatchWithALargeWindowCountsAsLargeData() throws Exception {
+    try (var producer =
+        node.producer(
+            Map.of("compression.type", "zstd", "linger.ms", "60000", "batch.size", "1000000"))) {
+      var _ = producer.send(new ProducerRecord<>("narrow", 0, "k", "x".repeat(1_000)));
+      for (int i = 0; i < 900; i++) {
+        var _ = producer.send(new ProducerRecord<>("wide", 0, "k", "x".repeat(1_000)));
+      }
+    }
+    assertThat(http.get("/records?topic=wide&limit=1").statusCode()).isEqualTo(200);
+
+    otherRequests.resize(RecordLimits.HEAP_BYTES / 12);
+
+    assertThat(http.bytes(http.request("/records?topic=wide&limit=1")).statusCode()).isEqualTo(503);
+    assertThat(http.get("/records?topic=narrow&limit=1").statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void stalledStreamReleasesItsBatchAndContinuesWithoutAGap() throws Exception {
     nearlyFill(Budget.STREAMS, otherStreams, RECORDS * RECORD_BYTES);
     try (var body =

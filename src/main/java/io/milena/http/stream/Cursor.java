@@ -1,5 +1,6 @@
 package io.milena.http.stream;
 
+import io.milena.common.RecordLimits;
 import io.milena.http.HttpFailure;
 import io.milena.http.transport.ResponseMemory;
 import io.milena.http.view.Rendering;
@@ -28,6 +29,12 @@ public final class Cursor {
 
   /** The approximate size of a chunk. */
   public static final int READ_BYTES = 64 * 1024;
+
+  /**
+   * The most that a decompressor's window counts. A budget then admits two of the largest windows,
+   * and still has room for the readers of small batches.
+   */
+  private static final long COUNTED_WINDOW_BYTES_MAX = RecordLimits.HEAP_BYTES / 32;
 
   private final Feed feed;
   private final boolean committedOnly;
@@ -263,8 +270,10 @@ public final class Cursor {
   private void open(RecordBatch batch) {
     batch.ensureValid();
     long heldBytes = Math.max(READ_BYTES, batch.sizeInBytes()) + BatchReader.bufferBytes(batch);
-    requireRoomFor(heldBytes);
-    memory.resize(heldBytes);
+    long windowBytes = Math.min(BatchReader.windowBytes(batch), COUNTED_WINDOW_BYTES_MAX);
+    // The sum would make the smallest zstd batch count as large data.
+    requireRoomFor(Math.max(heldBytes, windowBytes));
+    memory.resize(heldBytes + windowBytes);
     records = BatchReader.openReserved(batch);
   }
 

@@ -10,6 +10,7 @@ import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
@@ -72,12 +73,24 @@ public final class BatchReader implements AutoCloseable {
     return switch (batch.compressionType()) {
       case NONE -> 0;
       case GZIP, ZSTD -> CompressedBatches.STREAM_BUFFER_BYTES;
-      case SNAPPY, LZ4 -> {
-        ByteBuffer bytes = ByteBuffer.allocate(batch.sizeInBytes());
-        batch.writeTo(bytes);
-        yield CompressedBatches.blockBytes(bytes, 0, batch.sizeInBytes());
-      }
+      case SNAPPY, LZ4 -> CompressedBatches.blockBytes(copyOf(batch), 0, batch.sizeInBytes());
     };
+  }
+
+  /**
+   * Returns the memory outside the heap that the decompressor of a batch can fill. A producer can
+   * choose up to 128 MiB, so a caller that keeps readers open for its clients must count it.
+   */
+  public static long windowBytes(RecordBatch batch) {
+    return batch.compressionType() == CompressionType.ZSTD
+        ? ZstdFrames.windowBytes(copyOf(batch).position(BatchLayout.HEADER_BYTES))
+        : 0;
+  }
+
+  private static ByteBuffer copyOf(RecordBatch batch) {
+    ByteBuffer bytes = ByteBuffer.allocate(batch.sizeInBytes());
+    batch.writeTo(bytes);
+    return bytes.flip();
   }
 
   /** Moves to the next record, and returns false if there is none. */
