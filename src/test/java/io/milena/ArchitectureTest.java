@@ -175,13 +175,13 @@ class ArchitectureTest {
           .because("only BatchReader limits the memory for a record");
 
   @ArchTest
-  static final ArchRule httpReadersCountTheirOwnDecompressors =
+  static final ArchRule readersThatWaitCountTheirOwnDecompressors =
       noClasses()
           .that()
-          .resideInAnyPackage("io.milena.http..", "io.milena.share.http..")
+          .resideInAnyPackage("io.milena.http..", "io.milena.share..")
           .should()
           .callMethod(BatchReader.class, "open", RecordBatch.class)
-          .because("appends would wait for the shared decompressors while a response is rendered");
+          .because("appends would wait for the shared decompressors while a record is examined");
 
   @ArchTest
   static final ArchRule pureCoresUseNoFilesOrSockets =

@@ -24,6 +24,12 @@ final class BatchDecoder {
   /** The memory for the large records that all share-partitions are examining. */
   private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
 
+  /**
+   * The memory for their decompressors, which is always reserved before {@link #MEMORY}. It is
+   * separate from that of appends, which must not wait for the filter of a group.
+   */
+  private static final WorkingMemory BLOCKS = new WorkingMemory(RecordLimits.HEAP_BYTES / 32);
+
   /** All records of a batch from one offset to another, both inclusive. */
   private record Cached(
       StoredBatch batch,
@@ -86,7 +92,8 @@ final class BatchDecoder {
     List<LogRecord> kept = new ArrayList<>();
     long keptBytes = 0;
     long keptThrough = batch.lastOffset();
-    try (BatchReader records = BatchReader.open(bytes)) {
+    try (var _ = BLOCKS.reserve(BatchReader.bufferBytes(bytes));
+        BatchReader records = BatchReader.openReserved(bytes)) {
       while (records.advanceTo(firstOffset)
           && records.offset() <= Math.max(lastOffset, keptThrough)) {
         try (var _ = MEMORY.reserve(records.workingBytes())) {
