@@ -446,6 +446,31 @@ class ChangeCaptureIT {
   }
 
   @Test
+  void jsonWithoutSchemasHasDecimalsAsNumbersAndGetsAWarning() throws Exception {
+    postgres.sql(
+        "CREATE TABLE bare (id numeric(9) PRIMARY KEY, price numeric(9,2)); INSERT INTO bare VALUES"
+            + " (1, 12.5)");
+    Path files = pipelines("bare", "bare");
+    for (String file : List.of("bare", "bare-sink")) {
+      Files.writeString(
+          files.resolve(file + ".properties"),
+          """
+          key.converter = JsonConverter
+          key.converter.schemas.enable = false
+          value.converter = JsonConverter
+          value.converter.schemas.enable = false
+          """,
+          StandardOpenOption.APPEND);
+    }
+
+    assertThat(chain.milena(0, "connect apply " + files)).contains("a sink rounds decimals");
+
+    assertThat(awaitDocument("bare/_doc/1", row -> row.has("id")).path("price").doubleValue())
+        .isEqualTo(12.5);
+    removeAll(files);
+  }
+
+  @Test
   void aTransformThatFailsOnTombstonesIsFoundByTheDryRunAndNamedByTheStatus() throws Exception {
     postgres.sql("CREATE TABLE prompts (id int PRIMARY KEY); INSERT INTO prompts VALUES (1)");
     Path files = pipelines("prompts", "prompts");

@@ -79,17 +79,7 @@ final class SettingsStep {
       dryRun.fault(SETTINGS, Pipeline.CONNECTOR, noConnector());
       return;
     }
-    ConnectorSettings.exactValues(written)
-        .forEach((setting, value) -> {
-          if (!dryRun.settings.containsKey(setting)) {
-            dryRun.add(
-                SETTINGS,
-                WARNING,
-                setting,
-                "this pipeline runs without %s = %s, so some values may differ from those in the database: add the setting once its schemas and indexes accept the changed types"
-                    .formatted(setting, value));
-          }
-        });
+    warnOfInexactValues();
     known.addAll(dryRun.connector().config().names());
     known.addAll(
         (dryRun.isSink() ? SinkConnectorConfig.configDef() : SourceConnectorConfig.configDef())
@@ -183,6 +173,29 @@ final class SettingsStep {
                 setting,
                 "%s has no effect unless %s is set here too: add '%s = JsonConverter'"
                     .formatted(setting, converter, converter)));
+  }
+
+  private void warnOfInexactValues() {
+    ConnectorSettings.exactValues(written)
+        .forEach((setting, value) -> {
+          if (!dryRun.settings.containsKey(setting)) {
+            dryRun.add(
+                SETTINGS,
+                WARNING,
+                setting,
+                "this pipeline runs without %s = %s, so some values may differ from those in the database: add the setting once its schemas and indexes accept the changed types"
+                    .formatted(setting, value));
+          }
+        });
+    if (ConnectorSettings.omitsColumnTypes(written, "value.converter")) {
+      dryRun.add(
+          SETTINGS,
+          WARNING,
+          "value.converter.schemas.enable",
+          "without schemas, dates and times arrive as numbers, and a sink rounds decimals to about"
+              + " 16 digits and overflows on integers beyond 64 bits: keep schemas.enable = true,"
+              + " or use AvroConverter");
+    }
   }
 
   private void learn(String kind, Set<? extends PluginDesc<?>> installed) {

@@ -106,7 +106,7 @@ public final class ConnectorSettings {
     }
     for (String converter : List.of("key.converter", "value.converter")) {
       // A converter that a file specifies does not inherit the worker's converter settings.
-      if (KnownConnector.simpleName(own.getOrDefault(converter, "")).matches("Json(Converter)?")) {
+      if (isJson(own, converter)) {
         all.put(converter + ".replace.null.with.default", "false");
       }
     }
@@ -169,12 +169,38 @@ public final class ConnectorSettings {
         .equals(KnownConnector.named("search"))) {
       return Map.of("logical.types", "readable");
     }
-    return switch (debeziumDatabase(settings).orElse("")) {
-      case "MySql", "MariaDb" ->
-          Map.of("bigint.unsigned.handling.mode", "precise", "enable.time.adjuster", "false");
-      case "Postgres" -> Map.of("interval.handling.mode", "string");
-      default -> Map.of();
-    };
+    Map<String, String> exact = new TreeMap<>();
+    switch (debeziumDatabase(settings).orElse("")) {
+      case "MySql", "MariaDb" -> {
+        exact.put("bigint.unsigned.handling.mode", "precise");
+        exact.put("enable.time.adjuster", "false");
+      }
+      case "Postgres" -> exact.put("interval.handling.mode", "string");
+      default -> {}
+    }
+    for (String converter : List.of("key.converter", "value.converter")) {
+      // The default is Base64, which cannot be decoded without the scale in the schema.
+      if (omitsColumnTypes(settings, converter)) {
+        exact.put(converter + ".decimal.format", "NUMERIC");
+      }
+    }
+    return exact;
+  }
+
+  /**
+   * Returns whether a Debezium source writes the rows of tables as JSON without schemas.
+   *
+   * @param converter "key.converter" or "value.converter"
+   */
+  public static boolean omitsColumnTypes(Map<String, String> settings, String converter) {
+    return debeziumDatabase(settings).filter(database -> !database.equals("MongoDb")).isPresent()
+        && isJson(settings, converter)
+        && "false".equalsIgnoreCase(settings.get(converter + ".schemas.enable"));
+  }
+
+  private static boolean isJson(Map<String, String> settings, String converter) {
+    return KnownConnector.simpleName(settings.getOrDefault(converter, ""))
+        .matches("Json(Converter)?");
   }
 
   /**

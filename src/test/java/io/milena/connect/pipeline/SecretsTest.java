@@ -103,6 +103,21 @@ class SecretsTest {
   }
 
   @Test
+  void decimalsAreWrittenAsNumbersOnlyWhereTheSchemaIsOmitted() {
+    Pipeline file =
+        parse(
+            """
+            connector.class = MySqlConnector
+            key.converter = org.apache.kafka.connect.json.JsonConverter
+            key.converter.schemas.enable = false
+            value.converter = JsonConverter
+            """);
+    assertThat(ConnectorSettings.of(file, GROUP, Set.of()))
+        .containsEntry("key.converter.decimal.format", "NUMERIC")
+        .doesNotContainKey("value.converter.decimal.format");
+  }
+
+  @Test
   void defaultsThatChangeTypesAreNotAddedToARunningPipeline() {
     Pipeline file = parse("connector.class = MySqlConnector");
     Map<String, String> running = ConnectorSettings.of(file, GROUP, Set.of());
