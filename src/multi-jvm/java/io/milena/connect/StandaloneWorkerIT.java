@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
+import io.milena.connect.pipeline.KnownConnector;
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.node.TestNode;
 import java.io.IOException;
@@ -119,6 +121,36 @@ class StandaloneWorkerIT {
   }
 
   @Test
+  void editChangesASettingAndKeepsTheHiddenSecret() throws Exception {
+    String secret = "milena.unchecked = password\npassword = sesame\n";
+    assertThat(put("edited", source("edited", "") + secret).statusCode()).isEqualTo(200);
+    JsonNode shown = get(node.http() + "/pipelines/edited");
+    assertThat(shown.toString()).doesNotContain("sesame");
+
+    HttpResponse<String> response =
+        put(
+            "edited",
+            Map.of(
+                "text",
+                shown.path("text").asText() + "\nbatch.size = 7",
+                "revision",
+                shown.path("revision").asText()));
+
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    assertThat(get("http://127.0.0.1:" + worker.port + "/connectors/edited/config").toString())
+        .contains("\"batch.size\":\"7\"", "\"password\":\"sesame\"");
+  }
+
+  /** The worker cannot know whether a pipeline ran before its last restart. */
+  @Test
+  void settingsThatChangeTypesAreProposedInsteadOfAdded() throws Exception {
+    String text = KnownConnector.named("search").orElseThrow().example().replace(":9200", ":1");
+
+    assertThat(put("typed?dry_run=true", text).body())
+        .contains("runs without logical.types = readable");
+  }
+
+  @Test
   void statusReportsUnreadableDirectoryUntilItIsReadable() throws Exception {
     Path link =
         Files.createSymbolicLink(worker.pipelines.resolve("lost.properties"), Path.of("nowhere"));
@@ -212,20 +244,22 @@ class StandaloneWorkerIT {
     }
   }
 
+  private static JsonNode get(String url) throws IOException {
+    try (InputStream body = URI.create(url).toURL().openStream()) {
+      return new ObjectMapper().readTree(body);
+    }
+  }
+
   private static void await(String name, Predicate<JsonNode> condition) throws Exception {
-    ObjectMapper json = new ObjectMapper();
     Scripts.await(
-        () -> {
-          try (InputStream all = URI.create(node.http() + "/pipelines").toURL().openStream()) {
-            return condition.test(
-                json.readTree(all)
+        () ->
+            condition.test(
+                get(node.http() + "/pipelines")
                     .path("pipelines")
                     .valueStream()
                     .filter(each -> each.path("name").asText().equals(name))
                     .findFirst()
-                    .orElse(json.missingNode()));
-          }
-        },
+                    .orElse(MissingNode.getInstance())),
         () -> name + "\n" + connect(0, "status"));
   }
 }

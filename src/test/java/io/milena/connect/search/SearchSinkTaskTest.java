@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.math.BigDecimal;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
+import org.apache.kafka.connect.data.Decimal;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
 import org.apache.kafka.connect.sink.SinkRecord;
@@ -96,6 +101,36 @@ class SearchSinkTaskTest {
     task.stop();
     metrics.close();
     engine.stop(0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "db.shop.t.Value, , unsigned_long",
+    "db.shop.t.Envelope, , unsigned_long",
+    "db.shop.t.Value, 19, double",
+    "db.shop.t.Value, 18, ",
+    "com.example.Balance, , "
+  })
+  void onlyIntegersThatExceedALongGetAMapping(String schemaName, String precision, String mapping) {
+    configure("logical.types", "readable");
+    SchemaBuilder number = Decimal.builder(0);
+    if (precision != null) {
+      number.parameter("connect.decimal.precision", precision);
+    }
+    Schema schema = SchemaBuilder.struct().name(schemaName).field("n", number.build()).build();
+    enqueueResponse(200);
+    enqueueResponse(200);
+
+    task.put(
+        List.of(
+            new SinkRecord(
+                "T", 0, null, "k", schema, new Struct(schema).put("n", BigDecimal.ONE), 0)));
+
+    assertThat(requests).hasSize(mapping == null ? 1 : 2);
+    if (mapping != null) {
+      assertThat(requests.getFirst())
+          .contains("\"path_match\":\"n\",\"mapping\":{\"type\":\"%s\"}".formatted(mapping));
+    }
   }
 
   @Test

@@ -110,6 +110,18 @@ class TranslatorTest {
     assertThat(CATALOG.translate(statement, PlanVersion.V0).routines()).containsKey("PROCESSED_4");
   }
 
+  /** Release 0.2.0 had no routine for such a filter, so its state has a lower number. */
+  @Test
+  void aQueryOfTheFirstPlanVersionThatFiltersOnABooleanKeepsTheNameOfItsState() {
+    TestCatalog catalog =
+        new TestCatalog(
+            "CREATE STREAM s (c INT, ok BOOLEAN) WITH (KAFKA_TOPIC = 's', VALUE_FORMAT = 'JSON')");
+    String statement =
+        "CREATE TABLE x AS SELECT c, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 HOUR) WHERE ok GROUP"
+            + " BY c";
+    assertThat(catalog.translate(statement, PlanVersion.V0).routines()).containsKey("PROCESSED_3");
+  }
+
   @Test
   void aSinkInheritsTheFormatsThatCanHoldItsColumns() {
     String query = " AS SELECT c, n, COUNT(*) FROM s WINDOW SESSION (1 HOUR) GROUP BY c, n";
