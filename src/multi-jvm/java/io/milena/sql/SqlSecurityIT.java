@@ -70,7 +70,11 @@ class SqlSecurityIT {
     admin = Admin.create(Map.<String, Object>copyOf(administrator));
     server = new SqlServerProcess(directory.resolve("sql"), node.bootstrap());
     // The clients of a query log errors when its user loses a permission or a token.
-    server.expectErrors("failed authentication", "authorization failed", "SplitFetcherManager");
+    server.expectErrors(
+        "failed authentication",
+        "authorization failed",
+        "SplitFetcherManager",
+        "Failed to list subscribed topic partitions");
     server.authenticateWith(administrator);
     startServer();
     server
