@@ -112,7 +112,7 @@ class DamagedLogTest {
     subject.log.discard();
   }
 
-  /** Damages a file other than a segment under an open log. */
+  /** Corrupts or deletes a file other than a segment while the log is open. */
   private static void assertSurvivesWhileOpen(
       RandomLog subject,
       MemoryDisk disk,
