@@ -30,6 +30,7 @@ import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.distributed.DistributedConfig;
 import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
 import org.apache.kafka.connect.runtime.standalone.StandaloneHerder;
+import org.eclipse.jetty.util.thread.ShutdownThread;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,6 +95,9 @@ public final class WorkerMain {
 
     Connect<?> connect =
         (isStandalone ? new ConnectStandalone() : new ConnectDistributed()).startConnect(given);
+    // Connect's own hook stops the REST server. If Jetty's hook destroyed the server meanwhile,
+    // Connect would wait for it forever, and never stop its tasks or commit their offsets.
+    Runtime.getRuntime().removeShutdownHook(ShutdownThread.getInstance());
     if (connect.herder() instanceof StandaloneHerder alone) {
       alone.ready();
     }
