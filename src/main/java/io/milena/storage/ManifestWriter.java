@@ -52,6 +52,9 @@ final class ManifestWriter {
   /** Guarded by this. Only an update with the latest number may replace the file. */
   private int latestUpdate;
 
+  /** Guarded by this. See {@link #release}. */
+  private boolean isReleased;
+
   ManifestWriter(LogState log, @Nullable LogManifest stored) {
     this.log = log;
     this.stored = stored;
@@ -94,7 +97,13 @@ final class ManifestWriter {
     private void replaceFile() throws IOException {
       Path temporary = directory.resolve("manifest-" + number + AtomicFileWriter.TEMPORARY_SUFFIX);
       try {
-        overwrite(temporary, manifest, true);
+        try (FileChannel channel = createIfLatest(temporary)) {
+          if (channel == null) {
+            return;
+          }
+          overwrite(channel, manifest);
+          channel.force(true);
+        }
         synchronized (ManifestWriter.this) {
           if (isLatest()) {
             Path file = directory.resolve(LogManifest.NAME);
@@ -105,29 +114,50 @@ final class ManifestWriter {
           }
         }
       } catch (IOException e) {
-        Files.deleteIfExists(temporary);
+        deleteUnlessReleased(temporary);
         throw e;
       }
-      Files.deleteIfExists(temporary);
+      deleteUnlessReleased(temporary);
+    }
+
+    private @Nullable FileChannel createIfLatest(Path temporary) throws IOException {
+      synchronized (ManifestWriter.this) {
+        return isLatest() ? open(temporary) : null;
+      }
+    }
+
+    private void deleteUnlessReleased(Path temporary) throws IOException {
+      synchronized (ManifestWriter.this) {
+        if (!isReleased) {
+          Files.deleteIfExists(temporary);
+        }
+      }
     }
   }
 
   /**
    * Avoids truncating the file first, which makes ext4 start to write it back when it is closed.
    */
-  private static void overwrite(Path file, LogManifest content, boolean sync) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      LogFiles.writeFully(channel, ByteBuffer.wrap(content.encode()));
-      channel.truncate(channel.position());
-      if (sync) {
-        channel.force(true);
-      }
-    }
+  private static FileChannel open(Path file) throws IOException {
+    return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  private static void overwrite(FileChannel channel, LogManifest content) throws IOException {
+    LogFiles.writeFully(channel, ByteBuffer.wrap(content.encode()));
+    channel.truncate(channel.position());
+  }
+
+  /**
+   * Prevents running flushes from creating, replacing or deleting any file. The log may be opened
+   * again at once, and its new writer uses the same names. Opening removes any temporary file.
+   */
+  synchronized void release() {
+    cancelUpdates();
+    isReleased = true;
   }
 
   /** Prevents running flushes from replacing the file, and returns the next update's number. */
-  synchronized int cancelUpdates() {
+  private synchronized int cancelUpdates() {
     return ++latestUpdate;
   }
 
@@ -300,8 +330,8 @@ final class ManifestWriter {
       return;
     }
     Path file = log.directory.resolve(LogManifest.RECENT_EPOCHS);
-    try {
-      overwrite(file, LogManifest.ofEpochs(topicId(), log.partition.partition(), epochs), false);
+    try (FileChannel channel = open(file)) {
+      overwrite(channel, LogManifest.ofEpochs(topicId(), log.partition.partition(), epochs));
     } catch (IOException e) {
       Files.deleteIfExists(file);
       if (!LogFailedException.isShortage(e)) {

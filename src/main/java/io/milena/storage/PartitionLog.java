@@ -722,7 +722,7 @@ public final class PartitionLog implements ReplicatedLog {
    */
   OldFiles switchTo(PartitionLog other, long highWatermark) {
     LogState old = log;
-    old.manifest.cancelUpdates();
+    old.manifest.release();
     other.updateConfig(old.config);
     other.log.producers = old.producers;
     other.onHighWatermark(highWatermark);
@@ -798,6 +798,7 @@ public final class PartitionLog implements ReplicatedLog {
         }
       }
       log.manifest.deleteRecentEpochs();
+      log.manifest.release();
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "closing it", e);
     }
@@ -805,7 +806,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Stops writing to the files and leaves them unchanged, so that the log can be reopened. */
   public void abandon() {
-    log.manifest.cancelUpdates();
+    log.manifest.release();
     for (Segment segment : log.segments.array()) {
       segment.retire();
     }
@@ -813,7 +814,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Closes the files without flushing. The log must not have been read or written. */
   public void discard() {
-    log.manifest.cancelUpdates();
+    log.manifest.release();
     try {
       log.segments.closeQuietly();
     } catch (IOException e) {
@@ -831,7 +832,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private static void rename(LogState log) {
-    log.manifest.cancelUpdates();
+    log.manifest.release();
     String name = LogFiles.deletedName(log.partition);
     Path target = log.directory.resolveSibling(name);
     try {
@@ -856,7 +857,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private static void delete(LogState log) {
-    log.manifest.cancelUpdates();
+    log.manifest.release();
     try {
       log.segments.closeQuietly();
       LogFiles.deleteRecursively(log.directory);

@@ -23,6 +23,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
@@ -88,6 +90,22 @@ class LogManifestTest {
     byte[] bytes = Files.readAllBytes(file);
     bytes[position] ^= (byte) bits;
     Files.write(file, bytes);
+  }
+
+  @Test
+  void lateFlushOfAnAbandonedLogLeavesTheFilesOfItsSuccessorAlone() throws IOException {
+    PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
+    log.abandon();
+    List<Path> updates = new ArrayList<>();
+    for (int number = 0; number < 50; number++) {
+      updates.add(Files.writeString(directory.resolve("manifest-" + number + ".tmp"), "new"));
+    }
+
+    flush.run();
+
+    for (Path update : updates) {
+      assertThat(Files.readString(update)).isEqualTo("new");
+    }
   }
 
   @ParameterizedTest
