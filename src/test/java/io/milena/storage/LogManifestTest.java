@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.CRC32C;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -90,6 +91,27 @@ class LogManifestTest {
     byte[] bytes = Files.readAllBytes(file);
     bytes[position] ^= (byte) bits;
     Files.write(file, bytes);
+  }
+
+  @Test
+  void compactedLogWithAManifestOfVersionZeroHasLostNothing() throws IOException {
+    log.updateCompaction(CompactionState.of(6, 0, 0));
+    log.close();
+    Path file = directory.resolve(LogManifest.NAME);
+    byte[] current = Files.readAllBytes(file);
+    int summaryBytes = 68;
+    int end = current.length - Integer.BYTES;
+    int start = end - 4 * summaryBytes;
+    ByteBuffer old = ByteBuffer.allocate(current.length - 4 * Long.BYTES);
+    old.put(current, 0, start).putShort(0, (short) 0);
+    for (int at = start; at < end; at += summaryBytes) {
+      old.put(current, at, 28).put(current, at + 36, 32); // This omits the first batch's CRC.
+    }
+    CRC32C crc = new CRC32C();
+    crc.update(old.array(), 0, old.position());
+    Files.write(file, old.putInt((int) crc.getValue()).array());
+
+    assertThat(open(CLOSED).untouched()).isTrue();
   }
 
   @Test

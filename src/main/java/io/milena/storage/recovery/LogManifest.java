@@ -57,7 +57,9 @@ public record LogManifest(
   /** The first lost offset of a log that has lost nothing. */
   public static final long NO_LOSS = Long.MAX_VALUE;
 
+  /** Version 1 has added {@link SegmentSummary#firstBatchCrc}. */
   private static final short VERSION = 1;
+
   private static final int FIXED_BYTES = 90;
   private static final int PAIR_BYTES = Long.BYTES + Integer.BYTES;
   private static final int SEGMENT_BYTES = 68;
@@ -90,7 +92,11 @@ public record LogManifest(
     }
     ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));
     int end = in.limit() - Integer.BYTES;
-    if (in.limit() < FIXED_BYTES || in.getInt(end) != crc(in, end) || in.getShort() != VERSION) {
+    if (in.limit() < FIXED_BYTES || in.getInt(end) != crc(in, end)) {
+      return null;
+    }
+    short version = in.getShort();
+    if (version > VERSION) {
       return null;
     }
     Uuid topicId = new Uuid(in.getLong(), in.getLong());
@@ -116,7 +122,7 @@ public record LogManifest(
               in.getLong(),
               in.getInt(),
               in.getLong(),
-              in.getLong(),
+              version == 0 ? SegmentSummary.UNKNOWN : in.getLong(),
               in.getLong(),
               new Entries(in.getInt(), in.getInt()),
               new Entries(in.getInt(), in.getInt()),
