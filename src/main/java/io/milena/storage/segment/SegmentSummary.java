@@ -138,10 +138,14 @@ public record SegmentSummary(
    */
   public static boolean isReplaced(FileChannel log, long firstBatchCrc) throws IOException {
     ByteBuffer field = ByteBuffer.allocate(Integer.BYTES);
-    return firstBatchCrc != UNKNOWN
-        && log.read(field, BatchLayout.CRC) == Integer.BYTES
-        && field.getInt(0) != firstBatchCrc
-        && BatchScanner.sharingBuffer(log, 0, log.size()).next() != null;
+    if (firstBatchCrc == UNKNOWN
+        || log.read(field, BatchLayout.CRC) < Integer.BYTES
+        || field.getInt(0) == firstBatchCrc) {
+      return false;
+    }
+    // A repair may have restored a corrupt CRC field since it was read.
+    BatchHeader first = BatchScanner.sharingBuffer(log, 0, log.size()).next();
+    return first != null && first.crc() != firstBatchCrc;
   }
 
   private static Path cleaned(Path directory, long baseOffset, String kind) {
