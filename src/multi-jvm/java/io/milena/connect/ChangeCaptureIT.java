@@ -448,7 +448,7 @@ class ChangeCaptureIT {
   @Test
   void jsonWithoutSchemasHasDecimalsAsNumbersAndGetsAWarning() throws Exception {
     postgres.sql(
-        "CREATE TABLE bare (id numeric(9) PRIMARY KEY, price numeric(9,2)); INSERT INTO bare VALUES"
+        "CREATE TABLE bare (id int PRIMARY KEY, price numeric(9,2)); INSERT INTO bare VALUES"
             + " (1, 12.5)");
     Path files = pipelines("bare", "bare");
     for (String file : List.of("bare", "bare-sink")) {

@@ -187,7 +187,7 @@ final class SettingsStep {
                     .formatted(setting, value));
           }
         });
-    if (ConnectorSettings.omitsColumnTypes(written, "value.converter")) {
+    if (ConnectorSettings.omitsColumnTypes(written)) {
       dryRun.add(
           SETTINGS,
           WARNING,

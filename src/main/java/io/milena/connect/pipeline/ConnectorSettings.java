@@ -178,24 +178,19 @@ public final class ConnectorSettings {
       case "Postgres" -> exact.put("interval.handling.mode", "string");
       default -> {}
     }
-    for (String converter : List.of("key.converter", "value.converter")) {
-      // The default is Base64, which cannot be decoded without the scale in the schema.
-      if (omitsColumnTypes(settings, converter)) {
-        exact.put(converter + ".decimal.format", "NUMERIC");
-      }
+    // The default is Base64, which cannot be decoded without the scale in the schema. Keys keep it,
+    // because a sink could round two numbers to the same key and overwrite a row.
+    if (omitsColumnTypes(settings)) {
+      exact.put("value.converter.decimal.format", "NUMERIC");
     }
     return exact;
   }
 
-  /**
-   * Returns whether a Debezium source writes the rows of tables as JSON without schemas.
-   *
-   * @param converter "key.converter" or "value.converter"
-   */
-  public static boolean omitsColumnTypes(Map<String, String> settings, String converter) {
+  /** Returns whether a Debezium source writes the rows of tables as JSON without schemas. */
+  public static boolean omitsColumnTypes(Map<String, String> settings) {
     return debeziumDatabase(settings).filter(database -> !database.equals("MongoDb")).isPresent()
-        && isJson(settings, converter)
-        && "false".equalsIgnoreCase(settings.get(converter + ".schemas.enable"));
+        && isJson(settings, "value.converter")
+        && "false".equalsIgnoreCase(settings.get("value.converter.schemas.enable"));
   }
 
   private static boolean isJson(Map<String, String> settings, String converter) {

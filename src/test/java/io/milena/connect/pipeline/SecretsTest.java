@@ -103,7 +103,7 @@ class SecretsTest {
   }
 
   @Test
-  void decimalsAreWrittenAsNumbersOnlyWhereTheSchemaIsOmitted() {
+  void decimalsAreWrittenAsNumbersInValuesButNotInKeys() {
     Pipeline file =
         parse(
             """
@@ -111,10 +111,11 @@ class SecretsTest {
             key.converter = org.apache.kafka.connect.json.JsonConverter
             key.converter.schemas.enable = false
             value.converter = JsonConverter
+            value.converter.schemas.enable = false
             """);
     assertThat(ConnectorSettings.of(file, GROUP, Set.of()))
-        .containsEntry("key.converter.decimal.format", "NUMERIC")
-        .doesNotContainKey("value.converter.decimal.format");
+        .containsEntry("value.converter.decimal.format", "NUMERIC")
+        .doesNotContainKey("key.converter.decimal.format");
   }
 
   @Test
