@@ -163,7 +163,9 @@ class DocumentedCommandsIT {
     // The command rejects this unencrypted URL only if it has a password to send.
     String sql = "! " + user + "bin/milena sql -e 'SHOW TOPICS' --server http://0.0.0.0:1";
     assertThat(terminal.run(sql + " --profile secured")).contains("would receive your password");
-    assertThat(terminal.run(sql)).contains("Connection refused").doesNotContain("password");
+    assertThat(terminal.run(sql))
+        .contains("the connection to the SQL server has failed")
+        .doesNotContain("password");
     terminal.run(user + "bin/milena profiles delete secured");
     assertThat(home.resolve("user/milena/profiles/current")).doesNotExist();
   }
