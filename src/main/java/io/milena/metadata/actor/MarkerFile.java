@@ -29,8 +29,11 @@ final class MarkerFile {
    *
    * @param generation the number of writes to the file, which identifies the newer slot
    * @param sequenceNumber the journal's last event at the time of the write
+   * @param fingerprint identifies the state after that event, or is {@link #NO_FINGERPRINT}
    */
-  record Content(long generation, long sequenceNumber, Marker marker) {}
+  record Content(long generation, long sequenceNumber, Marker marker, long fingerprint) {}
+
+  static final long NO_FINGERPRINT = 0;
 
   private final Path file;
   private long generation;
@@ -71,8 +74,8 @@ final class MarkerFile {
   }
 
   /** Durably stores a marker. */
-  void write(long sequenceNumber, Marker marker) throws IOException {
-    byte[] bytes = encode(new Content(generation + 1, sequenceNumber, marker));
+  void write(long sequenceNumber, Marker marker, long fingerprint) throws IOException {
+    byte[] bytes = encode(new Content(generation + 1, sequenceNumber, marker, fingerprint));
     if (isIntact) {
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         ByteBuffer slot = ByteBuffer.wrap(bytes);
@@ -95,6 +98,7 @@ final class MarkerFile {
     out.number(content.generation());
     out.number(content.sequenceNumber());
     RaftCodec.write(out, content.marker());
+    out.number(content.fingerprint());
     byte[] bytes = out.toByteArray();
     ByteBuffer slot = ByteBuffer.allocate(SLOT_BYTES).putInt(0).putInt(bytes.length).put(bytes);
     return slot.putInt(0, checksum(slot)).array();
@@ -104,7 +108,12 @@ final class MarkerFile {
     byte[] bytes = new byte[slot.getInt(Integer.BYTES)];
     slot.get(2 * Integer.BYTES, bytes);
     BytesReader in = new BytesReader(bytes, file.toString());
-    return in.readFully(() -> new Content(in.number(), in.number(), RaftCodec.readMarker(in)));
+    return in.readFully(() ->
+        new Content(
+            in.number(),
+            in.number(),
+            RaftCodec.readMarker(in),
+            in.remaining() > 0 ? in.number() : NO_FINGERPRINT));
   }
 
   private static int checksum(ByteBuffer slot) {

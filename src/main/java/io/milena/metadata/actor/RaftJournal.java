@@ -1,5 +1,6 @@
 package io.milena.metadata.actor;
 
+import akka.actor.testkit.typed.Effect;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
@@ -85,11 +86,18 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
   @Override
   public SignalHandler<DurableState> signalHandler() {
     return newSignalHandlerBuilder()
-        .onSignal(
-            RecoveryCompleted.instance(),
-            state -> member.tell(new Recovered(self, settings.storage().startingState(state))))
+        .onSignal(RecoveryCompleted.instance(), this::onRecovered)
         .onSignal(RecoveryFailed.class, (_, failed) -> onRecoveryFailed(failed.getFailure()))
         .build();
+  }
+
+  private void onRecovered(DurableState state) {
+    try {
+      member.tell(new Recovered(self, settings.storage().startingState(state)));
+    } catch (DurableState.MismatchException mismatch) {
+      onRecoveryFailed(mismatch);
+      throw mismatch;
+    }
   }
 
   private void onRecoveryFailed(Throwable failure) {
@@ -103,11 +111,11 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
     return (_, write) ->
         Effect()
             .persist(write.persists().stream().filter(Persist::changesJournal).toList())
-            .thenRun(_ -> onStored(write.persists().getLast()));
+            .thenRun((DurableState state) -> onStored(write.persists().getLast(), state));
   }
 
-  private void onStored(Persist last) throws IOException {
-    settings.storage().mark(lastSequenceNumber(context), last.marker().orElseThrow());
+  private void onStored(Persist last, DurableState state) throws IOException {
+    settings.storage().mark(lastSequenceNumber(context), last.marker().orElseThrow(), state);
     member.tell(new Written(self, last.sequence()));
   }
 

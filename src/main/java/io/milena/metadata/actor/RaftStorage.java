@@ -74,6 +74,9 @@ public final class RaftStorage {
   /** The latest marker, or empty if the node has never stored anything. */
   private Optional<Marker> marker = Optional.empty();
 
+  /** The fingerprint that a replay of the whole journal must produce, if it is known. */
+  private long fingerprint = MarkerFile.NO_FINGERPRINT;
+
   private boolean hasWarned;
 
   private RaftStorage(MarkerFile file, Past past) {
@@ -110,6 +113,9 @@ public final class RaftStorage {
         // A marker that lags the journal still has the last run that the other voters have seen,
         // because a member sends its messages only after it has written both.
         marker = Optional.of(known);
+        if (stored.isPresent() && last == acknowledged) {
+          fingerprint = stored.get().fingerprint();
+        }
         return;
       }
       if (!hasFile && past instanceof Past.None) {
@@ -123,9 +129,9 @@ public final class RaftStorage {
       throw new UnrecoverableException(damage, stored.map(_ -> file.path()));
     }
     // A crash between these steps leaves a marker that the journal cannot satisfy.
-    file.write(Long.MAX_VALUE, known.recovering());
+    file.write(Long.MAX_VALUE, known.recovering(), MarkerFile.NO_FINGERPRINT);
     Path aside = JournalFiles.setAside(journal);
-    file.write(0, known.recovering());
+    file.write(0, known.recovering(), MarkerFile.NO_FINGERPRINT);
     marker = Optional.of(known.recovering());
     LOG.error(
         "The metadata of this node is corrupt: {}. The files were moved to {}, and the node copies"
@@ -141,7 +147,7 @@ public final class RaftStorage {
    */
   public synchronized void onMismatch(DurableState.MismatchException mismatch) {
     try {
-      file.write(Long.MAX_VALUE, marker.orElse(Marker.INITIAL));
+      file.write(Long.MAX_VALUE, marker.orElse(Marker.INITIAL), MarkerFile.NO_FINGERPRINT);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -169,8 +175,13 @@ public final class RaftStorage {
    * Returns the state with which the member starts.
    *
    * @param replayed the result of replaying the journal on a state without a membership
+   * @throws DurableState.MismatchException if the member never had this state
    */
   public synchronized DurableState startingState(DurableState replayed) {
+    if (!replayed.hasOrderedEpochs()
+        || (fingerprint != MarkerFile.NO_FINGERPRINT && fingerprint != replayed.fingerprint())) {
+      throw new DurableState.MismatchException("the replayed state is not the one that was stored");
+    }
     if (marker.isEmpty()
         && replayed.isNew()
         && past instanceof Past.None(Membership initial, long historyId)) {
@@ -183,11 +194,14 @@ public final class RaftStorage {
    * Stores the marker of a change, after the journal has stored the rest of it.
    *
    * @param sequenceNumber the sequence number of the journal's last event
+   * @param state the journal's state after that event
    */
-  public synchronized void mark(long sequenceNumber, Marker newMarker) throws IOException {
+  public synchronized void mark(long sequenceNumber, Marker newMarker, DurableState state)
+      throws IOException {
     marker = Optional.of(newMarker);
+    fingerprint = MarkerFile.NO_FINGERPRINT;
     try {
-      file.write(sequenceNumber, newMarker);
+      file.write(sequenceNumber, newMarker, state.fingerprint());
     } catch (IOException failure) {
       // A node must start on a full disk, so that topics can be deleted.
       if (file.isIntact() || ResourceShortage.of(failure) == null) {

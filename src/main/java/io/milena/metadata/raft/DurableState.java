@@ -52,12 +52,12 @@ public final class DurableState {
     return state;
   }
 
-  /** Thrown if a change does not continue the state, so that they belong to different journals. */
+  /** Thrown if a snapshot and the changes after it belong to different journals. */
   public static final class MismatchException extends IllegalStateException {
     private static final long serialVersionUID = 1;
 
-    MismatchException(long index, long expected) {
-      super("Cannot append entry " + index + ": the next index is " + expected);
+    public MismatchException(String message) {
+      super(message);
     }
   }
 
@@ -84,7 +84,8 @@ public final class DurableState {
     for (Entry entry : persist.entries()) {
       long expected = snapshot.position().index() + entries.size() + 1;
       if (entry.index() != expected) {
-        throw new MismatchException(entry.index(), expected);
+        throw new MismatchException(
+            "Cannot append entry " + entry.index() + ": the next index is " + expected);
       }
       entries.add(entry);
     }
@@ -99,6 +100,35 @@ public final class DurableState {
     if (votedFor != HardState.NO_NODE && !first.entries().isEmpty()) {
       snapshot = Snapshot.bootstrap(Membership.ofVoters(votedFor));
     }
+  }
+
+  /**
+   * Returns a hash of the hard state and of the positions in the log, which is never 0. Entries
+   * with the same position are equal, so their content need not be read.
+   */
+  public long fingerprint() {
+    long hash = mix(mix(hardState.epoch(), hardState.votedFor()), hardState.historyId());
+    hash = mix(mix(hash, snapshot.position().index()), snapshot.position().epoch());
+    for (Entry entry : entries) {
+      hash = mix(hash, entry.epoch());
+    }
+    return hash | 1;
+  }
+
+  private static long mix(long hash, long value) {
+    return (hash * 0x9E3779B97F4A7C15L + value) * 0xC2B2AE3D27D4EB4FL;
+  }
+
+  /** Returns whether the epochs in the log never decrease, and do not exceed the hard state's. */
+  public boolean hasOrderedEpochs() {
+    long epoch = snapshot.position().epoch();
+    for (Entry entry : entries) {
+      if (entry.epoch() < epoch) {
+        return false;
+      }
+      epoch = entry.epoch();
+    }
+    return epoch <= hardState.epoch();
   }
 
   /** Returns a copy that is not affected by later changes to this state. */

@@ -47,6 +47,7 @@ public final class SimulatedStorage {
     journal.recover(
         bytes -> state = StoredRaftState.adapter().fromJournal(decode(bytes, "state")),
         bytes -> state.replay((Persist) decode(bytes, "persist")));
+    var _ = startingState();
   }
 
   /** Returns the state with which the server starts. */
@@ -64,7 +65,7 @@ public final class SimulatedStorage {
           journal.snapshot(serializer.toBinary(StoredRaftState.adapter().toJournal(state)));
         }
       }
-      storage.mark(journal.sequenceNumber(), persist.marker().orElseThrow());
+      storage.mark(journal.sequenceNumber(), persist.marker().orElseThrow(), state);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulates groups of one to five servers under all fault types and checks the invariants after
@@ -43,10 +44,11 @@ class RaftSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
-  /** This seed restores the snapshots of a journal that has been replaced since. */
-  @Test
-  void filesOfTwoJournalsAreNotCombined() {
-    simulate(136_623_032_908_568L, ShellFault.NONE);
+  /** These seeds restore a snapshot of a journal that has been replaced or rolled back since. */
+  @ParameterizedTest
+  @ValueSource(longs = {136_623_032_908_568L, 273_594_515_996_155L})
+  void filesOfTwoJournalsAreNotCombined(long seed) {
+    simulate(seed, ShellFault.NONE);
   }
 
   private static void assertInvariantsAndRecovery(List<Long> selected) {
