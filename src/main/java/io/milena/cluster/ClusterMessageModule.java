@@ -14,6 +14,7 @@ import io.milena.common.Principals;
 import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.TierCommand;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -35,7 +36,11 @@ public final class ClusterMessageModule extends SimpleModule {
   public ClusterMessageModule() {
     super("milena-cluster-messages");
     for (Class<?> root :
-        List.of(MetadataCommand.class, MetadataReply.class, MetadataQuorum.Outcome.class)) {
+        List.of(
+            MetadataCommand.class,
+            TierCommand.class,
+            MetadataReply.class,
+            MetadataQuorum.Outcome.class)) {
       setMixInAnnotation(root, Kinds.class);
       for (Class<?> kind : root.getPermittedSubclasses()) {
         registerSubtypes(new NamedType(kind, kind.getSimpleName()));

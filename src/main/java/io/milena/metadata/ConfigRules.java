@@ -10,6 +10,7 @@ import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.config.SchemaValidation;
+import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
@@ -105,6 +106,9 @@ final class ConfigRules {
         checkDurability(draft.image(), MetadataReplay.replay(draft.image(), changed));
       }
       draft.add(changed);
+      if (difference.containsKey(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG)) {
+        TierRules.onTopicConfigured(draft, resource.name());
+      }
     }
   }
 
@@ -294,7 +298,10 @@ final class ConfigRules {
       DecisionContext context) {
     try {
       switch (resource.type()) {
-        case TOPIC -> ConfigDefinitions.validateTopic(overrides);
+        case TOPIC -> {
+          ConfigDefinitions.validateTopic(overrides);
+          TierConfigs.validate(image, context.nodeConfig(), resource.name(), overrides);
+        }
         case BROKER -> {
           ConfigDefinitions.validateNode(overrides);
           validateCordoned(image, resource, overrides);

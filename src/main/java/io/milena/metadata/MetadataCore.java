@@ -58,6 +58,7 @@ public final class MetadataCore {
       case MetadataCommand.CreateTopics create -> TopicRules.create(image, create, context);
       case MetadataCommand.CreatePartitions more ->
           TopicRules.createPartitions(image, more, context);
+      case MetadataCommand.ChangeTier tier -> TierRules.decide(image, tier.change(), context);
       case MetadataCommand.DeleteTopics delete -> TopicRules.delete(image, delete, context);
       case MetadataCommand.AlterConfigs alter -> ConfigRules.alter(image, alter, context);
       case MetadataCommand.CreateAcls create -> SecurityRules.createAcls(image, create);

@@ -8,6 +8,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
@@ -51,6 +52,11 @@ final class TopicRules {
       try {
         if (twice.contains(topic.name())) {
           throw duplicateName();
+        }
+        if (image.tier().state().isRestoring()) {
+          throw new Rejection(
+              Errors.LEADER_NOT_AVAILABLE,
+              "The cluster is being restored: 'bin/milena tier' shows the progress.");
         }
         MetadataReply.TopicCreated created = creation.create(topic);
         results.add(command.validateOnly() ? withoutId(created) : created);
@@ -129,6 +135,33 @@ final class TopicRules {
       ReplicaSets.removeEmpty(draft);
     }
     return draft.decided(new MetadataReply.TopicsDeleted(results));
+  }
+
+  /**
+   * Creates a topic with an unused ID, without the limit on new partitions.
+   *
+   * @throws Rejection if the topic cannot be created; the draft must then be discarded
+   */
+  static void restore(Draft draft, NewTopic topic, Uuid id, DecisionContext context) {
+    DecisionContext withId =
+        new DecisionContext(context.nodeConfig(), () -> id, context.loadBySet());
+    int count = Math.min(topic.partitionCount(), NEW_PARTITIONS_MAX);
+    var _ =
+        new Creation(draft, withId)
+            .create(
+                new NewTopic(
+                    topic.name(),
+                    count,
+                    topic.replicationFactor(),
+                    Map.of(),
+                    topic.configs(),
+                    topic.internal()));
+    while (count < topic.partitionCount()) {
+      count = Math.min(topic.partitionCount(), count + NEW_PARTITIONS_MAX);
+      new Creation(draft, context)
+          .addPartitions(new MorePartitions(topic.name(), count, List.of()));
+    }
+    ReplicaSets.reviewEligibility(draft, context.nodeConfig());
   }
 
   private static TopicImage find(MetadataImage image, TopicReference reference) {
@@ -211,6 +244,7 @@ final class TopicRules {
       checkName(topic.name());
       try {
         ConfigDefinitions.validateTopic(topic.configs());
+        TierConfigs.validate(draft.image(), context.nodeConfig(), topic.name(), topic.configs());
       } catch (ConfigException e) {
         throw new Rejection(Errors.INVALID_CONFIG, String.valueOf(e.getMessage()));
       }

@@ -501,9 +501,26 @@ public final class PartitionLog implements ReplicatedLog {
    * @return the number of segments deleted
    */
   public int enforceRetention(long nowMs, long highWatermark) {
+    LogConfig config = log.config;
+    return config.delete()
+        ? deleteOldSegments(config.retentionMs(), config.retentionBytes(), nowMs, highWatermark)
+        : deleteOldSegments(-1, -1, nowMs, highWatermark);
+  }
+
+  /**
+   * Like {@link #enforceRetention}, with the local limits of a tiered topic.
+   *
+   * @param endOffset the exclusive end of the records that are both committed and in the bucket
+   */
+  public int enforceLocalRetention(long nowMs, long endOffset) {
+    return deleteOldSegments(
+        log.config.localRetentionMs(), log.config.localRetentionBytes(), nowMs, endOffset);
+  }
+
+  private int deleteOldSegments(long retentionMs, long retentionBytes, long nowMs, long endOffset) {
     deleteExpiredFiles(nowMs);
     try {
-      int count = Retention.deletable(log.view, log.config, nowMs, highWatermark);
+      int count = Retention.deletable(log.view, retentionMs, retentionBytes, nowMs, endOffset);
       if (count == 0) {
         return 0;
       }

@@ -1,6 +1,5 @@
 package io.milena.storage;
 
-import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.Segment;
 import java.io.IOException;
 
@@ -13,9 +12,12 @@ public final class Retention {
    * Returns how many of the oldest segments to delete. This can include the active segment, unless
    * it is empty.
    *
+   * @param retentionMs the limit on the age of a segment, or -1 for none
+   * @param retentionBytes the limit on the size of the log, or a negative number for none
    * @param highWatermark segments with offsets at or above this offset are never deleted
    */
-  static int deletable(PublishedView view, LogConfig config, long nowMs, long highWatermark)
+  static int deletable(
+      PublishedView view, long retentionMs, long retentionBytes, long nowMs, long highWatermark)
       throws IOException {
     int byStart = 0;
     Segment[] segments = view.segments();
@@ -23,11 +25,9 @@ public final class Retention {
         && segments[byStart + 1].baseOffset() <= Math.min(view.logStartOffset(), highWatermark)) {
       byStart++;
     }
-    if (!config.delete()) {
-      return byStart;
-    }
+
     int count = byStart;
-    long excess = config.retentionBytes() < 0 ? -1 : view.sizeBytes() - config.retentionBytes();
+    long excess = retentionBytes < 0 ? -1 : view.sizeBytes() - retentionBytes;
     for (int i = 0; i < segments.length; i++) {
       boolean last = i == segments.length - 1;
       int size = last ? view.activeSizeBytes() : segments[i].sizeBytes();
@@ -36,7 +36,7 @@ public final class Retention {
         break;
       }
       excess -= size;
-      if (i >= byStart && excess < 0 && !isExpired(segments[i], config.retentionMs(), nowMs)) {
+      if (i >= byStart && excess < 0 && !isExpired(segments[i], retentionMs, nowMs)) {
         break;
       }
       count = Math.max(count, i + 1);

@@ -46,6 +46,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
           CreateDelegationToken _,
           ChangeDelegationToken _ ->
           MetadataRecordCodec.WITH_SECURITY;
+      case ChangeTier _ -> MetadataRecordCodec.RELEASE_0_3;
       case ChangeNodeMode _, StartRebalance _, PauseRebalance _, EndRebalance _, MoveReplicas _ ->
           MetadataRecordCodec.RELEASE_0_2;
       case ElectComparedLeaders _, DisputeLeader _, DetachPartitions _, ReportVerified _ ->
@@ -388,6 +389,9 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   /** Creates topics. Each topic succeeds or fails independently. */
   record CreateTopics(List<NewTopic> topics, boolean validateOnly)
       implements MetadataCommand<MetadataReply.TopicsCreated> {}
+
+  /** Changes the metadata of tiered storage. */
+  record ChangeTier(TierCommand change) implements MetadataCommand<MetadataReply.Done> {}
 
   /** Deletes topics. Each topic succeeds or fails independently. */
   record DeleteTopics(List<TopicReference> topics)

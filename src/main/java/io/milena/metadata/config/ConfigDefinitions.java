@@ -109,12 +109,7 @@ public final class ConfigDefinitions {
   public static void validateTopic(Map<String, String> overrides) {
     overrides.forEach(
         (name, value) -> validateOne("topic", topic().configKeys().get(name), name, value));
-    if (Boolean.parseBoolean(overrides.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG))) {
-      throw new ConfigException(
-          TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG,
-          "true",
-          "Tiered storage is not supported: leave it at false");
-    }
+
     Map<String, Object> values = topic().parse(overrides);
     if (number(values, TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG)
         > number(values, TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG)) {

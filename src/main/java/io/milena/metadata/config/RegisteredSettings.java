@@ -33,6 +33,7 @@ public final class RegisteredSettings {
       List.of(
           LOG_DIRS,
           CA_ROTATION,
+          TierConfigs.URL,
           CordonedDirs.CONFIG,
           CREATE_TOPIC_POLICY,
           ALTER_CONFIG_POLICY,

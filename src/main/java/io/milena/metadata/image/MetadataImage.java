@@ -1,6 +1,7 @@
 package io.milena.metadata.image;
 
 import io.milena.metadata.image.security.SecurityImage;
+import io.milena.metadata.image.tier.TierImage;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -65,6 +66,10 @@ public record MetadataImage(
 
   public PMap<Uuid, TopicImage> topicsById() {
     return topics.byId();
+  }
+
+  public TierImage tier() {
+    return topics.tier();
   }
 
   /** Returns the topic with this name, or null. */

@@ -1,6 +1,8 @@
 package io.milena.metadata.image;
 
 import io.milena.metadata.image.security.SecurityRecord;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.image.tier.TierState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,6 +71,13 @@ public sealed interface MetadataRecord {
       replicaSetIds = Map.copyOf(replicaSetIds);
     }
   }
+
+  /** Replaces the cluster-wide state of tiered storage. */
+  record TierStateChanged(TierState state) implements MetadataRecord {}
+
+  /** Replaces the description of the part of a partition that is in the bucket. */
+  record TierPointerChanged(Uuid topicId, int partition, TierPointer pointer)
+      implements MetadataRecord {}
 
   /** Deletes a topic and its configuration overrides. */
   record TopicDeleted(Uuid topicId) implements MetadataRecord {}

@@ -5,6 +5,8 @@ import io.milena.common.BytesWriter;
 import io.milena.common.UnreadableBytesException;
 import io.milena.metadata.image.security.SecurityRecord;
 import io.milena.metadata.image.security.SecurityRecordCodec;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.image.tier.TierState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -76,6 +78,8 @@ public final class MetadataRecordCodec {
   private static final int FEATURE_CHANGED = 13;
   private static final int SECURITY_CHANGED = 14;
   private static final int BALANCE_CHANGED = 15;
+  private static final int TIER_STATE_CHANGED = 16;
+  private static final int TIER_POINTER_CHANGED = 18;
 
   private MetadataRecordCodec() {}
 
@@ -157,6 +161,15 @@ public final class MetadataRecordCodec {
                     topic.id(),
                     topic.internal(),
                     topic.partitions().stream().map(PartitionImage::replicaSetId).toList())));
+    if (!image.tier().state().equals(TierState.NONE)) {
+      records.add(new MetadataRecord.TierStateChanged(image.tier().state()));
+    }
+    new TreeMap<>(image.tier().pointers())
+        .forEach((topicId, pointers) ->
+            new TreeMap<>(pointers)
+                .forEach((partition, pointer) ->
+                    records.add(
+                        new MetadataRecord.TierPointerChanged(topicId, partition, pointer))));
     new TreeMap<>(image.features())
         .forEach((name, level) -> records.add(new MetadataRecord.FeatureChanged(name, level)));
     image.configs().entrySet().stream()
@@ -260,6 +273,16 @@ public final class MetadataRecordCodec {
               out.number(set);
             });
       }
+      case MetadataRecord.TierStateChanged(TierState state) -> {
+        out.u8(TIER_STATE_CHANGED);
+        state.write(out);
+      }
+      case MetadataRecord.TierPointerChanged(Uuid topicId, int partition, TierPointer pointer) -> {
+        out.u8(TIER_POINTER_CHANGED);
+        out.uuid(topicId);
+        out.number(partition);
+        pointer.write(out);
+      }
       case MetadataRecord.TopicDeleted(Uuid topicId) -> {
         out.u8(TOPIC_DELETED);
         out.uuid(topicId);
@@ -304,6 +327,9 @@ public final class MetadataRecordCodec {
           new MetadataRecord.TopicCreated(in.string(), in.uuid(), in.bool(), in.ints());
       case PARTITIONS_ADDED -> new MetadataRecord.PartitionsAdded(in.uuid(), in.ints());
       case PARTITIONS_MOVED -> readMoves(in);
+      case TIER_STATE_CHANGED -> new MetadataRecord.TierStateChanged(TierState.read(in));
+      case TIER_POINTER_CHANGED ->
+          new MetadataRecord.TierPointerChanged(in.uuid(), in.int32(), TierPointer.read(in));
       case TOPIC_DELETED -> new MetadataRecord.TopicDeleted(in.uuid());
       case CONFIGS_CHANGED -> readConfigs(in);
       case PRODUCER_IDS_ALLOCATED -> new MetadataRecord.ProducerIdsAllocated(in.number());

@@ -2,6 +2,8 @@ package io.milena.metadata.image;
 
 import io.milena.metadata.image.MetadataImage.Next;
 import io.milena.metadata.image.security.SecurityRecord;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.image.tier.TierState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -51,6 +53,8 @@ public final class MetadataReplay {
     for (MetadataRecord record : records) {
       switch (record) {
         case MetadataRecord.ClusterCreated _,
+            MetadataRecord.TierStateChanged _,
+            MetadataRecord.TierPointerChanged _,
             MetadataRecord.ProducerIdsAllocated _,
             MetadataRecord.FeatureChanged _,
             MetadataRecord.SecurityChanged _,
@@ -130,6 +134,10 @@ public final class MetadataReplay {
                 topic.name(), topicId, append(topic.partitions(), sets), topic.internal()));
       }
       case MetadataRecord.PartitionsMoved moved -> movePartitions(image, moved);
+      case MetadataRecord.TierStateChanged(TierState state) ->
+          image.withTopics(image.topics().withTier(image.tier().with(state)));
+      case MetadataRecord.TierPointerChanged(Uuid topicId, int partition, TierPointer pointer) ->
+          image.withTopics(image.topics().withTier(image.tier().with(topicId, partition, pointer)));
       case MetadataRecord.TopicDeleted(Uuid topicId) -> {
         TopicImage topic = existing(image, topicId);
         yield image

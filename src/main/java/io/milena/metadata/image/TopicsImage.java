@@ -1,5 +1,6 @@
 package io.milena.metadata.image;
 
+import io.milena.metadata.image.tier.TierImage;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
@@ -15,17 +16,23 @@ import org.pcollections.PMap;
  * @param byId the same topics by ID
  * @param partitionsBySet the number of partitions by replica set ID; empty sets have no entry
  * @param removed the most recent topic deletions and replica moves
+ * @param tier the parts of the topics that are in the bucket
  */
 public record TopicsImage(
     PMap<String, TopicImage> byName,
     PMap<Uuid, TopicImage> byId,
     PMap<Integer, Integer> partitionsBySet,
-    RemovedReplicas removed) {
+    RemovedReplicas removed,
+    TierImage tier) {
 
   /** The image without any topics. */
   public static final TopicsImage EMPTY =
       new TopicsImage(
-          HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty(), RemovedReplicas.EMPTY);
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          RemovedReplicas.EMPTY,
+          TierImage.EMPTY);
 
   /** Adds a topic, replacing any topic with the same ID. */
   public TopicsImage plus(TopicImage topic) {
@@ -33,7 +40,8 @@ public record TopicsImage(
         byName.plus(topic.name(), topic),
         byId.plus(topic.id(), topic),
         counted(byId.get(topic.id()), topic),
-        removed);
+        removed,
+        tier);
   }
 
   /**
@@ -47,7 +55,8 @@ public record TopicsImage(
         byName.plus(topic.name(), topic),
         byId.plus(topic.id(), topic),
         counted(changes),
-        newRemoved);
+        newRemoved,
+        tier);
   }
 
   /** Removes a topic and records its deletion. */
@@ -56,11 +65,16 @@ public record TopicsImage(
         byName.minus(topic.name()),
         byId.minus(topic.id()),
         counted(topic, null),
-        removed.withDeleted(topic.id()));
+        removed.withDeleted(topic.id()),
+        tier.withoutTopic(topic.id()));
+  }
+
+  TopicsImage withTier(TierImage newTier) {
+    return new TopicsImage(byName, byId, partitionsBySet, removed, newTier);
   }
 
   TopicsImage withRemoved(RemovedReplicas newRemoved) {
-    return new TopicsImage(byName, byId, partitionsBySet, newRemoved);
+    return new TopicsImage(byName, byId, partitionsBySet, newRemoved, tier);
   }
 
   private PMap<Integer, Integer> counted(@Nullable TopicImage before, @Nullable TopicImage after) {

@@ -52,7 +52,7 @@ public record BatchHeader(
     return lastOffset() + 1;
   }
 
-  boolean transactional() {
+  public boolean transactional() {
     return (attributes & BatchLayout.TRANSACTIONAL_FLAG) != 0;
   }
 

@@ -19,6 +19,8 @@ import org.apache.kafka.common.record.TimestampType;
  * @param indexIntervalBytes {@code index.interval.bytes}: log bytes between two index entries
  * @param retentionMs {@code retention.ms}; -1 for unlimited
  * @param retentionBytes {@code retention.bytes}; -1 for unlimited
+ * @param localRetentionMs {@code local.retention.ms} of a tiered log, with -2 resolved
+ * @param localRetentionBytes {@code local.retention.bytes} of a tiered log, with -2 resolved
  * @param compact whether {@code cleanup.policy} contains compact
  * @param delete whether {@code cleanup.policy} contains delete
  * @param flushMessages {@code flush.messages}: the number of unflushed records at which an append
@@ -53,6 +55,8 @@ public record LogConfig(
     int indexIntervalBytes,
     long retentionMs,
     long retentionBytes,
+    long localRetentionMs,
+    long localRetentionBytes,
     boolean compact,
     boolean delete,
     long flushMessages,
@@ -111,16 +115,22 @@ public record LogConfig(
         values.get(INTERNAL_SEGMENT_BYTES_CONFIG) == null
             ? TopicConfig.SEGMENT_BYTES_CONFIG
             : INTERNAL_SEGMENT_BYTES_CONFIG;
+    boolean delete = contains(policy, TopicConfig.CLEANUP_POLICY_DELETE);
+    long retentionMs = longValue(values, TopicConfig.RETENTION_MS_CONFIG, days(7), -1);
+    long retentionBytes = longValue(values, TopicConfig.RETENTION_BYTES_CONFIG, -1, Long.MIN_VALUE);
     return new LogConfig(
         intValue(values, segmentBytesName, 1 << 30, 14),
         longValue(values, TopicConfig.SEGMENT_MS_CONFIG, days(7), 1),
         longValue(values, TopicConfig.SEGMENT_JITTER_MS_CONFIG, 0, 0),
         intValue(values, TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, 10 * 1024 * 1024, 4),
         intValue(values, TopicConfig.INDEX_INTERVAL_BYTES_CONFIG, 4096, 0),
-        longValue(values, TopicConfig.RETENTION_MS_CONFIG, days(7), -1),
-        longValue(values, TopicConfig.RETENTION_BYTES_CONFIG, -1, Long.MIN_VALUE),
+        retentionMs,
+        retentionBytes,
+        localLimit(values, TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, delete ? retentionMs : -1),
+        localLimit(
+            values, TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, delete ? retentionBytes : -1),
         contains(policy, TopicConfig.CLEANUP_POLICY_COMPACT),
-        contains(policy, TopicConfig.CLEANUP_POLICY_DELETE),
+        delete,
         flushMessages,
         longValue(values, TopicConfig.FLUSH_MS_CONFIG, Long.MAX_VALUE, 0),
         intValue(values, TopicConfig.MAX_MESSAGE_BYTES_CONFIG, 1024 * 1024 + 12, 0),
@@ -150,6 +160,11 @@ public record LogConfig(
    */
   public long rollMs() {
     return compact ? Math.min(segmentMs, maxCompactionLagMs) : segmentMs;
+  }
+
+  private static long localLimit(Map<String, String> values, String name, long totalLimit) {
+    long limit = longValue(values, name, -2, -2);
+    return limit == -2 ? totalLimit : limit;
   }
 
   private static long days(int days) {

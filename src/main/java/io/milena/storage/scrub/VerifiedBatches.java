@@ -60,6 +60,11 @@ public record VerifiedBatches(
     }
   }
 
+  /** Returns the response of a source that has no records. */
+  public static VerifiedBatches none() {
+    return new VerifiedBatches(0, 0, 0, false, ByteBuffer.allocate(0));
+  }
+
   /** Returns whether the replica has no valid copy of an offset, if it was read from there. */
   public boolean lacks(long offset) {
     return logEndOffset <= offset || (corrupt && nextOffset <= offset);

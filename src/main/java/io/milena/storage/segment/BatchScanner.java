@@ -70,7 +70,7 @@ public final class BatchScanner {
   }
 
   /** Returns a verifying scanner that may be used until this thread calls this method again. */
-  static BatchScanner sharingBuffer(FileChannel channel, long from, long end) {
+  public static BatchScanner sharingBuffer(FileChannel channel, long from, long end) {
     return verifying(channel, from, end, SHARED_BUFFER.get());
   }
 

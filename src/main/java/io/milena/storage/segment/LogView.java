@@ -15,6 +15,19 @@ public interface LogView {
   /** Returns the first offset that can be read. */
   long logStartOffset();
 
+  /**
+   * Returns the first offset on this node's disk. Reading earlier offsets of a tiered log throws a
+   * {@link RemoteReadException} until they have been downloaded.
+   */
+  default long localStartOffset() {
+    return logStartOffset();
+  }
+
+  /** Returns the exclusive end of the offsets in tiered storage, or -1 if it has none. */
+  default long tieredEndOffset() {
+    return -1;
+  }
+
   /** Returns the next offset to assign, which is the exclusive end of the log. */
   long logEndOffset();
 
@@ -157,7 +170,8 @@ public interface LogView {
 
   /**
    * Returns the aborted transactions that overlap a range, ordered by first offset, for {@code
-   * read_committed} consumers.
+   * read_committed} consumers. Below {@link #localStartOffset}, the result covers only as much of
+   * the range as one {@link #read} returns.
    */
   List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset)
       throws IOException;

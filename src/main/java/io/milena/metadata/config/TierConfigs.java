@@ -1,0 +1,141 @@
+package io.milena.metadata.config;
+
+import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.metadata.image.MetadataReplay;
+import io.milena.storage.batch.LogConfig;
+import java.net.URL;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.internals.Topic;
+import org.pcollections.HashTreePMap;
+
+/** The rules for the topic settings of tiered storage (KIP-405, KIP-950). */
+public final class TierConfigs {
+  /** The URL of a node's bucket, which the node reports when it registers. */
+  public static final String URL = "milena.tier.url";
+
+  /** Kafka's switch for tiered storage, which tools read. It is true if the node has a bucket. */
+  public static final String SYSTEM_ENABLE = "remote.log.storage.system.enable";
+
+  private static final String ENABLE = TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG;
+  private static final String COPY_DISABLE = TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG;
+  private static final String DELETE_ON_DISABLE = TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG;
+
+  private TierConfigs() {}
+
+  /** Returns whether a topic has {@code remote.storage.enable=true}. */
+  public static boolean isTiered(MetadataImage image, String topic) {
+    return flag(image.overrides(MetadataReplay.topicResource(topic)), ENABLE);
+  }
+
+  /** Returns whether a tiered topic has {@code remote.log.copy.disable=true}. */
+  public static boolean isCopyDisabled(MetadataImage image, String topic) {
+    return isTiered(image, topic)
+        && flag(image.overrides(MetadataReplay.topicResource(topic)), COPY_DISABLE);
+  }
+
+  /**
+   * Returns why the cluster cannot use a bucket, or empty if all of its nodes have the same one.
+   */
+  public static Optional<String> obstacle(MetadataImage image) {
+    if (ClusterFeatures.formats(image) < MetadataRecordCodec.RELEASE_0_3) {
+      return Optional.of(
+          "tiered storage needs newer formats: upgrade every node, then run 'bin/milena features"
+              + " --upgrade "
+              + ClusterFeatures.FORMATS
+              + "'");
+    }
+    Map<String, Set<Integer>> nodesByUrl = new TreeMap<>();
+    for (int node : image.nodes().keySet()) {
+      nodesByUrl
+          .computeIfAbsent(
+              RegisteredSettings.of(image, node).getOrDefault(URL, ""), _ -> new TreeSet<>())
+          .add(node);
+    }
+    if (nodesByUrl.containsKey("")) {
+      return Optional.of(
+          "nodes %s have no bucket: restart them with milena.tier=s3://BUCKET/PREFIX or milena.tier=file:DIR"
+              .formatted(nodesByUrl.get("")));
+    }
+    return nodesByUrl.size() == 1
+        ? Optional.empty()
+        : Optional.of(
+            "milena.tier must be the same on all nodes, but differs between "
+                + nodesByUrl.values());
+  }
+
+  /**
+   * Validates new overrides of a topic, each of which is valid on its own.
+   *
+   * @param image the image before the change
+   * @param nodeConfig the static configuration of the deciding node
+   * @throws ConfigException if they contradict each other, the old ones or the cluster's settings
+   */
+  public static void validate(
+      MetadataImage image,
+      Map<String, String> nodeConfig,
+      String topic,
+      Map<String, String> overrides) {
+    if (!flag(overrides, ENABLE)) {
+      if (isTiered(image, topic) && !flag(overrides, DELETE_ON_DISABLE)) {
+        throw new ConfigException(
+            "Disabling %s deletes the remote records. To accept that, also set %s=true. To keep them and stop uploading, set %s=true instead."
+                .formatted(ENABLE, DELETE_ON_DISABLE, COPY_DISABLE));
+      }
+      return;
+    }
+    if (!isTiered(image, topic)) {
+      obstacle(image)
+          .ifPresent(reason -> {
+            throw new ConfigException(ENABLE, "true", reason);
+          });
+    }
+    MetadataImage changed =
+        image.withConfigs(
+            image
+                .configs()
+                .plus(MetadataReplay.topicResource(topic), HashTreePMap.from(overrides)));
+    LogConfig log = LogConfig.of(EffectiveConfigs.effectiveTopicConfig(changed, nodeConfig, topic));
+    if (log.compact() || Topic.isInternal(topic)) {
+      throw new ConfigException(
+          ENABLE,
+          "true",
+          "a compacted or internal topic must stay on the nodes' disks. It is backed up to the"
+              + " bucket without this setting");
+    }
+    if (log.delete()) {
+      checkLocalLimit(
+          TopicConfig.RETENTION_MS_CONFIG, log.localRetentionMs(), log.retentionMs(), overrides);
+      checkLocalLimit(
+          TopicConfig.RETENTION_BYTES_CONFIG,
+          log.localRetentionBytes(),
+          log.retentionBytes(),
+          overrides);
+    }
+  }
+
+  private static void checkLocalLimit(
+      String name, long local, long total, Map<String, String> overrides) {
+    if (total >= 0 && (local < 0 || local > total)) {
+      throw new ConfigException(
+          "local." + name, local, "it must not exceed %s, which is %d".formatted(name, total));
+    }
+    if (local != total && flag(overrides, COPY_DISABLE)) {
+      throw new ConfigException(
+          "local." + name,
+          local,
+          "it must be -2 or equal %s while %s is true".formatted(name, COPY_DISABLE));
+    }
+  }
+
+  private static boolean flag(Map<String, String> overrides, String name) {
+    return Boolean.parseBoolean(overrides.getOrDefault(name, "").trim());
+  }
+}
