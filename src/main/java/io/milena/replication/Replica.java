@@ -23,8 +23,19 @@ public interface Replica {
   /** Returns the topic ID. */
   Uuid topicId();
 
-  /** Returns the latest view, at the cost of one volatile read. */
+  /** Returns the latest view of the local log, at the cost of one volatile read. */
   ReplicaView view();
+
+  /** Returns the latest view for serving clients, which includes the records in tiered storage. */
+  default ReplicaView clientView() {
+    return view();
+  }
+
+  /**
+   * Applies the log start offset of tiered storage and notifies the listeners, because a read from
+   * it should be repeated.
+   */
+  default void wakeReaders() {}
 
   /** Returns the estimated load of serving the partition's clients as its leader. */
   ServedLoad served();

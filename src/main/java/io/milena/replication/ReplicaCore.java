@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.storage.ReplicatedLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.LogConfig;
@@ -161,6 +162,28 @@ public final class ReplicaCore {
     followProgress(current);
     failUnderMinIsr(current);
     deletions.complete(current.lowWatermark(log.logStartOffset()));
+  }
+
+  /**
+   * Restarts the log at the end of the tiered records, if it lacks some of them because records
+   * were lost. Otherwise their offsets would be reused. This must precede {@link #lead}.
+   *
+   * @param tier the pointer in the image that elects this replica
+   * @return whether the log was restarted
+   */
+  public boolean continueTier(int epoch, TierPointer tier) {
+    if (!tier.tiered()
+        || epoch < leaderEpoch
+        || (epoch == leaderEpoch && role != ReplicaRole.IDLE)
+        || tier.isContinuedBy(log.view())) {
+      return false;
+    }
+    if (log.logEndOffset() > tier.endOffset()) {
+      log.quarantineFrom(Math.min(highWatermark, tier.endOffset()));
+    }
+    log.truncateFullyAndStartAt(tier.endOffset());
+    setHighWatermark(tier.endOffset());
+    return true;
   }
 
   /** Makes this replica a follower and fails the pending requests. A stale epoch is ignored. */

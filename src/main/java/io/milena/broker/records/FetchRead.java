@@ -14,6 +14,7 @@ import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -224,7 +225,7 @@ final class FetchRead implements Runnable {
       for (FetchPartitionState state : partitions.values()) {
         Replica replica =
             state.topic == null ? null : lookup.find(state.topic, state.key.partition());
-        ReplicaView view = replica == null ? null : replica.view();
+        ReplicaView view = replica == null ? null : replica.clientView();
         hasError = view == null || error(state, replica, view) != Errors.NONE;
         if (hasError
             || view == null
@@ -377,7 +378,7 @@ final class FetchRead implements Runnable {
             .setAbortedTransactions(null)
             .setRecords(MemoryRecords.EMPTY);
     Replica replica = state.topic == null ? null : lookup.find(state.topic, state.key.partition());
-    ReplicaView view = replica == null ? null : replica.view();
+    ReplicaView view = replica == null ? null : replica.clientView();
     Errors error = error(state, replica, view);
     if (error != Errors.NONE || replica == null || view == null) {
       data.setErrorCode(errorForVersion(error).code());
@@ -420,7 +421,15 @@ final class FetchRead implements Runnable {
       if (request.isolationLevel() == READ_COMMITTED) {
         data.setAbortedTransactions(aborted(log, region, state.fetchOffset, upperBound(view)));
       }
-    } catch (IOException | RuntimeException failure) { // Fail only this partition.
+    } catch (RemoteReadException remote) {
+      // The download continues, or is retried, and tiered storage reports its failures.
+      data.setRecords(MemoryRecords.EMPTY);
+      if (!remote.isPending()) {
+        counters.add(Measure.FAILED_FETCHES, 1);
+        data.setErrorCode(errorForVersion(Errors.KAFKA_STORAGE_ERROR).code());
+      }
+    } catch (IOException | RuntimeException failure) {
+      // Fail only this partition.
       LOG.error(
           "Failed to read {}-{} at offset {}: {}",
           state.topic,

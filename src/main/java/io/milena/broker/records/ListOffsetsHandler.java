@@ -8,10 +8,15 @@ import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -46,6 +51,9 @@ public final class ListOffsetsHandler implements ApiHandler {
   private static final short FIRST_VERSION_WITH_LEADER_EPOCH = 4;
   private static final short FIRST_VERSION_WITH_OFFSET_NOT_AVAILABLE = 5;
   private static final byte READ_COMMITTED = 1;
+
+  /** The longest wait for tiered storage, which is below the clients' default request timeout. */
+  private static final int REMOTE_TIMEOUT_MS = 20_000;
 
   private final LeaderLookup lookup;
 
@@ -85,13 +93,15 @@ public final class ListOffsetsHandler implements ApiHandler {
                     topic.partitions().stream()
                         .map(requested ->
                             new TopicPartition(topic.name(), requested.partitionIndex()))))
-        .thenApplyAsync(_ -> buildResponse(context, request), DiskTasks::run);
+        .thenComposeAsync(_ -> buildResponse(context, request), DiskTasks::run);
   }
 
-  private ListOffsetsResponseData buildResponse(
+  private CompletionStage<ListOffsetsResponseData> buildResponse(
       RequestContext context, ListOffsetsRequestData request) {
     ListOffsetsResponseData response = new ListOffsetsResponseData();
     Set<TopicPartition> duplicates = duplicates(request);
+    List<CompletableFuture<Void>> lookups = new ArrayList<>();
+    CompletableFuture<Void> timeout = new CompletableFuture<>();
     for (ListOffsetsTopic topic : request.topics()) {
       ListOffsetsTopicResponse topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
       response.topics().add(topicResponse);
@@ -106,14 +116,58 @@ public final class ListOffsetsHandler implements ApiHandler {
             new TopicPartition(topic.name(), partition.partitionIndex()))) {
           result.setErrorCode(Errors.INVALID_REQUEST.code());
         } else {
-          find(context, request, topic.name(), partition, result);
-          if (context.apiVersion() < FIRST_VERSION_WITH_LEADER_EPOCH) {
-            result.setLeaderEpoch(-1);
-          }
+          lookups.add(
+              untilDownloaded(
+                  () -> {
+                    find(context, request, topic.name(), partition, result);
+                    if (context.apiVersion() < FIRST_VERSION_WITH_LEADER_EPOCH) {
+                      result.setLeaderEpoch(-1);
+                    }
+                  },
+                  result,
+                  timeout,
+                  context));
         }
       }
     }
-    return response;
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(lookups.toArray(CompletableFuture[]::new));
+    if (!all.isDone()) {
+      int timeoutMs =
+          request.timeoutMs() > 0
+              ? Math.min(request.timeoutMs(), REMOTE_TIMEOUT_MS)
+              : REMOTE_TIMEOUT_MS;
+      timeout.completeOnTimeout(null, timeoutMs, TimeUnit.MILLISECONDS);
+    }
+    return all.thenApply(_ -> {
+      timeout.complete(null);
+      return response;
+    });
+  }
+
+  private interface Lookup {
+    void run() throws RemoteReadException;
+  }
+
+  /** Repeats a lookup after each download that it needs, so that no thread waits for the store. */
+  private static CompletableFuture<Void> untilDownloaded(
+      Lookup attempt,
+      ListOffsetsPartitionResponse result,
+      CompletableFuture<Void> timeout,
+      RequestContext context) {
+    try {
+      attempt.run();
+    } catch (RemoteReadException remote) {
+      if (remote.isPending() && !timeout.isDone()) {
+        return timeout
+            .runAfterEitherAsync(remote.retry(), () -> {}, context::execute)
+            .thenComposeAsync(
+                _ -> untilDownloaded(attempt, result, timeout, context), DiskTasks::run);
+      }
+      result.setErrorCode(
+          (remote.isPending() ? Errors.REQUEST_TIMED_OUT : Errors.KAFKA_STORAGE_ERROR).code());
+    }
+    return CompletableFuture.completedFuture(null);
   }
 
   private static Set<TopicPartition> duplicates(ListOffsetsRequestData request) {
@@ -135,9 +189,10 @@ public final class ListOffsetsHandler implements ApiHandler {
       ListOffsetsRequestData request,
       String topic,
       ListOffsetsPartition partition,
-      ListOffsetsPartitionResponse result) {
+      ListOffsetsPartitionResponse result)
+      throws RemoteReadException {
     Replica replica = lookup.find(topic, partition.partitionIndex());
-    ReplicaView view = replica == null ? null : replica.view();
+    ReplicaView view = replica == null ? null : replica.clientView();
     Errors error =
         lookup.check(
             topic, partition.partitionIndex(), replica, view, partition.currentLeaderEpoch());
@@ -159,8 +214,14 @@ public final class ListOffsetsHandler implements ApiHandler {
         } else {
           result.setErrorCode(notAvailable(context.apiVersion()).code());
         }
-      } else if (partition.timestamp() == EARLIEST || partition.timestamp() == EARLIEST_LOCAL) {
-        result.setOffset(log.logStartOffset()).setLeaderEpoch(log.epochAt(log.logStartOffset()));
+      } else if (partition.timestamp() == EARLIEST) {
+        at(result, log, log.logStartOffset());
+      } else if (partition.timestamp() == EARLIEST_LOCAL) {
+        at(result, log, log.localStartOffset());
+      } else if (partition.timestamp() == LATEST_TIERED && log.tieredEndOffset() >= 0) {
+        at(result, log, log.tieredEndOffset() - 1);
+      } else if (partition.timestamp() == EARLIEST_PENDING_UPLOAD && log.tieredEndOffset() >= 0) {
+        at(result, log, log.tieredEndOffset());
       } else if (partition.timestamp() == MAX_TIMESTAMP) {
         found(context, view, result, log.maxTimestamp(upperBound).orElse(null));
       } else if (partition.timestamp() >= 0) {
@@ -170,8 +231,8 @@ public final class ListOffsetsHandler implements ApiHandler {
             result,
             log.offsetForTimestamp(partition.timestamp(), upperBound).orElse(null));
       }
-      // There is no tiered storage, so the tiered and pending-upload queries return the default
-      // values.
+    } catch (RemoteReadException remote) {
+      throw remote;
     } catch (IOException | KafkaException failure) {
       LOG.error(
           "Failed to look up timestamp {} in {}-{}: {}",
@@ -181,6 +242,10 @@ public final class ListOffsetsHandler implements ApiHandler {
           failure.toString());
       result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
     }
+  }
+
+  private static void at(ListOffsetsPartitionResponse result, LogView log, long offset) {
+    result.setOffset(offset).setLeaderEpoch(log.epochAt(offset));
   }
 
   private static boolean supported(long timestamp, short version) {

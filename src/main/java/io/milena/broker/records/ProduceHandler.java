@@ -459,12 +459,12 @@ public final class ProduceHandler implements ApiHandler {
           response
               .setBaseOffset(baseOffset)
               .setLogAppendTimeMs(logAppendTimeMs)
-              .setLogStartOffset(replica.view().log().logStartOffset());
+              .setLogStartOffset(replica.clientView().log().logStartOffset());
       case AppendOutcome.Duplicate(long baseOffset, long _, long logAppendTimeMs) ->
           response
               .setBaseOffset(baseOffset)
               .setLogAppendTimeMs(logAppendTimeMs)
-              .setLogStartOffset(replica.view().log().logStartOffset());
+              .setLogStartOffset(replica.clientView().log().logStartOffset());
       case AppendOutcome.Unverified _ ->
           throw new IllegalStateException("An unverified append is not a final outcome");
       case AppendOutcome.Rejected rejected -> {

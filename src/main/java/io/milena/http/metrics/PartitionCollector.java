@@ -45,7 +45,7 @@ final class PartitionCollector implements MultiCollector {
       roles.put(role, 0);
     }
     for (Replica replica : node.replicas().all()) {
-      ReplicaView view = replica.view();
+      ReplicaView view = replica.clientView();
       roles.merge(view.role(), 1, Integer::sum);
       Labels labels =
           Labels.of(

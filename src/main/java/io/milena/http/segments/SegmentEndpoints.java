@@ -68,7 +68,7 @@ public final class SegmentEndpoints {
         Responses.object()
             .put("topic", exchange.path("topic"))
             .put("partition", exchange.pathInt("partition"))
-            .put("log_start_offset", view.log().logStartOffset())
+            .put("log_start_offset", replica.clientView().log().logStartOffset())
             .put("high_watermark", view.highWatermark());
     ArrayNode files = response.putArray("segments");
     for (SegmentFile file : view.log().segmentFiles(view.highWatermark())) {
@@ -134,7 +134,7 @@ public final class SegmentEndpoints {
   }
 
   private static HttpResponse batches(Exchange exchange, Replica replica) throws IOException {
-    ReplicaView view = replica.view();
+    ReplicaView view = replica.clientView();
     long start = view.log().logStartOffset();
     long end = view.highWatermark();
     long from = exchange.queryLong("from", start, 0, Long.MAX_VALUE);
@@ -147,6 +147,9 @@ public final class SegmentEndpoints {
     }
     if (to < from) {
       throw HttpFailure.badRequest("to is " + to + ", which is less than from, " + from);
+    }
+    if (from < view.log().localStartOffset()) {
+      return new TieredBatches(replica, Math.min(to, end)).from(from);
     }
     List<SegmentFile> parts = view.log().batches(from, Math.min(to, end));
     String tags = parts.stream().map(SegmentFile::tag).collect(Collectors.joining(" "));

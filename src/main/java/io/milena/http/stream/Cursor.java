@@ -7,11 +7,13 @@ import io.milena.http.view.Rendering;
 import io.milena.storage.batch.BatchReader;
 import io.milena.storage.batch.LogRecord;
 import io.milena.storage.batch.OversizedRecordException;
+import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -42,6 +44,10 @@ public final class Cursor {
   private long next;
 
   private volatile boolean fetching;
+
+  /** The latest wait for tiered storage. */
+  private @Nullable CompletionStage<?> download;
+
   private volatile Feed.@Nullable Chunk arrived;
   private @Nullable Iterator<? extends RecordBatch> batches;
   private final ResponseMemory memory;
@@ -128,7 +134,7 @@ public final class Cursor {
       }
       Feed.Chunk chunk =
           switch (feed) {
-            case LocalFeed local -> local.read(next, READ_BYTES, isStable);
+            case LocalFeed local -> readLocal(local);
             case RemoteFeed remote -> fetchRemote(remote);
           };
       if (chunk == null) {
@@ -150,6 +156,18 @@ public final class Cursor {
         abortedProducers = aborted.isEmpty() ? Set.of() : new HashSet<>();
         return true;
       }
+    }
+  }
+
+  private Feed.@Nullable Chunk readLocal(LocalFeed local) throws IOException {
+    try {
+      return local.read(next, READ_BYTES, isStable);
+    } catch (RemoteReadException remote) {
+      if (!remote.retry().equals(download)) {
+        download = remote.retry();
+        var _ = remote.retry().thenRun(arrival);
+      }
+      return null;
     }
   }
 

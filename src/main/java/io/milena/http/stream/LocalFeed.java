@@ -54,7 +54,7 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
    * @return null if there is nothing to read now
    */
   @Nullable Chunk read(long offset, int bytes, boolean committedOnly) throws IOException {
-    ReplicaView view = replica.view();
+    ReplicaView view = replica.clientView();
     LogView log = view.log();
     long bound = bound(committedOnly).applyAsLong(view);
     if (view.role() == ReplicaRole.OFFLINE || view.role() == ReplicaRole.IDLE) {

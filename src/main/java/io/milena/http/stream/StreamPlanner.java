@@ -137,7 +137,7 @@ final class StreamPlanner {
           }
         } else if (done != null && !resumes) {
           begin.put(partition, done.offset());
-        } else if (feed instanceof LocalFeed local && !isBeyondEnd(local, otherwise)) {
+        } else if (feed instanceof LocalFeed local && !needsLeader(local, otherwise)) {
           begin.put(partition, first(otherwise, local, committedOnly));
         } else {
           toQuery.add(partition);
@@ -205,13 +205,15 @@ final class StreamPlanner {
                 .toList());
   }
 
-  /** Returns whether the offset is beyond the local end offset, so the leader must be queried. */
-  private static boolean isBeyondEnd(LocalFeed feed, StartOffset from) {
-    return from instanceof StartOffset.At(long offset) && offset > feed.end(false);
+  /** Returns whether the offset is beyond the local end, or may require a download to find. */
+  private static boolean needsLeader(LocalFeed feed, StartOffset from) {
+    return (from instanceof StartOffset.At(long offset) && offset > feed.end(false))
+        || (from instanceof StartOffset.AtTime
+            && feed.replica().clientView().log().tieredEndOffset() >= 0);
   }
 
   private static long first(StartOffset from, LocalFeed feed, boolean committedOnly) {
-    ReplicaView view = feed.replica().view();
+    ReplicaView view = feed.replica().clientView();
     long start = view.log().logStartOffset();
     long end = LocalFeed.bound(committedOnly).applyAsLong(view);
     try {

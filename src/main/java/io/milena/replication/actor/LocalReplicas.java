@@ -16,6 +16,7 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.replication.RemoteLogs;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaDirectory;
@@ -27,6 +28,7 @@ import io.milena.replication.actor.replica.DiskSpace;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.replication.actor.replica.ReplicaTier;
 import io.milena.replication.actor.scrub.CorruptionRepairs;
 import io.milena.replication.actor.scrub.ReplicaVerifications;
 import io.milena.replication.actor.scrub.ScrubContext;
@@ -93,6 +95,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final Executor io;
   private final ReplicaThreads threads;
   private final AssignedReplicas assigned = new AssignedReplicas();
+  private final ReplicaTier tier = new ReplicaTier();
   private final ReplicaCheckpoints checkpoints;
   private final StrayLogs strays;
   private final LogCleaner cleaner;
@@ -247,6 +250,11 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         corruptionRepairs);
   }
 
+  /** Connects the replicas to a bucket. Must be called before the first image arrives. */
+  public void useTier(RemoteLogs remote) {
+    tier.use(remote);
+  }
+
   ReplicaMaintenance maintenance() {
     return maintenance;
   }
@@ -317,6 +325,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     if (!isCurrent) {
       return;
     }
+    tier.onImage(image.tier());
     strays.onImage(image);
     for (Uuid topicId : delta.topics()) {
       TopicImage topic = image.topic(topicId);
@@ -350,6 +359,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   private void follow(MetadataDelta delta, MetadataImage image) {
+    tier.onImage(image.tier());
     ActorRef<IsrActor.Command> isrManager = inSync;
     if (isrManager != null) {
       isrManager.tell(new IsrActor.Image(delta, image));
@@ -449,6 +459,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         new ReplicaHandle(
             partition, topicId, setId, () -> directories.offsetsAtStart(partition), clock);
     handle.repairs(requireNonNull(corruptions));
+    handle.tier(tier);
     LogDirectory noted = directories.checkpointedIn(partition);
     if (noted != null) {
       handle.directory(noted);

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.replication.RemoteLogs;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -14,14 +16,17 @@ import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogFailedException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -193,6 +198,11 @@ final class LogOpener {
           .filter(id -> id >= nextProducerId)
           .forEach(unallocatedProducerIds::add);
     }
+    TierPointer.Seed seed = handle.tierPointer().seed();
+    if (seed != null && opened.log().logEndOffset() < seed.endOffset()) {
+      restore(handle, config, opened.log(), seed);
+      return;
+    }
     supervisor()
         .tell(
             new ReplicaSupervisor.Start(
@@ -203,6 +213,35 @@ final class LogOpener {
                     ? ReplicaRepairs.highWatermark(opened.log().view(), handle.offsets())
                     : 0,
                 ReplicaRepairs.rangesBefore(opened.log().logEndOffset(), opened)));
+  }
+
+  /** Fills the log of a restored partition from the bucket, and then starts its actor. */
+  private void restore(
+      ReplicaHandle handle, ReplicaConfig config, PartitionLog log, TierPointer.Seed seed) {
+    RemoteLogs remote = handle.remote();
+    CompletionStage<Void> downloaded =
+        remote == null || seed.manifest() == null
+            ? CompletableFuture.runAsync(() -> startEmpty(log, seed), openers)
+            : remote.download(seed, log);
+    var _ =
+        downloaded
+            .thenRun(() -> log.flush(log.logEndOffset()))
+            .whenComplete((_, failure) -> {
+              if (failure == null) {
+                supervisor().tell(new ReplicaSupervisor.Start(handle, log, config, 0, List.of()));
+              } else {
+                discard(log);
+                openLater(handle, config, Errors.maybeUnwrapException(failure));
+              }
+            });
+  }
+
+  private static void startEmpty(PartitionLog log, TierPointer.Seed seed) {
+    if (seed.manifest() != null) {
+      throw new IllegalStateException(
+          "it must be restored from a bucket, but milena.tier is not set");
+    }
+    log.truncateFullyAndStartAt(seed.endOffset());
   }
 
   /**
@@ -292,8 +331,8 @@ final class LogOpener {
     failures.onOffline(handle, ofLog);
   }
 
-  /** Keeps the replica offline and retries until disk space is available. */
-  private void openLater(ReplicaHandle handle, ReplicaConfig config, LogFailedException failure) {
+  /** Keeps the replica offline and retries until disk space or the bucket is available. */
+  private void openLater(ReplicaHandle handle, ReplicaConfig config, Throwable failure) {
     if (handle.view().role() != ReplicaRole.OFFLINE) {
       LOG.error(
           "The log of {} cannot be opened yet and stays offline until a retry succeeds: {}",

@@ -271,10 +271,22 @@ final class ReplicaRepairs {
       log.quarantineFrom(loss.summary().logEndOffset());
       truncate(log, loss.summary().logEndOffset());
     }
-    rangesBefore(log.logEndOffset(), opened)
+    long tieredEnd = handle.tierPointer().tieredEndOffset();
+    rangesBefore(log.logEndOffset(), opened).stream()
+        .filter(range -> range.nextOffset() > tieredEnd)
         .forEach(range -> logCorruption(range, handle.partition()));
     log.acceptLoss();
-    if (loss.firstLostOffset() != Long.MAX_VALUE) {
+    if (loss.firstLostOffset() < tieredEnd) {
+      LOG.error(
+          "The local log of {} has lost records: {}. Offsets below {} are served from the bucket,"
+              + " but any later ones that are missing are lost. Check the disk",
+          handle.partition(),
+          loss.description(),
+          tieredEnd);
+      if (handle.tierPointer().isContinuedBy(log.view())) {
+        log.advanceLogStartOffset(tieredEnd);
+      }
+    } else if (loss.firstLostOffset() != Long.MAX_VALUE) {
       LOG.error(
           "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
               + " have a backup, restore it while the node is stopped",

@@ -94,7 +94,8 @@ final class ReplicaRoles {
               set.leaderEpoch(),
               set.replicas(),
               set.isr(),
-              set.minInSyncReplicas(config.minInSyncReplicas()));
+              set.minInSyncReplicas(config.minInSyncReplicas()),
+              image.tier().pointer(handle.topicId(), handle.partition().partition()));
     } else if (set.leader() == ReplicaSetImage.NO_LEADER
         || set.leader() == nodeId
         || !set.replicas().contains(nodeId)) {

@@ -14,9 +14,11 @@ import io.milena.share.partition.StateWrite;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
 import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.protocol.Errors;
@@ -51,6 +53,9 @@ final class ActivePartition {
   private boolean isFenced;
   private Errors readError = Errors.NONE;
   private long readRetryAtMs;
+
+  /** The latest wait for tiered storage, after which the replica wakes the actor. */
+  private Future<?> download = CompletableFuture.completedFuture(null);
 
   /**
    * @param requestedAt the time at which the state was requested
@@ -161,7 +166,8 @@ final class ActivePartition {
       request.result().complete(Delivery.afterLeaseRenewal(limits));
     } else if (readError == Errors.NONE) {
       boolean haveAllExpired = hadRecords && !partition.hasReadyRecords();
-      boolean isPending = isScanning || haveAllExpired || partition.awaitsLease();
+      boolean isPending =
+          isScanning || haveAllExpired || partition.awaitsLease() || !download.isDone();
       request.result().complete(Delivery.none(limits, isPending));
     } else {
       request.result().completeExceptionally(readError.exception());
@@ -170,6 +176,10 @@ final class ActivePartition {
   }
 
   private void onReadFailure(long offset, Exception failure, Moment now) {
+    if (failure instanceof RemoteReadException remote) {
+      download = remote.retry().toCompletableFuture();
+      return;
+    }
     if (readError != Errors.NONE) {
       return;
     }
@@ -218,7 +228,7 @@ final class ActivePartition {
           });
     } else if (readError != Errors.NONE) {
       command.result().completeExceptionally(readError.exception());
-    } else if (isReading) {
+    } else if (isReading || !download.isDone()) {
       command.retryLater();
     } else {
       command.result().complete(offset);

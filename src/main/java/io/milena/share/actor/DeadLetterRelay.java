@@ -7,6 +7,7 @@ import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.partition.SharePartition;
 import io.milena.storage.batch.LogRecord;
+import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -80,6 +81,10 @@ final class DeadLetterRelay {
               .write(groupId, config, source, read(view, failures))
               .whenCompleteAsync(this::onWritten, actor);
       isWriting = true;
+    } catch (RemoteReadException remote) {
+      if (!remote.isPending()) {
+        onFailure(remote);
+      }
     } catch (IOException | KafkaException | UncheckedIOException failure) {
       onFailure(failure);
     }

@@ -131,7 +131,7 @@ final class Inspector {
       ShareStateSummary summary,
       @Nullable DeliveryTotals totals) {
     ShareGroupConfig config = environment.configs().of(key.groupId()).share();
-    ReplicaView view = replica.view();
+    ReplicaView view = replica.clientView();
     long endOffset = LogScanner.endOffset(view, config);
     if (summary.startOffset() >= endOffset || endOffset == 0) {
       return CompletableFuture.completedFuture(
@@ -176,14 +176,17 @@ final class Inspector {
       state = new ShareState(state.stateEpoch(), 0, List.of());
     }
     Moment now = environment.now();
-    ReplicaView view = replica.view();
+    ReplicaView view = replica.clientView();
     ShareGroupConfig config = inputs.config();
     SharePartition copy = new SharePartition(state, config, environment.limits().get(), now);
     copy.onLogStart(view.log().logStartOffset());
     try {
-      new LogScanner(
-              copy, new BatchDecoder(), environment, key.groupId(), replica.partition().topic())
-          .scan(view, config, Integer.MAX_VALUE, now);
+      // A preview must not cause downloads, so tiered records count as unread.
+      if (copy.cursor() >= view.log().localStartOffset()) {
+        new LogScanner(
+                copy, new BatchDecoder(), environment, key.groupId(), replica.partition().topic())
+            .scan(view, config, Integer.MAX_VALUE, now);
+      }
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

@@ -20,7 +20,7 @@ final class LogHistories {
     List<EpochStart> epochs = new ArrayList<>();
     long start = log.logEndOffset();
     epochs.add(new EpochStart(view.leaderEpoch(), start));
-    while (start > log.logStartOffset() && epochs.size() < EPOCHS_MAX) {
+    while (start > log.localStartOffset() && epochs.size() < EPOCHS_MAX) {
       int epoch = log.epochAt(start - 1);
       start = firstOffsetOf(log, epoch, start - 1);
       epochs.add(new EpochStart(epoch, start));
@@ -29,7 +29,7 @@ final class LogHistories {
   }
 
   private static long firstOffsetOf(LogView log, int epoch, long lastOffset) {
-    long low = log.logStartOffset();
+    long low = log.localStartOffset();
     long high = lastOffset;
     while (low < high) {
       long middle = (low + high) >>> 1;

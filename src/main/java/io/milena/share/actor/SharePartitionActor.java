@@ -89,7 +89,7 @@ final class SharePartitionActor {
     this.environment = environment;
     this.key = key;
     this.replica = replica;
-    this.leaderEpoch = replica.view().leaderEpoch();
+    this.leaderEpoch = replica.clientView().leaderEpoch();
     this.self = self;
     this.timers = timers;
     this.lastRequestMs = environment.now().monotonicMs();
@@ -150,7 +150,7 @@ final class SharePartitionActor {
 
   /** Returns the current view, after closing this share-partition if it is no longer valid. */
   private ReplicaView refresh(Moment now) {
-    ReplicaView view = replica.view();
+    ReplicaView view = replica.clientView();
     if (!isClosed
         && (view.role() != ReplicaRole.LEADER
             || view.leaderEpoch() != leaderEpoch
@@ -317,7 +317,8 @@ final class SharePartitionActor {
 
   private boolean accepts(Waiter waiter) {
     ActivePartition partition = active;
-    return partition == null || waiter.accepts(key, () -> partition.availableBytes(replica.view()));
+    return partition == null
+        || waiter.accepts(key, () -> partition.availableBytes(replica.clientView()));
   }
 
   /** Sets the timer for an event before the next tick. Later events need no timer yet. */

@@ -22,6 +22,7 @@ public final class UncommittedRecords {
       throws IOException {
     long endOffset = ranges.getLast().lastOffset() + 1;
     if (endOffset <= view.lastStableOffset()
+        && ranges.getFirst().firstOffset() >= view.log().localStartOffset()
         && view.log().abortedTransactions(ranges.getFirst().firstOffset(), endOffset).isEmpty()) {
       return Map.of();
     }

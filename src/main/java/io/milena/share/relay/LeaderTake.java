@@ -152,7 +152,7 @@ final class LeaderTake implements Waiter {
     Map<Long, String> transactions;
     try {
       records = RegionReader.inMemory(delivery.records());
-      transactions = UncommittedRecords.find(replica.view(), delivery.ranges());
+      transactions = UncommittedRecords.find(replica.clientView(), delivery.ranges());
     } catch (IOException | UncheckedIOException failure) {
       environment.partitions().release(key, owner.id(), null);
       error = new ApiError(Errors.KAFKA_STORAGE_ERROR, replica.partition() + ": " + failure);

@@ -57,7 +57,7 @@ public final class BacklogReader {
       if (replica != null
           && replica.view().role() == ReplicaRole.LEADER
           && position.committed() <= replica.view().log().logEndOffset()) {
-        found.put(position, read(replica.view(), position));
+        found.put(position, read(replica.clientView(), position));
       }
     }
     return found;
@@ -66,6 +66,9 @@ public final class BacklogReader {
   private static Backlog read(ReplicaView view, Position position) {
     long next = Math.max(position.committed(), view.log().logStartOffset());
     long records = Math.max(0, view.highWatermark() - next);
+    if (next < view.log().localStartOffset()) {
+      return new Backlog(records, Backlog.NONE); // Monitoring must not cause downloads.
+    }
     try {
       for (long offset = next; offset < view.highWatermark(); offset++) {
         FileRegion batch = view.log().read(offset, BATCH_HEADER_BYTES, view.highWatermark(), false);

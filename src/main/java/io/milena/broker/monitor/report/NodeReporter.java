@@ -120,7 +120,7 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
     long logBytes = 0;
     boolean isWithoutSpace = false;
     for (Replica replica : replicas.all()) {
-      ReplicaView view = replica.view();
+      ReplicaView view = replica.clientView();
       long sizeBytes = view.log().sizeBytes();
       logBytes += sizeBytes;
       isWithoutSpace |= replica.isDiskFull();

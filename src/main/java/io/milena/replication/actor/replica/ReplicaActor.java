@@ -8,6 +8,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.replication.FollowerAppendResult;
 import io.milena.replication.IsrListener;
 import io.milena.replication.LeaderResponse;
@@ -362,6 +363,14 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       LOG.debug("Replica {} is the leader in epoch {}", handle.partition(), lead.leaderEpoch());
       early.begin(now);
     }
+    if (core.continueTier(lead.leaderEpoch(), lead.tier())) {
+      LOG.warn(
+          "The log of {} lacked records that are in the bucket, and continues after them at offset"
+              + " {}",
+          handle.partition(),
+          log.logEndOffset());
+      environment.checkpoints().writeSoon();
+    }
     core.lead(
         lead.leaderEpoch(), lead.replicas(), lead.inSyncReplicas(), lead.minInSyncReplicas(), now);
     onChange();
@@ -642,7 +651,13 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     expiredFiles.remove();
     log.checkFiles();
     long now = environment.clock().wallClockMs();
-    log.enforceRetention(now, core.highWatermark());
+    TierPointer tier = handle.tierPointer();
+    if (tier.tiered()) {
+      handle.followTierStart(log);
+      log.enforceLocalRetention(now, Math.min(tier.endOffset(), core.highWatermark()));
+    } else {
+      log.enforceRetention(now, core.highWatermark());
+    }
     log.removeExpiredProducers(now);
     flushes.wantSealed(core.isFsync() ? flusher : environment.io());
     publish();

@@ -1,5 +1,6 @@
 package io.milena.replication.actor.replica;
 
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
@@ -41,8 +42,21 @@ public sealed interface ReplicaCommand {
    * @param minInSyncReplicas the minimum ISR size from the same metadata image
    */
   record Lead(
-      int leaderEpoch, List<Integer> replicas, List<Integer> inSyncReplicas, int minInSyncReplicas)
-      implements ReplicaCommand {}
+      int leaderEpoch,
+      List<Integer> replicas,
+      List<Integer> inSyncReplicas,
+      int minInSyncReplicas,
+      TierPointer tier)
+      implements ReplicaCommand {
+    /** Creates the command for a partition that has nothing in the bucket. */
+    public Lead(
+        int leaderEpoch,
+        List<Integer> replicas,
+        List<Integer> inSyncReplicas,
+        int minInSyncReplicas) {
+      this(leaderEpoch, replicas, inSyncReplicas, minInSyncReplicas, TierPointer.NONE);
+    }
+  }
 
   /**
    * The metadata quorum made another node the leader.

@@ -2,9 +2,11 @@ package io.milena.replication.actor.replica;
 
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
+import io.milena.replication.RemoteLogs;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -94,6 +96,7 @@ public final class ReplicaHandle implements Replica {
   private volatile boolean hasLog;
   private volatile boolean hasOthers;
   private volatile @Nullable Repairs repairs;
+  private volatile @Nullable ReplicaTier tier;
   private volatile boolean diskFull;
   private volatile long leaderHighWatermark;
 
@@ -232,6 +235,42 @@ public final class ReplicaHandle implements Replica {
     repairs = newRepairs;
   }
 
+  /** Connects the replica to the node's tiered storage. */
+  public void tier(ReplicaTier newTier) {
+    tier = newTier;
+  }
+
+  /** Returns the committed state of the partition in the bucket. */
+  public TierPointer tierPointer() {
+    ReplicaTier present = tier;
+    return present == null ? TierPointer.NONE : present.pointerOf(this);
+  }
+
+  /** Returns the node's bucket, or null if it has none. */
+  public @Nullable RemoteLogs remote() {
+    ReplicaTier present = tier;
+    return present == null ? null : present.remote();
+  }
+
+  @Override
+  public ReplicaView clientView() {
+    ReplicaTier present = tier;
+    return present == null ? view : present.extend(this, view);
+  }
+
+  @Override
+  public void wakeReaders() {
+    tell(new ReplicaCommand.ChangeLog(this::followTierStart, new CompletableFuture<>()));
+  }
+
+  /** Deletes the local records that a tiered partition has deleted. Only the actor calls this. */
+  void followTierStart(PartitionLog log) {
+    TierPointer pointer = tierPointer();
+    if (pointer.tiered()) {
+      log.advanceLogStartOffset(Math.min(pointer.startOffset(), view.highWatermark()));
+    }
+  }
+
   /** Returns the ID of the partition's current replica set. */
   public int replicaSetId() {
     return replicaSetId;
@@ -309,6 +348,13 @@ public final class ReplicaHandle implements Replica {
 
   @Override
   public CompletionStage<Long> deleteRecords(long offset) {
+    ReplicaTier present = tier;
+    return present == null || present.remote() == null
+        ? deleteLocalRecords(offset)
+        : present.deleteRecords(this, offset, this::deleteLocalRecords);
+  }
+
+  private CompletionStage<Long> deleteLocalRecords(long offset) {
     CompletableFuture<Long> reply = new CompletableFuture<>();
     ReplicaCommand command = new ReplicaCommand.DeleteRecords(offset, reply);
     if (!tell(command)) {

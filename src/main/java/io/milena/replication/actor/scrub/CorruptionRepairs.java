@@ -3,6 +3,8 @@ package io.milena.replication.actor.scrub;
 import io.milena.common.Clock;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.compaction.CompactionThrottle;
@@ -116,7 +118,10 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   @Override
   public synchronized boolean onCorruptRead(ReplicaHandle replica, long offset) {
     Attempt attempt = attempt(new Request(new Location(replica, offset), false));
-    return replica.hasOthers() && attempt.lastOutcome != RepairOutcome.UNREPAIRABLE;
+    TierPointer tier = replica.tierPointer();
+    return offset < tier.tieredEndOffset()
+        || ((replica.hasOthers() || offset < tier.endOffset())
+            && attempt.lastOutcome != RepairOutcome.UNREPAIRABLE);
   }
 
   @Override
@@ -373,7 +378,26 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     return peers.read(source, topicId, partition, offset, withBytes);
   }
 
-  private void onCorruption(ReplicaHandle replica, Corruption corruption, RepairOutcome outcome) {
+  /** Gives up the local copy of tiered records, and returns whether that removes a corruption. */
+  private static boolean readFromBucket(ReplicaHandle replica, Corruption corruption) {
+    long offset =
+        Math.min(
+            corruption.nextOffset(),
+            Math.min(replica.tierPointer().tieredEndOffset(), replica.view().highWatermark()));
+    return offset > corruption.firstOffset()
+        && replica.isAttached()
+        && replica.tell(
+            new ReplicaCommand.ChangeLog(
+                log -> log.advanceLogStartOffset(Math.min(offset, log.logEndOffset())),
+                new CompletableFuture<>()))
+        && offset == corruption.nextOffset();
+  }
+
+  private void onCorruption(ReplicaHandle replica, Corruption corruption, RepairOutcome attempted) {
+    RepairOutcome outcome =
+        attempted == RepairOutcome.UNREPAIRABLE && readFromBucket(replica, corruption)
+            ? RepairOutcome.REPAIRED
+            : attempted;
     boolean isNew = track(new Location(replica, corruption.firstOffset()), corruption, outcome);
     if (outcome == RepairOutcome.REPAIRED) {
       LOG.warn(

@@ -1,8 +1,10 @@
 package io.milena.replication.actor.scrub;
 
+import akka.stream.javadsl.Source;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.replication.RemoteLogs;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.scrub.RepairSources;
@@ -11,10 +13,11 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other replicas of a local replica, according to the metadata.
+ * The other replicas of a local replica and its copy in the bucket, according to the metadata.
  *
  * @param isUrgent whether the local replica may leave an ISR that is then too small for producers
  */
@@ -25,6 +28,8 @@ record ReplicaSources(
     Supplier<MetadataImage> images,
     PeerReader peers)
     implements RepairSources {
+  /** The bucket is expected to respond, so a repair is postponed while it is unavailable. */
+  private static final Source BUCKET = new Source(-1, true, false);
 
   @Override
   public List<Source> list() {
@@ -33,7 +38,11 @@ record ReplicaSources(
     if (set == null || config == null) {
       return List.of();
     }
-    return of(set, nodeId, isUrgent ? 1 : set.minInSyncReplicas(config.minInSyncReplicas()));
+    List<Source> others =
+        of(set, nodeId, isUrgent ? 1 : set.minInSyncReplicas(config.minInSyncReplicas()));
+    return replica.tierPointer().manifest() == null
+        ? others
+        : Stream.concat(others.stream(), Stream.of(BUCKET)).toList();
   }
 
   /** Returns the replica set of a replica's partition, or null if its topic has been deleted. */
@@ -77,6 +86,13 @@ record ReplicaSources(
 
   @Override
   public VerifiedBatches read(int source, long offset, boolean withBytes) throws IOException {
-    return peers.read(source, replica.topicId(), replica.partition(), offset, withBytes);
+    if (source != BUCKET.nodeId()) {
+      return peers.read(source, replica.topicId(), replica.partition(), offset, withBytes);
+    }
+    // The bucket can replace batches, but no log can be copied from it.
+    RemoteLogs remote = replica.remote();
+    return remote != null && withBytes
+        ? remote.read(replica.tierPointer(), offset)
+        : VerifiedBatches.none();
   }
 }

@@ -1,0 +1,29 @@
+package io.milena.replication;
+
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.storage.ReplicatedLog;
+import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.LogView;
+import java.io.IOException;
+import java.util.concurrent.CompletionStage;
+
+/** The operations on the bucket that replicas need. Implementations are thread-safe. */
+public interface RemoteLogs {
+  /**
+   * Returns a view that continues a local one with the older records in the bucket. It never blocks
+   * on the store.
+   */
+  LogView extend(Replica replica, LogView local, TierPointer pointer);
+
+  /**
+   * Replaces the content of a log with a seed. The caller must not use the log until the stage
+   * completes.
+   */
+  CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log);
+
+  /** Returns the uploaded batches from an offset on, for a repair. This blocks on the store. */
+  VerifiedBatches read(TierPointer pointer, long offset) throws IOException;
+
+  /** Deletes the records below an offset from the bucket, if the leader's topic is tiered. */
+  CompletionStage<Void> deleteRecords(Replica replica, int leaderEpoch, long offset);
+}
