@@ -56,10 +56,13 @@ const clientColumns = nowMs => [
   { label: 'Last active', isNumber: true, cell: row => ago(row.last_ms, nowMs) },
 ];
 
-const Details = ({ view: { topic, partitions, groups, clients, at_ms } }) => html`
+const restorePoint = (ms, nowMs) => (ms ? html`restore point ${ago(ms, nowMs)}` : 'no restore point yet');
+
+const Details = ({ view: { topic, tier, partitions, groups, clients, at_ms } }) => html`
   <${Figures} of=${[
     ['Records', number(topic.records), `in ${count(topic.partitions, 'partition')}`],
-    ['Size', bytes(topic.size_bytes), `× ${count(topic.replication_factor, 'replica')}`],
+    [tier ? 'On disk' : 'Size', bytes(topic.size_bytes), `× ${count(topic.replication_factor, 'replica')}`],
+    ...(tier ? [['In the bucket', bytes(tier.remote_bytes), restorePoint(tier.restore_point_ms, at_ms)]] : []),
     ['In', rate(topic.records_in), byteRate(topic.bytes_in)],
     ['Out', byteRate(topic.bytes_out)],
   ]} />

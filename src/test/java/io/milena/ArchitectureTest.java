@@ -51,6 +51,7 @@ class ArchitectureTest {
           "http",
           "cli",
           "feature",
+          "tier",
           "share",
           "connect",
           "sql",
@@ -58,7 +59,7 @@ class ArchitectureTest {
 
   /** The state machines of the protocols. */
   private static final String[] PURE_CORES = {
-    "io.milena.metadata(|.image|.image.security|.command|.config|.config.group|.placement|.membership|.balance)",
+    "io.milena.metadata(|.image|.image.security|.image.tier|.command|.config|.config.group|.placement|.membership|.balance)",
     "io.milena.metadata.raft..",
     "io.milena.replication(|.stream)",
     "io.milena.broker.[coordinator|transaction]",
@@ -82,7 +83,16 @@ class ArchitectureTest {
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =
       List.of(
-          "storage", "cluster", "metadata", "network", "broker", "share", "node", "connect", "sql");
+          "storage",
+          "cluster",
+          "metadata",
+          "network",
+          "broker",
+          "tier",
+          "share",
+          "node",
+          "connect",
+          "sql");
 
   private static final Pattern IMPORT =
       Pattern.compile("(?m)^import (?:static )?(io\\.milena[a-z.]*)\\.[A-Z]");
@@ -311,6 +321,16 @@ class ArchitectureTest {
             .forEach(other -> cycles.add(name + " <-> " + other)));
     assertThat(cycles).isEmpty();
   }
+
+  @ArchTest
+  static final ArchRule onlyS3StoreUsesTheAwsSdk =
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("S3Store")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("software.amazon..")
+          .because("a node without an S3 bucket must not load it");
 
   @ArchTest
   static final ArchRule onlyCertificateSignerUsesBouncyCastle =

@@ -1,5 +1,6 @@
 package io.milena.feature;
 
+import io.milena.broker.monitor.jmx.FeatureBeans;
 import io.milena.http.port.HttpExtension;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
@@ -44,6 +45,12 @@ public interface Feature {
      * the node is still fenced.
      */
     default void onLogsRecovered() {}
+
+    /**
+     * Lists the current MBeans. Unlike the other methods, it is called every few seconds if JMX is
+     * enabled.
+     */
+    default void addBeans(FeatureBeans beans) {}
 
     /** Starts background work. The node is unfenced, and is serving requests. */
     default void onReady() {}

@@ -10,11 +10,13 @@ import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.monitor.report.NodeReporter;
 import io.milena.broker.nodes.LogDirectories;
 import io.milena.broker.peer.PeerCalls;
+import io.milena.broker.transaction.actor.TransactionCoordinator;
 import io.milena.cluster.MetadataMember;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.security.Authorizer;
+import java.nio.file.Path;
 import java.util.concurrent.Executor;
 
 /**
@@ -32,12 +34,14 @@ import java.util.concurrent.Executor;
 public record NodeServices(
     NodeIdentity identity,
     Config settings,
+    Path dataDirectory,
     ActorSystem<?> system,
     MetadataMember member,
     LocalReplicas replicas,
     LogDirectories directories,
     LeaderLookup lookup,
     GroupCoordinator groups,
+    TransactionCoordinator transactions,
     PeerCalls peers,
     Policies policies,
     Authorizer authorizer,

@@ -6,6 +6,7 @@ import io.milena.feature.Feature;
 import io.milena.feature.ScrubFeature;
 import io.milena.share.service.ShareFeature;
 import io.milena.sql.SqlFeature;
+import io.milena.tier.TierFeature;
 import java.util.List;
 
 /** Lists the features of a node and of the command line. */
@@ -14,6 +15,7 @@ public final class Features {
   /** The features, in the order in which they start. They stop in the reverse order. */
   public static final List<Feature> ALL =
       List.of(
+          new TierFeature(),
           new ShareFeature(),
           new ConnectFeature(),
           new SqlFeature(),

@@ -193,7 +193,12 @@ final class NodeStarter {
           extensions,
           kafka.settings().clientListener().connectAddress().host());
     }
-    jmx.start(metrics, users, access.guard().authorizer(), clock);
+    jmx.start(
+        metrics,
+        beans -> extensions.forEach(each -> each.addBeans(beans)),
+        users,
+        access.guard().authorizer(),
+        clock);
     serve(system, services, extensions, server);
     metrics.start();
     CompletableFuture<String> unregistered = membership.watchSelf(system, cluster, services);
@@ -244,12 +249,14 @@ final class NodeStarter {
         new NodeServices(
             identity,
             config.akka(),
+            config.dataDirectory(),
             system,
             services.member(),
             services.replicas(),
             services.directories(),
             services.lookup(),
             services.groups(),
+            services.transactions().coordinator(),
             services.peers(),
             policies,
             access.guard().authorizer(),

@@ -4,6 +4,7 @@ import io.milena.common.Clock;
 import io.milena.common.files.FileBudget;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.placement.ReplicaCapacity;
 import io.milena.node.settings.HttpPortSettings;
@@ -17,6 +18,7 @@ import io.milena.node.settings.component.GroupSettings;
 import io.milena.node.settings.component.NetworkSettings;
 import io.milena.node.settings.component.PluginSettings;
 import io.milena.node.settings.component.ScrubbingSettings;
+import io.milena.tier.TierSettings;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
@@ -56,6 +58,13 @@ final class SettingsCheck {
               LOG.info("Ignoring {}, because {}", String.join(", ", names), reason));
       UnknownSettings.describe(config, without.unknown()).forEach(LOG::warn);
       PluginSettings.check(config);
+      if (TierSettings.of(config.akka()).isEmpty()
+          && Boolean.parseBoolean(config.kafka(TierConfigs.SYSTEM_ENABLE, "").trim())) {
+        throw new ConfigException(
+            TierConfigs.SYSTEM_ENABLE
+                + " requires a bucket: set milena.tier=s3://BUCKET/PREFIX. The plugins of Kafka and"
+                + " their objects cannot be used");
+      }
     } catch (ConfigException wrong) {
       throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
     }

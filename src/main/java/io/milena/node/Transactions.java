@@ -7,6 +7,7 @@ import io.milena.broker.peer.PeerCalls;
 import io.milena.broker.transaction.FsyncTopics;
 import io.milena.broker.transaction.TransactionConfig;
 import io.milena.broker.transaction.TransactionKind;
+import io.milena.broker.transaction.actor.CommitPause;
 import io.milena.broker.transaction.actor.ProducerIds;
 import io.milena.broker.transaction.actor.TransactionCoordinator;
 import io.milena.broker.transaction.api.AddOffsetsToTxnHandler;
@@ -70,14 +71,22 @@ record Transactions(
       Clock clock) {
     PartitionMarkers markers = new PartitionMarkers(lookup, groups, clock);
     MarkerSender sender = new MarkerSender(nodeId, metadata, markers, peers);
+    CommitPause pause = new CommitPause(clock);
     TransactionCoordinator coordinator =
         new TransactionCoordinator(
             nodeId,
-            new TransactionKind(config, fsyncTopics(metadata), sender::send),
+            new TransactionKind(
+                config,
+                fsyncTopics(metadata),
+                (task, epoch) ->
+                    task.committed()
+                        ? pause.writeMarkers(() -> sender.send(task, epoch))
+                        : sender.send(task, epoch)),
             replicas,
             metadata,
             clock,
-            producerIds);
+            producerIds,
+            pause);
     CoordinatorGate gate = new CoordinatorGate(nodeId, coordinator, peers);
     OffsetCommits commits = new OffsetCommits(metadata);
     TransactionalClients clients = new TransactionalClients();

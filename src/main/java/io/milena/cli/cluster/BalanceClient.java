@@ -10,6 +10,7 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.common.notation.DurationText;
+import io.milena.common.notation.SettingText;
 import io.milena.metadata.balance.BalanceStatus;
 import io.milena.metadata.image.NodeMode;
 import io.milena.network.peer.PrivateClient;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -187,9 +187,9 @@ public final class BalanceClient {
         : "%d partition move(s) and %s left: about %s at %s/s"
             .formatted(
                 status.movesLeft(),
-                size(status.bytesLeft()),
+                SettingText.size(status.bytesLeft()),
                 DurationText.format(Math.max(1, status.secondsLeft()) * 1_000),
-                size(status.bytesPerSecond()));
+                SettingText.size(status.bytesPerSecond()));
   }
 
   /** Prints a result in one line, or as JSON together with the status. */
@@ -215,19 +215,11 @@ public final class BalanceClient {
             node.live() ? node.mode() : node.mode() + ", down",
             node.leads(),
             node.replicas(),
-            size(node.bytes()),
+            SettingText.size(node.bytes()),
             node.plannedReplicas(),
-            size(node.plannedBytes()));
+            SettingText.size(node.plannedBytes()));
       }
       table.lines().forEach(output::line);
     }
-  }
-
-  private static String size(long bytes) {
-    List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
-    int power = (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10;
-    return power == 0
-        ? bytes + " B"
-        : String.format(Locale.ROOT, "%.1f %s", bytes / Math.pow(1024, power), units.get(power));
   }
 }

@@ -2,6 +2,7 @@ package io.milena.cli.topics;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.topics.TopicStorageApi;
 import io.milena.cli.BulkOperation;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
@@ -9,9 +10,16 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.PartitionOffsets;
 import io.milena.cli.Table;
+import io.milena.common.notation.DurationText;
 import io.milena.common.notation.SettingText;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -24,6 +32,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,6 +50,11 @@ import picocli.CommandLine.Parameters;
       "  bin/milena topics describe orders --all-configs --output json"
     })
 final class DescribeCommand implements Callable<Integer> {
+
+  /** Only a tiered topic has the last two columns. */
+  private static final String[] HEADINGS = {
+    "PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "LOCAL", "REMOTE"
+  };
 
   @Parameters(arity = "1..*", paramLabel = "TOPIC", description = "The topic names.")
   private List<String> topics = List.of();
@@ -84,7 +98,14 @@ final class DescribeCommand implements Callable<Integer> {
     ObjectNode configNode = report.putObject("configs");
     configs.forEach((key, entry) -> configNode.put(key, entry.value()));
 
-    Table table = new Table("PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END");
+    ConfigEntry tiering = configs.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
+    List<TopicStorageApi.Response> storage =
+        tiering != null && Boolean.parseBoolean(tiering.value()) ? storage(topic) : List.of();
+    Map<Integer, TopicStorageApi.Sizes> sizes = new HashMap<>();
+    storage.forEach(
+        response -> response.partitions().forEach(each -> sizes.put(each.partition(), each)));
+    int columns = storage.isEmpty() ? HEADINGS.length - 2 : HEADINGS.length;
+    Table table = new Table(Arrays.copyOf(HEADINGS, columns));
     ArrayNode partitionNodes = report.putArray("partitions");
     PartitionOffsets ends =
         PartitionOffsets.fetch(admin, partitionsWithLeader(topic), OffsetSpec.latest());
@@ -104,14 +125,25 @@ final class DescribeCommand implements Callable<Integer> {
       ArrayNode inSync = node.putArray("inSync");
       partition.isr().forEach(replica -> inSync.add(replica.id()));
       node.put("startOffset", start).put("endOffset", end);
-      table.row(
-          partition.partition(),
-          hasLeader(partition) ? partition.leader().id() : "none",
-          ids(partition.replicas()),
-          ids(partition.isr()),
-          start == null ? "-" : start,
-          end == null ? "-" : end);
+      TopicStorageApi.Sizes size = sizes.get(partition.partition());
+      if (size != null) {
+        node.put("localBytes", size.localBytes()).put("remoteBytes", size.remoteBytes());
+      }
+      Object[] cells = {
+        partition.partition(),
+        hasLeader(partition) ? partition.leader().id() : "none",
+        ids(partition.replicas()),
+        ids(partition.isr()),
+        start == null ? "-" : start,
+        end == null ? "-" : end,
+        size == null ? "-" : SettingText.size(size.localBytes()),
+        size == null ? "-" : SettingText.size(size.remoteBytes())
+      };
+      table.row(Arrays.copyOf(cells, columns));
     }
+    Optional<Long> ageMs =
+        storage.stream().map(TopicStorageApi.Response::restorePointAgeMs).findFirst();
+    ageMs.ifPresent(age -> report.put("restorePointAgeMs", age < 0 ? null : age));
     if (!output.isJson()) {
       output.line("topic    " + topic.name() + (topic.isInternal() ? " (internal)" : ""));
       output.line("id       " + topic.topicId());
@@ -122,10 +154,42 @@ final class DescribeCommand implements Callable<Integer> {
                   + "="
                   + SettingText.describe(key, String.valueOf(entry.value()))
                   + origin(entry)));
+      ageMs.ifPresent(age ->
+          output.line(
+              "backup   "
+                  + (age < 0
+                      ? "no restore point yet"
+                      : "last restore point "
+                          + DurationText.format(Math.ceilDiv(age, 1_000) * 1_000)
+                          + " ago")));
       table.lines().forEach(output::line);
     }
     ends.warnAboutMissing(output);
     starts.warnAboutMissing(output);
+  }
+
+  /** Returns the responses of the leaders that report the sizes of their partitions. */
+  private List<TopicStorageApi.Response> storage(TopicDescription topic) {
+    List<TopicStorageApi.Response> responses = new ArrayList<>();
+    for (Node leader :
+        topic.partitions().stream()
+            .filter(DescribeCommand::hasLeader)
+            .map(TopicPartitionInfo::leader)
+            .distinct()
+            .toList()) {
+      try {
+        responses.add(
+            TopicStorageApi.RPC.call(
+                connection.privateClient(),
+                new InetSocketAddress(leader.host(), leader.port()),
+                new TopicStorageApi.Request(topic.name()),
+                (int) connection.timeout().toMillis()));
+      } catch (IOException failure) {
+        output.warning(
+            "node " + leader.id() + " did not report its sizes: " + failure.getMessage());
+      }
+    }
+    return responses;
   }
 
   private Map<String, ConfigEntry> configs(Admin admin, String topic) {

@@ -1,6 +1,7 @@
 package io.milena.common.notation;
 
 import java.math.BigDecimal;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,6 +44,15 @@ public final class SettingText {
     throw new InputException(
         "'%s' is not a size: use the units kB, MB, GB and TB (powers of 1,000) or KiB, MiB, GiB and TiB (powers of 1,024)"
             .formatted(StrictJson.abbreviate(value)));
+  }
+
+  /** Formats a number of bytes with a binary unit, such as "1.5 MiB". */
+  public static String size(long bytes) {
+    List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
+    int power = (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10;
+    return power == 0
+        ? bytes + " B"
+        : String.format(Locale.ROOT, "%.1f %s", bytes / Math.pow(1024, power), units.get(power));
   }
 
   /** Returns the value of a setting, followed by its duration in parentheses if it is one. */

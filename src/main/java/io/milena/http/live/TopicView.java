@@ -13,6 +13,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.tier.TierImage;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,13 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
         snapshot.uses().stream().filter(use -> use.user().topic().equals(name)).toList();
     ObjectNode view = Responses.object();
     view.set("topic", TopicRow.of(snapshot, topic, uses).json(snapshot.image()));
+    TierImage tier = snapshot.image().tier();
+    if (!tier.ofTopic(topic.id()).isEmpty()) {
+      long pointMs = tier.state().lastPointMs();
+      view.putObject("tier")
+          .put("remote_bytes", tier.sizeBytes(topic.id()))
+          .put("restore_point_ms", pointMs < 0 ? null : pointMs);
+    }
     view.set(
         "partitions",
         paging.page(topic.partitions().stream()).json(each -> partition(snapshot, each)));

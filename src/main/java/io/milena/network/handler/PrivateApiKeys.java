@@ -93,6 +93,15 @@ public final class PrivateApiKeys {
   /** Controls replica balancing and reports its progress, for the CLI. */
   public static final short BALANCE = 0x4D51;
 
+  /** Runs a phase of a restore point; see the package {@code tier.backup}. */
+  public static final short TIER_CUT = 0x4D58;
+
+  /** Reports on tiered storage, requests a restore point, or restores a topic. */
+  public static final short TIER = 0x4D59;
+
+  /** Returns the local and remote sizes of a topic's partitions, for the CLI. */
+  public static final short TOPIC_STORAGE = 0x4D5A;
+
   /** Lists, configures and deletes the subjects of the schema registry, for the CLI. */
   public static final short SUBJECTS = 0x4D70;
 

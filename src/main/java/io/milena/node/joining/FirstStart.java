@@ -7,6 +7,7 @@ import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartOptions;
+import io.milena.tier.TierSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +77,7 @@ public final class FirstStart {
     options
         .overrides()
         .forEach((name, value) -> {
-          if (SAVED.contains(name)) {
+          if (SAVED.contains(name) || TierSettings.SAVED.contains(name)) {
             settings.put(name, value);
           }
         });

@@ -3,6 +3,7 @@ package io.milena.node.launch;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.common.ProcessLocale;
+import io.milena.node.settings.StartOption;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +21,12 @@ public final class Launcher {
     try {
       StartArguments start = StartArguments.parse(List.of(arguments));
       JavaCommands commands = JavaCommands.fromEnvironment();
+      if (start.values().containsKey(StartOption.RESTORE)) {
+        RestorePreview.print(start, commands.installation());
+      }
+      if (start.values().containsKey(StartOption.DRY_RUN)) {
+        return;
+      }
       if (start.nodes() > 0) {
         new LocalCluster(start, commands).start();
       } else {

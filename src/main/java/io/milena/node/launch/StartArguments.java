@@ -2,7 +2,9 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.DurationConverter;
+import io.milena.metadata.config.TierConfigs;
 import io.milena.node.settings.StartOption;
+import io.milena.tier.TierSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,11 +62,41 @@ record StartArguments(
     if (values.containsKey(StartOption.CLUSTER) && !values.containsKey(StartOption.NODES)) {
       nodeArguments.addAll(List.of(StartOption.CLUSTER.flag(), values.get(StartOption.CLUSTER)));
     }
+    nodeArguments.addAll(0, restoreSettings(values));
     StartArguments start = new StartArguments(values, isDebug, List.copyOf(nodeArguments));
     if (start.nodes() > 0) {
       start.checkClusterOptions();
     }
     return start;
+  }
+
+  /** Translates the options of a restore to the nodes' settings. */
+  private static List<String> restoreSettings(Map<StartOption, String> values) {
+    String url = values.get(StartOption.RESTORE);
+    if (url == null) {
+      if (values.containsKey(StartOption.AT) || values.containsKey(StartOption.DRY_RUN)) {
+        throw usage("--at and --dry-run require --restore");
+      }
+      return List.of();
+    }
+    if (url.isBlank()) {
+      throw usage("--restore requires a URL");
+    }
+    List<String> settings =
+        new ArrayList<>(
+            List.of(TierConfigs.URL + "=" + url, TierSettings.RESTORE_FROM + "=" + url));
+    if (values.containsKey(StartOption.AT)) {
+      settings.add(TierSettings.RESTORE_AT + "=" + values.get(StartOption.AT));
+    }
+    if (values.containsKey(StartOption.NODES)) {
+      settings.add(TierSettings.RESTORE_NODES + "=" + values.get(StartOption.NODES));
+    } else if (values.containsKey(StartOption.JOIN)) {
+      settings.add(
+          TierSettings.RESTORE_NODES + "=" + values.get(StartOption.JOIN).split(",").length);
+    }
+    return settings.stream()
+        .flatMap(setting -> Stream.of(StartOption.SETTING.flag(), setting))
+        .toList();
   }
 
   Optional<Path> data() {
@@ -148,7 +181,7 @@ record StartArguments(
           case READY_TIMEOUT -> durationProblem(value);
           case CONFIG -> Files.isReadable(Path.of(value)) ? null : "no such file, or not readable";
           case SETTING -> value.indexOf('=') > 0 ? null : "expected KEY=VALUE";
-          case DATA, SECURE, DAEMON -> null;
+          case DATA, SECURE, DAEMON, RESTORE, AT, DRY_RUN -> null;
         };
     if (problem != null) {
       throw usage(option.flag() + " " + value + ": " + problem);

@@ -1,6 +1,7 @@
 package io.milena.node.monitoring;
 
 import io.milena.broker.monitor.jmx.BeanRegistry;
+import io.milena.broker.monitor.jmx.FeatureBeans;
 import io.milena.broker.monitor.jmx.JmxAccess;
 import io.milena.broker.monitor.jmx.JmxPort;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
@@ -20,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +62,7 @@ public final class Jmx implements AutoCloseable {
    */
   public void start(
       BrokerMetrics metrics,
+      Consumer<FeatureBeans> features,
       @Nullable RequestAuthenticator users,
       Authorizer authorizer,
       Clock clock) {
@@ -72,7 +75,8 @@ public final class Jmx implements AutoCloseable {
                 JmxSettings.OPTIONS_VARIABLE,
                 reason));
     if (settings.hasBeans()) {
-      beans = BeanRegistry.start(metrics, ManagementFactory.getPlatformMBeanServer(), clock);
+      beans =
+          BeanRegistry.start(metrics, features, ManagementFactory.getPlatformMBeanServer(), clock);
     }
     settings
         .address()

@@ -4,10 +4,14 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigParseOptions;
+import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigSyntax;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
+import com.typesafe.config.ConfigValueType;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.tier.TierSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,7 +53,9 @@ record Sources(Config merged, Map<String, String> kafka) {
             "configuration file " + path + " does not exist: check --config");
       }
       sources.add(
-          PropertiesFile.isPropertiesFile(path) ? properties(path, environment) : parse(path));
+          PropertiesFile.isPropertiesFile(path)
+              ? properties(path, environment)
+              : withTierUrl(parse(path)));
     }
     sources.add(overrides(options));
     Config merged = ConfigFactory.empty();
@@ -57,6 +63,14 @@ record Sources(Config merged, Map<String, String> kafka) {
       merged = source.withFallback(merged);
     }
     merged = merged.resolve();
+    // In one HOCON file, a later milena.tier.* setting silently replaces the string milena.tier.
+    if (merged.hasPath(TierSettings.ROOT)
+        && !merged.hasPathOrNull(TierConfigs.URL)
+        && !merged.hasPath(TierSettings.RESTORE_FROM)) {
+      throw StartupException.wrongConfiguration(
+          "there are milena.tier.* settings, but no bucket: set milena.tier.url=s3://BUCKET/PREFIX,"
+              + " or remove them");
+    }
     Map<String, String> kafka = new TreeMap<>();
     for (Config source : sources) {
       kafka.putAll(kafkaSettings(source.resolveWith(merged)));
@@ -92,8 +106,21 @@ record Sources(Config merged, Map<String, String> kafka) {
     Map<String, String> settings = new HashMap<>();
     PropertiesFile.read(path, environment)
         .forEach((name, value) ->
-            settings.put(isKafkas(name) ? ConfigUtil.quoteString(name) : name, value));
+            settings.put(
+                isKafkas(name) ? ConfigUtil.quoteString(name) : StartOptions.fullName(name),
+                value));
     return ConfigFactory.parseMap(settings, path.toString());
+  }
+
+  /**
+   * Expands the short name of the bucket's URL, which cannot be a path beside its other settings.
+   */
+  private static Config withTierUrl(Config file) {
+    Config resolved = file.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+    return resolved.hasPath(TierSettings.ROOT)
+            && resolved.getValue(TierSettings.ROOT).valueType() == ConfigValueType.STRING
+        ? resolved.withValue(TierConfigs.URL, resolved.getValue(TierSettings.ROOT))
+        : file;
   }
 
   private static boolean isKafkas(String name) {

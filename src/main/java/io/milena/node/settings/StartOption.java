@@ -50,6 +50,16 @@ public enum StartOption {
       "FILE",
       "Configuration file: HOCON, or a Kafka server.properties, whose log.dirs replaces --data."
           + " Overrides DIR/milena.conf, which overrides config/milena.conf."),
+  RESTORE(
+      "--restore",
+      "URL",
+      "Start a new cluster from a restore point in this bucket, which was the milena.tier of the"
+          + " original cluster. The original's objects are not modified."),
+  AT(
+      "--at",
+      "TIME",
+      "With --restore, use the last restore point up to this time. Default: the last one."),
+  DRY_RUN("--dry-run", "", "With --restore, only show what would be restored."),
   DAEMON(
       "--daemon",
       "",

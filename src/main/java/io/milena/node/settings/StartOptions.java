@@ -1,5 +1,8 @@
 package io.milena.node.settings;
 
+import com.typesafe.config.Config;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.tier.TierSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,6 +24,28 @@ public record StartOptions(
     Optional<String> join,
     List<Path> configFiles,
     Map<String, String> overrides) {
+  public StartOptions {
+    Map<String, String> named = new LinkedHashMap<>();
+    for (Map.Entry<String, String> each : overrides.entrySet()) {
+      String name = fullName(each.getKey());
+      named.put(
+          name,
+          name.equals(TierConfigs.URL) ? TierSettings.bucketUrl(each.getValue()) : each.getValue());
+    }
+    overrides = named;
+  }
+
+  /** Expands {@code milena.tier}, which is short for {@code milena.tier.url}. */
+  static String fullName(String setting) {
+    return setting.equals(TierSettings.ROOT) ? TierConfigs.URL : setting;
+  }
+
+  /**
+   * Returns the {@code milena.*} settings of a node with these options, without preparing anything.
+   */
+  public Config settings() {
+    return Sources.of(this, System.getenv()).merged().withFallback(NodeConfig.DEFAULTS).resolve();
+  }
 
   /**
    * Parses a node's arguments.

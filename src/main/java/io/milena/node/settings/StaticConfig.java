@@ -1,7 +1,9 @@
 package io.milena.node.settings;
 
 import io.milena.metadata.config.CordonedDirs;
+import io.milena.metadata.config.TierConfigs;
 import io.milena.replication.actor.LogDirectories;
+import io.milena.tier.TierSettings;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +29,11 @@ public final class StaticConfig {
         directories.paths().stream().map(StaticConfig::absolute).collect(Collectors.joining(",")));
     settings.computeIfPresent(
         CordonedDirs.CONFIG, (_, _) -> String.join(",", cordoned(config).entries()));
+    TierSettings.of(config.akka())
+        .ifPresent(tier -> {
+          settings.put(TierConfigs.URL, tier.url());
+          settings.put(TierConfigs.SYSTEM_ENABLE, "true");
+        });
     return Map.copyOf(settings);
   }
 

@@ -54,11 +54,7 @@ public final class ConfigurationPage {
 
   /** For the topic settings without a node synonym, a node setting of the same feature. */
   private static final Map<String, String> FEATURES =
-      Map.of(
-          "errors.deadletterqueue.group.enable", "errors.deadletterqueue.topic.name.prefix",
-          "remote.log.copy.disable", "remote.log.manager.copier.thread.pool.size",
-          "remote.log.delete.on.disable", "remote.log.manager.copier.thread.pool.size",
-          "remote.storage.enable", "remote.log.storage.system.enable");
+      Map.of("errors.deadletterqueue.group.enable", "errors.deadletterqueue.topic.name.prefix");
 
   private ConfigurationPage() {}
 

@@ -9,6 +9,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.replication.ReplicaDirectory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -136,6 +137,11 @@ public final class Coordinator {
    */
   public boolean isLoading() {
     return routes.isLoading();
+  }
+
+  /** Returns the leader epoch of each partition that is loaded, and therefore listed. */
+  public Map<Integer, Integer> loadedEpochs() {
+    return routes.loadedEpochs();
   }
 
   /**

@@ -13,6 +13,13 @@ final class Listing {
 
   private final ConcurrentMap<String, Object> entries = new ConcurrentHashMap<>();
 
+  /** The leader epoch in which the entries were loaded. */
+  final int leaderEpoch;
+
+  Listing(int leaderEpoch) {
+    this.leaderEpoch = leaderEpoch;
+  }
+
   /** Updates an entity's entry. Only the actor that owns the entity may call this method. */
   void update(CoordinatorStateMachine owned) {
     Object line = owned.listingEntry().orElse(null);

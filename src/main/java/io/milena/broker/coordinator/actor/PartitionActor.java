@@ -182,7 +182,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     this.log = log;
     this.routes = routes;
     this.timers = timers;
-    this.listing = new Listing();
+    this.listing = new Listing(log.leaderEpoch());
     this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
   }
 
@@ -306,6 +306,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       return this;
     }
     loaded = true;
+    // A listing must be complete when it is published, although the new actors start later.
+    found.values().forEach(listing::update);
     found.values().forEach(this::resume);
     Set.copyOf(eventsWhileLoading).forEach(this::onEvent);
     eventsWhileLoading.clear();

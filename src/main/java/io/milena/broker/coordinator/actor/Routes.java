@@ -2,6 +2,8 @@ package io.milena.broker.coordinator.actor;
 
 import akka.actor.typed.ActorRef;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,12 @@ final class Routes {
 
   void withdraw(int partition, Listing listing) {
     listings.remove(partition, listing);
+  }
+
+  Map<Integer, Integer> loadedEpochs() {
+    Map<Integer, Integer> epochs = new HashMap<>();
+    listings.forEach((partition, listing) -> epochs.put(partition, listing.leaderEpoch));
+    return epochs;
   }
 
   Collection<Listing> listings() {

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.management.JMException;
 import javax.management.MBeanServer;
@@ -48,6 +49,7 @@ public final class BeanRegistry implements AutoCloseable {
   private record TimedSnapshot(BrokerSnapshot figures, long nanos) {}
 
   private final BrokerMetrics metrics;
+  private final Consumer<FeatureBeans> features;
   private final MBeanServer server;
   private final Clock clock;
   private final long beansMax = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_BEAN;
@@ -68,8 +70,10 @@ public final class BeanRegistry implements AutoCloseable {
   private long round;
   private boolean hasWarnedOfLimit;
 
-  private BeanRegistry(BrokerMetrics metrics, MBeanServer server, Clock clock) {
+  private BeanRegistry(
+      BrokerMetrics metrics, Consumer<FeatureBeans> features, MBeanServer server, Clock clock) {
     this.metrics = metrics;
+    this.features = features;
     this.server = server;
     this.clock = clock;
     this.definitions =
@@ -77,8 +81,9 @@ public final class BeanRegistry implements AutoCloseable {
   }
 
   /** Registers the beans that exist now, and then follows the node until it is closed. */
-  public static BeanRegistry start(BrokerMetrics metrics, MBeanServer server, Clock clock) {
-    BeanRegistry registry = new BeanRegistry(metrics, server, clock);
+  public static BeanRegistry start(
+      BrokerMetrics metrics, Consumer<FeatureBeans> features, MBeanServer server, Clock clock) {
+    BeanRegistry registry = new BeanRegistry(metrics, features, server, clock);
     registry.update();
     // The first sample comes early, because an idle ratio of 0 would look like an overload.
     var _ =
@@ -106,7 +111,7 @@ public final class BeanRegistry implements AutoCloseable {
       long nowNanos = clock.monotonicNanos();
       beans.values().forEach(registered -> registered.bean.sample(nowNanos));
       round++;
-      definitions.list();
+      definitions.list(features);
       unregisterObsolete();
     } catch (RuntimeException failure) {
       // An exception would cancel all further updates.

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -88,7 +89,19 @@ final class KafkaBeans {
   }
 
   /** Passes every bean to the sink: first those of the node, then of topics, then of partitions. */
-  void list() {
+  void list(Consumer<FeatureBeans> features) {
+    features.accept(
+        new FeatureBeans() {
+          @Override
+          public void gauge(String name, LongSupplier value) {
+            sink.add(name, now, () -> MetricBean.gauge(value));
+          }
+
+          @Override
+          public void meter(String name, LongSupplier count) {
+            KafkaBeans.this.meter(name, now, count);
+          }
+        });
     identity();
     replication();
     controller();

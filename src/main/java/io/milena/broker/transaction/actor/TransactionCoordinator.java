@@ -10,6 +10,7 @@ import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
@@ -31,6 +32,7 @@ public final class TransactionCoordinator {
 
   private final Coordinator coordinator;
   private final ProducerIds producerIds;
+  private final CommitPause pause;
 
   public TransactionCoordinator(
       int nodeId,
@@ -38,7 +40,9 @@ public final class TransactionCoordinator {
       ReplicaDirectory replicas,
       MetadataService metadata,
       Clock clock,
-      ProducerIds producerIds) {
+      ProducerIds producerIds,
+      CommitPause pause) {
+    this.pause = pause;
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
     this.producerIds = producerIds;
   }
@@ -78,6 +82,10 @@ public final class TransactionCoordinator {
    * @param version the client's transaction version
    */
   public CompletionStage<EndTxnResponseData> end(EndTxnRequestData data, short version) {
+    return data.committed() ? pause.admit(() -> endNow(data, version)) : endNow(data, version);
+  }
+
+  private CompletionStage<EndTxnResponseData> endNow(EndTxnRequestData data, short version) {
     return withProducerId(
         version >= 2 && TransactionRequest.isLastEpoch(data.producerEpoch()),
         producerId -> new TransactionRequest.End(data, version, producerId));
@@ -107,6 +115,15 @@ public final class TransactionCoordinator {
   /** Returns whether any partition is still loading; see {@link Coordinator#isLoading}. */
   public boolean isLoading() {
     return coordinator.isLoading();
+  }
+
+  public CommitPause pause() {
+    return pause;
+  }
+
+  /** See {@link Coordinator#loadedEpochs}. */
+  public Map<Integer, Integer> loadedEpochs() {
+    return coordinator.loadedEpochs();
   }
 
   /** Returns the state of all transactional IDs that this node coordinates. */

@@ -1,0 +1,65 @@
+package io.milena.tier;
+
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Restores a topic from the bucket into the running cluster. */
+@Command(
+    name = "restore",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = {
+      "Restore a deleted topic, or an earlier state of a topic, from the bucket.",
+      "The records keep their offsets. The offsets of consumer groups are not restored."
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena topics restore orders",
+      "  bin/milena topics restore orders --at 2026-12-24T09:00Z --as orders-before"
+    })
+final class RestoreTopicCommand implements Callable<Integer> {
+  @Parameters(paramLabel = "TOPIC", description = "The name of the original topic.")
+  private String topic = "";
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "Use the last restore point up to this time. Default: the last one with the topic.")
+  private @Nullable String at;
+
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description = "The name of the new topic. Default: the original name.")
+  private @Nullable String target;
+
+  @Mixin private Connection connection = new Connection();
+  @Mixin private Output output = new Output();
+
+  @Override
+  public Integer call() {
+    String name = Objects.requireNonNullElse(target, topic);
+    String completeUpTo =
+        TierApi.call(
+                connection,
+                new TierApi.Request(
+                    TierApi.Action.RESTORE_TOPIC,
+                    topic,
+                    name,
+                    at == null ? Long.MAX_VALUE : TierSettings.parseTime(at)))
+            .completeUpTo();
+    output.either(
+        "restored topic %s, complete up to %s".formatted(name, completeUpTo),
+        Output.object().put("topic", name).put("completeUpTo", completeUpTo));
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,247 @@
+package io.milena.tier;
+
+import io.milena.broker.AuditLog;
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Failures;
+import io.milena.feature.NodeServices;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.TierCommand;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.tier.TierState;
+import io.milena.metadata.placement.InternalTopicReplicas;
+import io.milena.network.handler.Caller;
+import io.milena.network.handler.ConnectionContext;
+import io.milena.network.handler.PrivateApiKeys;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
+import io.milena.tier.backup.BackupLeader;
+import io.milena.tier.backup.Restores;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.store.StoreFailures;
+import io.milena.tier.upload.Uploads;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
+
+/** TIER: the operations of {@code bin/milena tier} and {@code bin/milena topics restore}. */
+final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
+  static final Rpc<Request, Response> RPC =
+      Rpc.json(PrivateApiKeys.TIER, "TIER", AccessLevel.USER, Request.class, Response.class);
+
+  /** How long a request waits for a restore point. */
+  static final Duration BACKUP_TIMEOUT = Duration.ofMinutes(2);
+
+  enum Action {
+    /** Needs DESCRIBE on the cluster, like STATUS. */
+    NODE_STATUS,
+    STATUS,
+    /** Writes a restore point, and needs ALTER on the cluster. */
+    BACK_UP,
+    /** Needs ALTER on the cluster, READ on the original topic and CREATE on the new one. */
+    RESTORE_TOPIC
+  }
+
+  /** A request. Only RESTORE_TOPIC uses the other components. */
+  record Request(Action action, String topic, String target, long atMs) {
+    static Request of(Action action) {
+      return new Request(action, "", "", 0);
+    }
+  }
+
+  /**
+   * A response, which has only the parts that the action produces.
+   *
+   * @param completeUpTo up to when a restored topic is complete
+   */
+  record Response(
+      @Nullable Summary cluster, List<TierMonitor.NodeStatus> nodes, String completeUpTo) {}
+
+  /**
+   * The content of the bucket.
+   *
+   * @param url the URL with which this cluster is restored
+   * @param pointsMs the times of the restore points, oldest first
+   * @param omitsUsers whether the cluster has users, but no secret with which to save them
+   */
+  record Summary(String url, List<Long> pointsMs, List<TopicSummary> topics, boolean omitsUsers) {}
+
+  /** A topic, which is "tiered", "tiered, uploads disabled", "backed up" or "not backed up". */
+  record TopicSummary(String name, String mode, long remoteBytes) {}
+
+  /** The parts of a node that has a bucket. */
+  record Operations(
+      NodeServices node,
+      TierSettings settings,
+      TierMonitor monitor,
+      BackupLeader leader,
+      Restores restores,
+      Uploads uploads) {
+    private CompletionStage<Response> status(Caller caller) {
+      return monitor
+          .queryCluster()
+          .thenApplyAsync(
+              nodes -> {
+                MetadataImage image = node.metadata().image();
+                TierState state = image.tier().state();
+                List<TopicSummary> topics =
+                    new TreeMap<>(image.topicsByName())
+                        .values().stream()
+                            .filter(topic ->
+                                !topic.name().equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
+                                    && caller.allows(
+                                        AclOperation.DESCRIBE, ResourceType.TOPIC, topic.name()))
+                            .map(topic ->
+                                new TopicSummary(
+                                    topic.name(),
+                                    uploads.describePolicy(image, topic),
+                                    image.tier().sizeBytes(topic.id())))
+                            .toList();
+                String url =
+                    Uploads.isActive(image)
+                        ? state.home().url() + "/" + Bucket.directory(state.home().namespace())
+                        : settings.url();
+                return new Response(
+                    new Summary(
+                        url,
+                        state.points().stream().map(TierState.Point::timeMs).toList(),
+                        topics,
+                        settings.secret() == null
+                            && !image.security().scramCredentials().isEmpty()),
+                    nodes,
+                    "");
+              },
+              node.blockingExecutor());
+    }
+
+    private CompletionStage<?> backUp(Request request) {
+      // A node forwards only to a lower ID, so a request cannot circulate.
+      int lowest =
+          BackupLeader.liveNodes(node.metadata().image()).stream().reduce(node.nodeId(), Math::min);
+      if (lowest != node.nodeId()) {
+        return node.peers()
+            .call(lowest, RPC, request, BACKUP_TIMEOUT.plusSeconds(5))
+            .thenCompose(_ -> new TierCommand.Confirm().submit(node.metadata()));
+      }
+      return leader
+          .requestPoint()
+          .orTimeout(BACKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+          .exceptionally(_ -> {
+            throw Errors.REQUEST_TIMED_OUT.exception(
+                "no restore point has been written yet: "
+                    + Objects.requireNonNullElse(
+                        leader.problem(), "the uploads are still in progress"));
+          });
+    }
+
+    private CompletionStage<Response> restoreTopic(Caller caller, Request request) {
+      caller.require(AclOperation.READ, ResourceType.TOPIC, request.topic());
+      if (!caller.allowsOnCluster(AclOperation.CREATE)) {
+        caller.require(AclOperation.CREATE, ResourceType.TOPIC, request.target());
+      }
+      if (node.metadata().image().topic(request.target()) != null) {
+        throw Errors.TOPIC_ALREADY_EXISTS.exception(
+            "topic '%s' exists: choose another name with --as, and a time before its deletion with --at"
+                .formatted(request.target()));
+      }
+      if (InternalTopicReplicas.replicationFactorSetting(request.target()).isPresent()) {
+        throw Errors.INVALID_TOPIC_EXCEPTION.exception(
+            "an internal topic can be restored only with the whole cluster");
+      }
+      return restores
+          .restoreTopic(
+              request.topic(),
+              request.atMs(),
+              request.target(),
+              Uuid.randomUuid(),
+              this::checkPolicy)
+          .handle((completeUpTo, failure) -> {
+            if (failure != null) {
+              throw Errors.maybeUnwrapException(failure) instanceof ApiException rejected
+                  ? rejected
+                  : Errors.KAFKA_STORAGE_ERROR.exception(StoreFailures.describe(failure));
+            }
+            AuditLog.changed(
+                caller, "restored topic " + request.topic() + " as " + request.target());
+            return new Response(null, List.of(), completeUpTo);
+          });
+    }
+
+    private CompletionStage<?> checkPolicy(MetadataCommand.NewTopic topic) {
+      return node.policies()
+          .forRequests()
+          .submit(new MetadataCommand.CreateTopics(List.of(topic), true))
+          .thenAccept(reply -> {
+            MetadataReply.TopicCreated result = reply.topics().getFirst();
+            if (result.error() != Errors.NONE) {
+              throw result.error().exception(result.message());
+            }
+          });
+    }
+  }
+
+  private final @Nullable Operations operations;
+
+  /** Creates the handler, which rejects every request if {@code operations} is null. */
+  TierApi(@Nullable Operations operations) {
+    super(RPC);
+    this.operations = operations;
+  }
+
+  @Override
+  protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
+    Caller caller = (Caller) context;
+    caller.requireOnCluster(
+        request.action() == Action.NODE_STATUS || request.action() == Action.STATUS
+            ? AclOperation.DESCRIBE
+            : AclOperation.ALTER);
+    Operations tier = operations;
+    if (tier == null) {
+      throw Errors.RESOURCE_NOT_FOUND.exception(
+          "this node has no bucket: start the nodes with -o milena.tier=s3://BUCKET/PREFIX or -o"
+              + " milena.tier=file:DIR");
+    }
+    return switch (request.action()) {
+      case NODE_STATUS ->
+          tier.monitor().queryNode().thenApply(status -> new Response(null, List.of(status), ""));
+      case STATUS -> tier.status(caller);
+      case BACK_UP -> tier.backUp(request).thenCompose(_ -> tier.status(caller));
+      case RESTORE_TOPIC -> tier.restoreTopic(caller, request);
+    };
+  }
+
+  /** Sends a request to a running node of the cluster, and waits for the response. */
+  static Response call(Connection connection, Request request) {
+    try (Admin admin = connection.admin()) {
+      Node node = Failures.await(admin.describeCluster().controller(), "find a node");
+      Duration timeout =
+          request.action() == Action.STATUS
+              ? connection.timeout()
+              : BACKUP_TIMEOUT.plus(connection.timeout());
+      return RPC.call(
+          connection.privateClient(),
+          new InetSocketAddress(node.host(), node.port()),
+          request,
+          (int) timeout.toMillis());
+    } catch (IOException failure) {
+      throw new CliException(
+          ExitCode.UNREACHABLE, "the node did not respond: " + failure.getMessage());
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package io.milena.tier;
+
+import io.milena.feature.Feature;
+import io.milena.feature.NodeServices;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.network.handler.PrivateApi;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.common.config.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+
+/** Keeps old records and a continuous backup in a bucket. See docs/operations/tiered-storage.md. */
+public final class TierFeature implements Feature {
+  private static final Logger LOG = LoggerFactory.getLogger(TierFeature.class);
+
+  @Override
+  public void addCommands(CommandLine milena) {
+    milena.addSubcommand(TierStatusCommand.class);
+    Objects.requireNonNull(milena.getSubcommands().get("topics"))
+        .addSubcommand(RestoreTopicCommand.class);
+  }
+
+  @Override
+  public Service create(NodeServices node) {
+    Optional<TierSettings> settings = TierSettings.of(node.settings());
+    try {
+      return settings.isPresent() ? new TierService(node, settings.get()) : new WithoutBucket(node);
+    } catch (IOException failure) {
+      throw new ConfigException("cannot prepare the cache of tiered storage: " + failure);
+    }
+  }
+
+  private record WithoutBucket(NodeServices node) implements Service {
+    @Override
+    public List<PrivateApi> privateApis() {
+      return List.of(new TierApi(null));
+    }
+
+    @Override
+    public void onLogsRecovered() {
+      MetadataImage image = node.metadata().image();
+      String url = image.tier().state().home().url();
+      if (image.tier().isRequired()
+          || image.topicsByName().keySet().stream()
+              .anyMatch(topic -> TierConfigs.isTiered(image, topic))) {
+        throw new ConfigException(
+            "this cluster keeps records in a bucket: start the node with -o milena.tier="
+                + (url.isEmpty() ? "URL" : url));
+      }
+      if (!url.isEmpty()) {
+        LOG.warn(
+            "The cluster is no longer backed up to {}, because this node has no milena.tier", url);
+      }
+    }
+  }
+}

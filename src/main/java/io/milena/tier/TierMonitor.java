@@ -1,0 +1,267 @@
+package io.milena.tier;
+
+import io.milena.broker.Stages;
+import io.milena.broker.monitor.Finding;
+import io.milena.common.notation.DurationText;
+import io.milena.common.notation.SettingText;
+import io.milena.feature.NodeServices;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.tier.backup.BackupLeader;
+import io.milena.tier.read.RemoteReader;
+import io.milena.tier.store.StoreFailures;
+import io.milena.tier.upload.Uploads;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines what is wrong with tiered storage, and logs when that changes. This class is
+ * thread-safe.
+ */
+final class TierMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(TierMonitor.class);
+
+  /**
+   * Uploads and restore points are overdue after this many intervals, and the time for a failover.
+   */
+  private static final int OVERDUE_INTERVALS = 2;
+
+  private static final long FAILOVER_MS = 10_000;
+
+  private static final long CRITICAL_MS = TimeUnit.HOURS.toMillis(6);
+  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
+  private static final String REMEDY =
+      "Check the store, the credentials and the named partition. `bin/milena tier` shows the"
+          + " progress.";
+
+  /**
+   * The state of one node.
+   *
+   * @param pendingBytes the size of the committed records that it has yet to upload
+   * @param pendingMs for how long the oldest of them has waited
+   * @param untilFullMs when a disk will be full at the rate since uploads stalled, or -1
+   */
+  record NodeStatus(
+      int nodeId,
+      long pendingBytes,
+      long pendingMs,
+      long untilFullMs,
+      long cachedBytes,
+      List<Finding> findings) {}
+
+  private final NodeServices node;
+  private final TierSettings settings;
+  private final Uploads uploads;
+  private final RemoteReader reader;
+  private final BackupLeader leader;
+  private final long overdueMs;
+  private volatile NodeStatus status;
+  private volatile Map<String, Long> pendingByTopic = Map.of();
+
+  /** The last time at which the cluster had nothing to back up, or this node started. */
+  private volatile long emptyMs;
+
+  // Guarded by this.
+  private long healthyMs;
+  private long healthyLogBytes;
+
+  // Confined to the thread that collects findings.
+  private CompletableFuture<List<NodeStatus>> pending =
+      CompletableFuture.completedFuture(List.of());
+  private List<NodeStatus> ofCluster = List.of();
+
+  TierMonitor(
+      NodeServices node,
+      TierSettings settings,
+      Uploads uploads,
+      RemoteReader reader,
+      BackupLeader leader) {
+    this.node = node;
+    this.settings = settings;
+    this.uploads = uploads;
+    this.reader = reader;
+    this.leader = leader;
+    this.overdueMs = OVERDUE_INTERVALS * settings.interval().toMillis() + FAILOVER_MS;
+    this.emptyMs = node.clock().wallClockMs();
+    this.status = new NodeStatus(node.nodeId(), 0, 0, -1, 0, List.of());
+  }
+
+  NodeStatus status() {
+    return status;
+  }
+
+  long pendingBytes(String topic) {
+    return pendingByTopic.getOrDefault(topic, 0L);
+  }
+
+  /** Returns the age of the last restore point, or for how long there has been data without one. */
+  long restorePointAgeMs() {
+    long pointMs = node.metadata().image().tier().state().lastPointMs();
+    return Math.max(0, node.clock().wallClockMs() - (pointMs < 0 ? emptyMs : pointMs));
+  }
+
+  /** Refreshes the status. This may block on a disk. */
+  synchronized void update() {
+    long nowMs = node.clock().wallClockMs();
+    MetadataImage image = node.metadata().image();
+    if (image.topicsById().isEmpty()) {
+      emptyMs = nowMs;
+    }
+    List<Uploads.Lag> lags = uploads.lags();
+    pendingByTopic =
+        lags.stream()
+            .collect(
+                Collectors.groupingBy(
+                    lag -> lag.partition().topic(), Collectors.summingLong(Uploads.Lag::bytes)));
+    Optional<Uploads.Lag> oldest = lags.stream().max(Comparator.comparingLong(Uploads.Lag::ageMs));
+    long pendingMs = oldest.map(Uploads.Lag::ageMs).orElse(0L);
+    long pendingBytes = lags.stream().mapToLong(Uploads.Lag::bytes).sum();
+    long untilFullMs = untilFullMs(nowMs, pendingMs);
+    List<Finding> findings = new ArrayList<>();
+    if (pendingMs > overdueMs) {
+      findings.add(stalled(oldest.orElseThrow(), pendingBytes, untilFullMs, nowMs));
+    }
+    if (image.tier().state().isRestoring()) {
+      add(findings, "The restore is not complete", leader.problem());
+    } else if (restorePointAgeMs() > overdueMs) {
+      add(findings, "No restore point can be written", leader.problem());
+    }
+    add(findings, "Node %d cannot read from the bucket".formatted(node.nodeId()), reader.problem());
+    add(findings, "Expired objects cannot be deleted", leader.sweepProblem());
+    log(status.findings(), findings);
+    status =
+        new NodeStatus(
+            node.nodeId(), pendingBytes, pendingMs, untilFullMs, reader.cachedBytes(), findings);
+  }
+
+  private long untilFullMs(long nowMs, long pendingMs) {
+    long logBytes =
+        node.replicas().all().stream().mapToLong(replica -> replica.view().log().sizeBytes()).sum();
+    if (pendingMs <= settings.interval().toMillis() || logBytes < healthyLogBytes) {
+      healthyMs = nowMs;
+      healthyLogBytes = logBytes;
+    }
+    if (pendingMs <= overdueMs || logBytes == healthyLogBytes) {
+      return -1;
+    }
+    long freeBytes =
+        node.directories().list().stream()
+            .mapToLong(directory -> directory.usableBytes())
+            .filter(bytes -> bytes >= 0)
+            .min()
+            .orElse(0);
+    return (long) ((double) freeBytes * (nowMs - healthyMs) / (logBytes - healthyLogBytes));
+  }
+
+  private Finding stalled(Uploads.Lag oldest, long pendingBytes, long untilFullMs, long nowMs) {
+    String cause =
+        "%s are waiting, longest in %s, because %s. "
+                .formatted(
+                    SettingText.size(pendingBytes),
+                    oldest.partition(),
+                    Objects.requireNonNullElse(
+                        oldest.problem(), "the store is slow or the uploads are throttled"))
+            + (untilFullMs < 0
+                ? "The logs are not growing."
+                : "At this rate, a disk will be full in %s."
+                    .formatted(DurationText.format(untilFullMs / 60_000 * 60_000)));
+    return new Finding(
+        untilFullMs >= 0 && untilFullMs < CRITICAL_MS
+            ? Finding.Severity.CRITICAL
+            : Finding.Severity.WARNING,
+        Finding.Subject.NODE,
+        List.of(Integer.toString(node.nodeId())),
+        "Uploads of node %d are stalled".formatted(node.nodeId()),
+        cause,
+        REMEDY,
+        nowMs - oldest.ageMs());
+  }
+
+  private void add(List<Finding> findings, String title, @Nullable String cause) {
+    if (cause != null) {
+      findings.add(warning(node.nodeId(), title, cause));
+    }
+  }
+
+  private static Finding warning(int nodeId, String title, String cause) {
+    return new Finding(
+        Finding.Severity.WARNING,
+        Finding.Subject.NODE,
+        List.of(Integer.toString(nodeId)),
+        title,
+        "The cause is: " + cause.replaceAll("\\.$", "") + ".",
+        REMEDY,
+        null);
+  }
+
+  private static void log(List<Finding> before, List<Finding> after) {
+    Set<String> resolved =
+        before.stream().map(Finding::title).collect(Collectors.toCollection(HashSet::new));
+    for (Finding finding : after) {
+      if (!resolved.remove(finding.title())) {
+        LOG.warn("{}. {}", finding.title(), finding.cause());
+      }
+    }
+    resolved.forEach(title -> LOG.info("Resolved: {}", title));
+  }
+
+  /** Returns the current status of this node. */
+  CompletableFuture<NodeStatus> queryNode() {
+    return CompletableFuture.runAsync(this::update, node.blockingExecutor()).thenApply(_ -> status);
+  }
+
+  /** Returns the status of every running node that has a bucket. */
+  CompletableFuture<List<NodeStatus>> queryCluster() {
+    List<CompletableFuture<NodeStatus>> responses = new ArrayList<>();
+    for (int nodeId : BackupLeader.liveNodes(node.metadata().image())) {
+      responses.add(
+          nodeId == node.nodeId()
+              ? queryNode()
+              : node.peers()
+                  .call(
+                      nodeId,
+                      TierApi.RPC,
+                      TierApi.Request.of(TierApi.Action.NODE_STATUS),
+                      PEER_TIMEOUT)
+                  .handle((response, failure) ->
+                      failure == null
+                          ? response.nodes().getFirst()
+                          : new NodeStatus(
+                              nodeId,
+                              0,
+                              0,
+                              -1,
+                              0,
+                              List.of(
+                                  warning(
+                                      nodeId,
+                                      "The uploads of node %d are unknown".formatted(nodeId),
+                                      StoreFailures.describe(failure)))))
+                  .toCompletableFuture());
+    }
+    return Stages.all(responses).toCompletableFuture();
+  }
+
+  /** Returns the findings of all nodes. Those of a slow node come from an earlier call. */
+  List<Finding> findingsOfCluster() {
+    if (pending.isDone()) {
+      ofCluster = pending.join();
+      pending = queryCluster();
+    }
+    return pending.copy().completeOnTimeout(ofCluster, 200, TimeUnit.MILLISECONDS).join().stream()
+        .flatMap(each -> each.findings().stream())
+        .toList();
+  }
+}

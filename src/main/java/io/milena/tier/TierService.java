@@ -1,0 +1,385 @@
+package io.milena.tier;
+
+import io.milena.broker.monitor.Finding;
+import io.milena.broker.monitor.jmx.FeatureBeans;
+import io.milena.broker.topics.TopicStorageApi;
+import io.milena.broker.transaction.TransactionMetadata;
+import io.milena.broker.transaction.TransactionRecord;
+import io.milena.broker.transaction.TransactionState;
+import io.milena.broker.transaction.actor.TransactionCoordinator;
+import io.milena.common.Clock;
+import io.milena.common.RecordLimits;
+import io.milena.feature.Feature;
+import io.milena.feature.NodeServices;
+import io.milena.http.live.ViewContext;
+import io.milena.http.port.HttpServices;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.tier.TierImage;
+import io.milena.metadata.image.tier.TierState;
+import io.milena.network.handler.PrivateApi;
+import io.milena.security.Authorizer;
+import io.milena.storage.batch.LogConfig;
+import io.milena.tier.backup.BackupContext;
+import io.milena.tier.backup.BackupLeader;
+import io.milena.tier.backup.CutParticipant;
+import io.milena.tier.backup.RestorePlan;
+import io.milena.tier.backup.Restores;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.read.RemoteReader;
+import io.milena.tier.store.MonitoredStore;
+import io.milena.tier.store.ObjectStore;
+import io.milena.tier.store.StoreFailures;
+import io.milena.tier.upload.UploadSettings;
+import io.milena.tier.upload.Uploads;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Assembles tiered storage on a node that has a bucket. Only its own threads ever wait for the
+ * store.
+ */
+final class TierService implements Feature.Service {
+  private static final Logger LOG = LoggerFactory.getLogger(TierService.class);
+  private static final int UPLOAD_THREADS = 8;
+  private static final int DOWNLOAD_THREADS = 10;
+  private static final int RESTORE_THREADS = Math.clamp(RecordLimits.HEAP_BYTES >> 26, 1, 8);
+  private static final int BACKUP_THREADS = 4;
+  private static final long TICK_MS_MAX = 1_000;
+
+  /** The cache takes at most this fraction of the space that is free at startup. */
+  private static final int FREE_BYTES_PER_CACHED_BYTE = 10;
+
+  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+
+  private final NodeServices node;
+  private final TierSettings settings;
+  private final List<ExecutorService> pools = new ArrayList<>();
+  private final ScheduledExecutorService timer =
+      new ScheduledThreadPoolExecutor(1, threads("timer"), new ThreadPoolExecutor.DiscardPolicy());
+  private final ObjectStore store;
+
+  // Reads continue if only writes fail, and each direction has its own throttle.
+  private final MonitoredStore writes;
+  private final MonitoredStore reads;
+
+  private final RemoteReader reader;
+  private final Uploads uploads;
+  private final CutParticipant participant;
+  private final BackupContext backups;
+  private final BackupLeader leader;
+  private final TierMonitor monitor;
+
+  TierService(NodeServices node, TierSettings settings) throws IOException {
+    this.node = node;
+    this.settings = settings;
+    Clock clock = node.clock();
+    MetadataService metadata = node.metadata();
+    store = settings.openStore();
+    writes = new MonitoredStore(store, clock);
+    reads = new MonitoredStore(store, clock);
+    LongSupplier random = new SecureRandom()::nextLong;
+    Bucket bucket = new Bucket(writes, random);
+    long cacheBytes =
+        Math.min(
+            settings.cacheBytes(),
+            Files.getFileStore(node.dataDirectory()).getUsableSpace() / FREE_BYTES_PER_CACHED_BYTE);
+    reader =
+        new RemoteReader(
+            new Bucket(reads, random),
+            metadata,
+            node.dataDirectory().resolve("tier-cache"),
+            cacheBytes,
+            pool("download", DOWNLOAD_THREADS),
+            pool("restore", RESTORE_THREADS),
+            clock);
+    UploadSettings uploading =
+        new UploadSettings(
+            settings.interval().toMillis(),
+            settings.gracePeriod().toMillis(),
+            number("log.retention.check.interval.ms"),
+            settings.allTopics());
+    uploads =
+        new Uploads(
+            bucket,
+            metadata,
+            node.replicas(),
+            (image, topic) ->
+                LogConfig.of(
+                    EffectiveConfigs.effectiveTopicConfig(
+                        image, node.identity().staticConfig(), topic)),
+            uploading,
+            pool("upload", UPLOAD_THREADS),
+            clock);
+    participant =
+        new CutParticipant(
+            uploads,
+            metadata,
+            node.replicas(),
+            node.transactions().pause(),
+            new OfCoordinator(node.transactions()),
+            pool("cut", 1),
+            clock);
+    backups =
+        new BackupContext(
+            node.identity(),
+            metadata,
+            bucket,
+            settings.url(),
+            uploading,
+            settings.secret(),
+            !node.authorizer().equals(Authorizer.NONE),
+            (nodeId, request) ->
+                nodeId == node.nodeId()
+                    ? participant.handle(request)
+                    : node.peers().call(nodeId, CutApi.RPC, request, PEER_TIMEOUT),
+            pool("backup", BACKUP_THREADS),
+            clock);
+    leader = new BackupLeader(backups);
+    monitor = new TierMonitor(node, settings, uploads, reader, leader);
+    node.replicas().useTier(reader);
+  }
+
+  private record OfCoordinator(TransactionCoordinator coordinator)
+      implements CutParticipant.CoordinatorState {
+    @Override
+    public Map<Integer, Integer> loadedEpochs() {
+      return coordinator.loadedEpochs();
+    }
+
+    @Override
+    public OptionalLong oldestCommitMs() {
+      return coordinator.list().stream()
+          .map(TransactionRecord.Stored::metadata)
+          .filter(each -> each.state() == TransactionState.PREPARE_COMMIT)
+          .mapToLong(TransactionMetadata::updateTimestampMs)
+          .min();
+    }
+  }
+
+  private static ThreadFactory threads(String name) {
+    return Thread.ofPlatform().daemon().name("milena-tier-" + name + "-", 0).factory();
+  }
+
+  /**
+   * After {@link #close}, tasks still run, and fail at once, so that nothing waits for them
+   * forever.
+   */
+  private Executor pool(String name, int size) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            size,
+            size,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(),
+            threads(name),
+            (task, _) -> ForkJoinPool.commonPool().execute(task));
+    pool.allowCoreThreadTimeOut(true);
+    pools.add(pool);
+    return pool;
+  }
+
+  private long number(String setting) {
+    return Long.parseLong(
+        Objects.requireNonNull(
+                EffectiveConfigs.effectiveNodeValue(
+                    node.metadata().image(), node.identity().staticConfig(), setting))
+            .trim());
+  }
+
+  @Override
+  public List<PrivateApi> privateApis() {
+    return List.of(
+        new CutApi(participant),
+        new TierApi(
+            new TierApi.Operations(
+                node, settings, monitor, leader, new Restores(backups), uploads)),
+        new TopicStorageApi(node.metadata(), node.replicas(), node.clock()));
+  }
+
+  @Override
+  public void onLogsRecovered() {
+    TierImage image = node.metadata().image().tier();
+    if (settings.restore() != null) {
+      beginRestore(settings.restore(), image.state().restore());
+    } else if (!image.state().home().url().equals(settings.url())
+        && !(image.state().restore() != null && image.state().home().url().isEmpty())) {
+      checkNewBucket(image);
+    } else {
+      // A store that has worked before must not keep the node from serving recent records.
+      backups
+          .executor()
+          .execute(() -> {
+            try {
+              backups.bucket().probe();
+            } catch (IOException failure) {
+              LOG.error("The node runs, but {}", unusable(failure));
+            }
+          });
+    }
+  }
+
+  private void checkNewBucket(TierImage image) {
+    TierState.Home home = image.state().home();
+    try {
+      backups.bucket().probe();
+      if (image.isRequired()
+          && !home.url().isEmpty()
+          && !backups.bucket().hasNamespace(home.namespace())) {
+        throw new ConfigException(
+            "this cluster keeps records in %s, but milena.tier is %s: correct the setting, or copy all objects first"
+                .formatted(home.url(), settings.url()));
+      }
+    } catch (IOException failure) {
+      throw new ConfigException(unusable(failure));
+    }
+  }
+
+  private String unusable(IOException failure) {
+    return "cannot use the bucket %s (%s). Check milena.tier, milena.tier.endpoint and the credentials"
+        .formatted(settings.url(), StoreFailures.describe(failure));
+  }
+
+  private void beginRestore(
+      TierSettings.RestoreRequest request, TierState.@Nullable Restore earlier) {
+    if (earlier != null && earlier.request().equals(request.text())) {
+      if (earlier.complete()) {
+        LOG.info(
+            "The cluster has already been restored from {}, and continues with its own data",
+            request.text());
+      }
+      return;
+    }
+    if (!node.metadata().image().topicsById().isEmpty()) {
+      throw new ConfigException(
+          "a restore creates a new cluster, but this one has topics: use empty data directories, or"
+              + " 'bin/milena topics restore'");
+    }
+    RestorePlan plan = settings.plan();
+    if (plan.point().hasAuthorizer() && !backups.hasAuthorizer()) {
+      throw new ConfigException(
+          "the original cluster enforced ACLs, and this one would not: add --secure, or set"
+              + " authorizer.class.name");
+    }
+    plan.omissions().forEach(LOG::warn);
+    try {
+      new Restores(backups).begin(plan, request.text(), request.nodes()).join();
+    } catch (CompletionException rejected) {
+      throw new ConfigException("cannot restore: " + StoreFailures.describe(rejected));
+    }
+  }
+
+  @Override
+  public void onReady() {
+    var _ =
+        timer.scheduleWithFixedDelay(
+            this::tick,
+            0,
+            Math.min(TICK_MS_MAX, settings.interval().toMillis() / 4),
+            TimeUnit.MILLISECONDS);
+    MetadataImage image = node.metadata().image();
+    TierState.Restore restore = image.tier().state().restore();
+    // Earlier nodes must become ready, because others may start only after that.
+    if (restore != null
+        && !restore.complete()
+        && BackupLeader.liveNodes(image).size() >= restore.nodes()) {
+      awaitRestore();
+    }
+  }
+
+  private void awaitRestore() {
+    CompletableFuture<Boolean> restored = new CompletableFuture<>();
+    node.metadata()
+        .subscribe((_, image) -> {
+          if (!image.tier().state().isRestoring()) {
+            restored.complete(true);
+          }
+        });
+    if (node.metadata().image().tier().state().isRestoring()
+        && !restored
+            .completeOnTimeout(false, RESTORE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .join()) {
+      throw new ConfigException(
+          "the restore has not completed: "
+              + Objects.requireNonNullElse(
+                  leader.problem(), "see the log of the node with the lowest ID"));
+    }
+  }
+
+  private void tick() {
+    try {
+      writes.limit(number("remote.log.manager.copy.max.bytes.per.second"));
+      reads.limit(number("remote.log.manager.fetch.max.bytes.per.second"));
+      leader.tick();
+      uploads.tick();
+      reader.evictIdle();
+      monitor.update();
+    } catch (RuntimeException defect) {
+      LOG.error("A periodic task of tiered storage has failed; this is a bug in Milena", defect);
+    }
+  }
+
+  @Override
+  public List<MultiCollector> metrics(HttpServices http) {
+    return List.of(new TierMetrics(node, settings, monitor, writes, reads));
+  }
+
+  @Override
+  public void addBeans(FeatureBeans beans) {
+    new TierMetrics(node, settings, monitor, writes, reads).addBeans(beans);
+  }
+
+  @Override
+  public List<Finding> findings(ViewContext view) {
+    return monitor.findingsOfCluster();
+  }
+
+  /** Does not interrupt the threads, because that would close the segment files that they read. */
+  @Override
+  public void close() {
+    timer.shutdown();
+    writes.close();
+    reads.close();
+    reader.clear();
+    pools.forEach(ExecutorService::shutdown);
+    long deadlineNanos = node.clock().monotonicNanos() + STOP_TIMEOUT.toNanos();
+    try {
+      for (ExecutorService pool : pools) {
+        var _ =
+            pool.awaitTermination(
+                deadlineNanos - node.clock().monotonicNanos(), TimeUnit.NANOSECONDS);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    store.close();
+  }
+}

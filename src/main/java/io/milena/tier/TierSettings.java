@@ -1,0 +1,189 @@
+package io.milena.tier;
+
+import com.typesafe.config.Config;
+import io.milena.common.notation.SettingText;
+import io.milena.common.notation.TimeText;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.tier.backup.RestorePlan;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.store.ObjectStore;
+import io.milena.tier.store.StoreFailures;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code milena.tier} settings, which reference.conf describes.
+ *
+ * @param url the bucket, in a form that is equal on all nodes
+ * @param restore the requested restore, or null
+ */
+public record TierSettings(
+    String url,
+    @Nullable String endpoint,
+    Duration interval,
+    Duration gracePeriod,
+    boolean allTopics,
+    long cacheBytes,
+    @Nullable String secret,
+    @Nullable RestoreRequest restore) {
+  /** The prefix of the settings. A string with this name stands for {@link TierConfigs#URL}. */
+  public static final String ROOT = "milena.tier";
+
+  public static final String ENDPOINT = ROOT + ".endpoint";
+  public static final String RESTORE_FROM = ROOT + ".restore.from";
+  public static final String RESTORE_AT = ROOT + ".restore.at";
+  public static final String RESTORE_NODES = ROOT + ".restore.nodes";
+
+  /** The settings that a node's first start saves, because the cluster's data depends on them. */
+  public static final Set<String> SAVED = Set.of(TierConfigs.URL, ENDPOINT, ROOT + ".all-topics");
+
+  private static final int SECRET_LENGTH_MIN = 32;
+  private static final long CACHE_BYTES_MIN = 32 << 20;
+
+  /**
+   * A request to restore a cluster.
+   *
+   * @param text the URL and the time as the operator specified them
+   * @param namespace the cluster's directory, if the URL names one
+   * @param atMs the latest acceptable time of the restore point
+   */
+  public record RestoreRequest(String text, OptionalLong namespace, long atMs, int nodes) {}
+
+  /**
+   * Reads the settings, and returns empty if no bucket is configured.
+   *
+   * @throws ConfigException if a value is invalid
+   */
+  public static Optional<TierSettings> of(Config config) {
+    String from = text(config, RESTORE_FROM);
+    String configured = text(config, TierConfigs.URL);
+    String given = configured != null ? configured : from;
+    if (given == null) {
+      return Optional.empty();
+    }
+    String url = bucketUrl(given);
+    if (from != null && !url.equals(bucketUrl(from))) {
+      throw new ConfigException(
+          "a restored cluster reads its records from the bucket of the original, so milena.tier"
+              + " must be "
+              + bucketUrl(from));
+    }
+    String secret =
+        Objects.requireNonNullElseGet(
+            text(config, ROOT + ".secret"),
+            () -> System.getenv().getOrDefault("MILENA_TIER_SECRET", ""));
+    if (!secret.isEmpty() && secret.length() < SECRET_LENGTH_MIN) {
+      throw new ConfigException(
+          "milena.tier.secret must have at least %d random characters: create one with 'openssl rand -hex 32'"
+              .formatted(SECRET_LENGTH_MIN));
+    }
+    try {
+      TierSettings settings =
+          new TierSettings(
+              url,
+              text(config, ENDPOINT),
+              config.getDuration(ROOT + ".interval"),
+              config.getDuration(ROOT + ".grace-period"),
+              config.getBoolean(ROOT + ".all-topics"),
+              config.getBytes(ROOT + ".cache-size"),
+              secret.isEmpty() ? null : secret,
+              from == null ? null : restore(config, from));
+      settings.validate();
+      return Optional.of(settings);
+    } catch (com.typesafe.config.ConfigException | IllegalArgumentException invalid) {
+      throw new ConfigException("invalid setting of milena.tier: " + invalid.getMessage());
+    }
+  }
+
+  private void validate() {
+    openStore().close();
+    if (interval.toSeconds() < 1 || gracePeriod.compareTo(interval) < 0) {
+      throw new IllegalArgumentException(
+          "the interval must be at least 1 s, and the grace-period at least the interval");
+    }
+    if (cacheBytes < CACHE_BYTES_MIN) {
+      throw new IllegalArgumentException(
+          "the cache-size must be at least " + SettingText.size(CACHE_BYTES_MIN));
+    }
+  }
+
+  private static RestoreRequest restore(Config config, String from) {
+    String at = text(config, RESTORE_AT);
+    String join = text(config, "milena.cluster.join");
+    int nodes =
+        config.hasPath(RESTORE_NODES)
+            ? config.getInt(RESTORE_NODES)
+            : Objects.requireNonNullElse(join, "").split(",").length;
+    return new RestoreRequest(
+        normalized(from) + (at == null ? "" : " at " + at),
+        Bucket.namespaceOf(lastName(normalized(from))),
+        at == null ? Long.MAX_VALUE : parseTime(at),
+        Math.max(1, nodes));
+  }
+
+  /** Parses the time of a restore, and returns it in milliseconds since the epoch. */
+  static long parseTime(String text) {
+    try {
+      return TimeText.instant(text).toEpochMilli();
+    } catch (IllegalArgumentException _) {
+      throw new ConfigException("'%s' is not a time such as 2026-12-24T09:00Z".formatted(text));
+    }
+  }
+
+  /** Returns a URL in its normal form, without the directory of a cluster at its end. */
+  public static String bucketUrl(String url) {
+    String normalized = normalized(url);
+    return Bucket.namespaceOf(lastName(normalized)).isPresent()
+        ? normalized.substring(0, Math.max(0, normalized.lastIndexOf('/')))
+        : normalized;
+  }
+
+  private static String normalized(String url) {
+    return url.matches("file:.+")
+        ? "file:" + Path.of(url.substring("file:".length())).toAbsolutePath().normalize()
+        : url.replaceAll("/+$", "");
+  }
+
+  private static String lastName(String url) {
+    return url.substring(url.lastIndexOf('/') + 1);
+  }
+
+  private static @Nullable String text(Config config, String path) {
+    return config.hasPath(path) && !config.getString(path).isBlank()
+        ? config.getString(path).strip()
+        : null;
+  }
+
+  ObjectStore openStore() {
+    return ObjectStore.at(url, endpoint);
+  }
+
+  /**
+   * Selects the restore point of {@link #restore}, which must not be null. This does not modify the
+   * bucket.
+   *
+   * @throws ConfigException if there is none that can be read
+   */
+  public RestorePlan plan() {
+    RestoreRequest request = Objects.requireNonNull(restore);
+    try (ObjectStore store = openStore()) {
+      return RestorePlan.select(
+          new Bucket(store, () -> 0), url, request.namespace(), request.atMs(), secret);
+    } catch (IOException failure) {
+      throw new ConfigException(
+          "cannot restore from %s: %s".formatted(url, StoreFailures.describe(failure)));
+    }
+  }
+
+  @Override
+  public String toString() {
+    return url;
+  }
+}

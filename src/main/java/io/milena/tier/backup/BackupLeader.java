@@ -1,0 +1,186 @@
+package io.milena.tier.backup;
+
+import io.milena.metadata.command.TierCommand;
+import io.milena.metadata.config.RegisteredSettings;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.tier.TierState;
+import io.milena.tier.store.StoreFailures;
+import io.milena.tier.upload.UploadSettings;
+import io.milena.tier.upload.Uploads;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the tasks for the whole cluster on the live node with the lowest ID: it creates the
+ * cluster's directory, completes a restore, writes restore points and sweeps. The metadata rejects
+ * outdated results, so two nodes may do this at once. This class is thread-safe.
+ */
+public final class BackupLeader {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupLeader.class);
+  private static final long RETRY_MS_MIN = 1_000;
+  private static final int SWEEPS_PER_GRACE_PERIOD = 8;
+
+  /**
+   * Leaves each upload at least this many intervals before its generation can no longer be
+   * committed.
+   */
+  private static final int INTERVALS_PER_SWEEP_MIN = 2;
+
+  private final BackupContext context;
+
+  // Guarded by this.
+  private CompletableFuture<?> task = CompletableFuture.completedFuture(null);
+  private CompletableFuture<?> sweep = CompletableFuture.completedFuture(null);
+  private final List<CompletableFuture<Long>> requests = new ArrayList<>();
+  private long backoffMs;
+  private long retryAtNanos;
+  private @Nullable String problem;
+  private @Nullable String sweepProblem;
+
+  public BackupLeader(BackupContext context) {
+    this.context = context;
+    this.retryAtNanos = context.clock().monotonicNanos();
+  }
+
+  /** Returns the nodes that are running and have a bucket, in ascending order. */
+  public static List<Integer> liveNodes(MetadataImage image) {
+    return image.nodes().keySet().stream()
+        .filter(node ->
+            image.canLead(node) && RegisteredSettings.of(image, node).containsKey(TierConfigs.URL))
+        .sorted()
+        .toList();
+  }
+
+  /** Returns whether this node runs the tasks. */
+  public boolean isLeader() {
+    return liveNodes(context.metadata().image()).indexOf(context.node().nodeId()) == 0;
+  }
+
+  /** Returns why the last restore point, or the restore, has failed on this node, or null. */
+  public synchronized @Nullable String problem() {
+    return isLeader() ? problem : null;
+  }
+
+  /** Returns why the last sweep has failed on this node, or null. */
+  public synchronized @Nullable String sweepProblem() {
+    return isLeader() ? sweepProblem : null;
+  }
+
+  /**
+   * Requests a restore point that begins after this call, and returns its time. The request is
+   * retried until the caller completes the future.
+   */
+  public synchronized CompletableFuture<Long> requestPoint() {
+    CompletableFuture<Long> request = new CompletableFuture<>();
+    requests.add(request);
+    backoffMs = 0;
+    retryAtNanos = context.clock().monotonicNanos();
+    tick();
+    return request;
+  }
+
+  /** Starts the task that is due. This must be called about once per second. */
+  public synchronized void tick() {
+    requests.removeIf(CompletableFuture::isDone);
+    if (task.isDone() && isLeader() && context.clock().monotonicNanos() - retryAtNanos >= 0) {
+      CompletableFuture<?> next = next(context.metadata().image());
+      if (next != null) {
+        task = next.whenComplete((_, failure) -> onEnd(failure));
+      }
+    }
+  }
+
+  private @Nullable CompletableFuture<?> next(MetadataImage image) {
+    TierState state = image.tier().state();
+    if (state.restore() != null && state.isRestoring()) {
+      int missing = state.restore().nodes() - liveNodes(image).size();
+      problem = missing > 0 ? "the restore is waiting for " + missing + " more node(s)" : problem;
+      return missing > 0 ? null : new Restores(context).complete(state.restore().point());
+    }
+    Optional<String> obstacle = TierConfigs.obstacle(image);
+    if (obstacle.isPresent()) {
+      problem = obstacle.get();
+      return null;
+    }
+    if (!Uploads.isActive(image) || !state.home().url().equals(context.url())) {
+      return context
+          .async(() -> activation(image))
+          .thenCompose(command -> command.submit(context.metadata()));
+    }
+    UploadSettings settings = context.settings();
+    long nowMs = context.clock().wallClockMs();
+    if (sweep.isDone()
+        && state.lastPointMs() > state.sweptMs()
+        && nowMs - state.sweptMs()
+            >= Math.max(
+                INTERVALS_PER_SWEEP_MIN * settings.intervalMs(),
+                settings.graceMs() / SWEEPS_PER_GRACE_PERIOD)) {
+      return new TierCommand.BeginSweep(state.generation(), nowMs, nowMs - settings.graceMs())
+          .submit(context.metadata())
+          .thenRunAsync(this::startSweep, context.executor());
+    }
+    // A cluster that has never had a topic must not become a candidate for a restore.
+    boolean isDue =
+        (nowMs - state.lastPointMs() >= settings.intervalMs() || backoffMs > 0)
+            && !(image.topicsById().isEmpty() && state.points().isEmpty());
+    if (!isDue && requests.isEmpty()) {
+      problem = null;
+      return null;
+    }
+    List<CompletableFuture<Long>> served = List.copyOf(requests);
+    return new RestorePointWriter(context)
+        .write()
+        .thenRun(() -> served.forEach(each -> each.complete(context.state().lastPointMs())));
+  }
+
+  /**
+   * A bucket that was copied to another URL keeps the cluster's directory. A copy of the cluster
+   * does not.
+   */
+  private TierCommand activation(MetadataImage image) throws IOException {
+    TierState state = image.tier().state();
+    Uuid clusterId = image.clusterId().orElseThrow();
+    boolean hasObjects =
+        state.home().equals(TierState.NONE.home())
+            || context.bucket().hasNamespace(state.home().namespace());
+    long namespace =
+        hasObjects && Uploads.isActive(image)
+            ? state.home().namespace()
+            : context.bucket().createNamespace(clusterId);
+    return new TierCommand.Activate(
+        state.home(), new TierState.Home(context.url(), namespace, clusterId), hasObjects);
+  }
+
+  private synchronized void startSweep() {
+    sweep =
+        context
+            .async(() -> Sweep.run(context.bucket(), context.metadata().image().tier()))
+            .whenComplete((deleted, failure) -> {
+              synchronized (this) {
+                sweepProblem = failure == null ? null : StoreFailures.describe(failure);
+              }
+              LOG.debug("A sweep has deleted {} object(s)", deleted, failure);
+            });
+  }
+
+  private synchronized void onEnd(@Nullable Throwable failure) {
+    problem = failure == null ? null : StoreFailures.describe(failure);
+    backoffMs =
+        failure == null
+            ? 0
+            : Math.min(Math.max(RETRY_MS_MIN, 2 * backoffMs), context.settings().intervalMs());
+    retryAtNanos = context.clock().monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(backoffMs);
+    if (failure != null) {
+      LOG.debug("A task of tiered storage has failed, and is retried: {}", problem);
+    }
+  }
+}

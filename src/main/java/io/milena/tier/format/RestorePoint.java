@@ -1,0 +1,127 @@
+package io.milena.tier.format;
+
+import io.milena.common.BytesReader;
+import io.milena.common.BytesWriter;
+import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.metadata.image.tier.TierPointer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Everything that a cluster needs to continue from one moment.
+ *
+ * @param timeMs every record that was readable at this time is included, unless its topic's
+ *     coverage says otherwise
+ * @param hasAuthorizer whether the cluster enforced its ACLs
+ * @param leaderEpoch the highest leader epoch in the cluster
+ * @param settings the metadata records of the ACLs, the quotas, and the settings other than those
+ *     of topics
+ * @param userCount the number of SCRAM users in the cluster
+ * @param encryptedUsers their credentials, or empty if the cluster had no secret to encrypt them
+ *     with
+ */
+public record RestorePoint(
+    long timeMs,
+    Uuid clusterId,
+    boolean hasAuthorizer,
+    long nextProducerId,
+    int leaderEpoch,
+    List<SavedTopic> topics,
+    List<MetadataRecord> settings,
+    int userCount,
+    Optional<String> encryptedUsers) {
+  /** The records of a topic that are in the bucket. */
+  public enum Coverage {
+    ALL,
+    /** The topic had {@code remote.log.copy.disable=true}, so its newest records are missing. */
+    UNTIL_COPY_DISABLED,
+    NONE
+  }
+
+  /**
+   * A topic.
+   *
+   * @param overrides the topic's own settings
+   * @param inherited the values of the settings that decide which records are kept, wherever they
+   *     were set
+   * @param partitions the pointers with which the restored partitions start
+   */
+  public record SavedTopic(
+      String name,
+      Uuid id,
+      boolean internal,
+      int replicationFactor,
+      Map<String, String> overrides,
+      Map<String, String> inherited,
+      Coverage coverage,
+      List<TierPointer> partitions) {
+    private void write(BytesWriter out) {
+      out.string(name);
+      out.uuid(id);
+      out.bool(internal);
+      out.number(replicationFactor);
+      writeMap(out, overrides);
+      writeMap(out, inherited);
+      out.string(coverage.name());
+      out.list(partitions, pointer -> pointer.write(out));
+    }
+
+    private static SavedTopic read(BytesReader in) {
+      return new SavedTopic(
+          in.string(),
+          in.uuid(),
+          in.bool(),
+          in.int32(),
+          readMap(in),
+          readMap(in),
+          Coverage.valueOf(in.string()),
+          in.list(() -> TierPointer.read(in)));
+    }
+  }
+
+  /** Serializes this restore point. */
+  public void write(BytesWriter out) {
+    out.number(timeMs);
+    out.uuid(clusterId);
+    out.bool(hasAuthorizer);
+    out.number(nextProducerId);
+    out.number(leaderEpoch);
+    out.list(topics, topic -> topic.write(out));
+    out.bytes(MetadataRecordCodec.encode(settings, MetadataRecordCodec.RELEASE_0_3));
+    out.number(userCount);
+    out.optional(encryptedUsers);
+  }
+
+  /** Deserializes the output of {@link #write}. */
+  public static RestorePoint read(BytesReader in) {
+    return new RestorePoint(
+        in.number(),
+        in.uuid(),
+        in.bool(),
+        in.number(),
+        in.int32(),
+        in.list(() -> SavedTopic.read(in)),
+        MetadataRecordCodec.decode(in.bytes()),
+        in.int32(),
+        in.optional());
+  }
+
+  private static void writeMap(BytesWriter out, Map<String, String> map) {
+    out.list(
+        new TreeMap<>(map).entrySet(),
+        entry -> {
+          out.string(entry.getKey());
+          out.string(entry.getValue());
+        });
+  }
+
+  private static Map<String, String> readMap(BytesReader in) {
+    return in.list(() -> Map.entry(in.string(), in.string())).stream()
+        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+}

@@ -1,0 +1,266 @@
+package io.milena.tier.read;
+
+import io.milena.common.Clock;
+import io.milena.common.RecordLimits;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.command.TierCommand;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.replication.RemoteLogs;
+import io.milena.replication.Replica;
+import io.milena.storage.ReplicatedLog;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RemoteReadException;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.format.Extent;
+import io.milena.tier.format.Manifest;
+import io.milena.tier.store.StoreFailures;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the replicas of a node access to the bucket. This class is thread-safe. */
+public final class RemoteReader implements RemoteLogs {
+
+  /** The heap that a manifest is assumed to need. The cache gets 1/32 of the heap. */
+  private static final long MANIFEST_BYTES = 32 * 1024;
+
+  /** The least space that a chunk counts as, which limits the number of files. */
+  private static final long CHUNK_WEIGHT_MIN = 128 * 1024;
+
+  private static final long CONSUMED_PROTECTED_MS = 1_000;
+  private static final long UNREAD_PROTECTED_MS = 10_000;
+  private static final long IDLE_MS = TimeUnit.MINUTES.toMillis(10);
+  private static final long REPORTED_MS = TimeUnit.MINUTES.toMillis(1);
+
+  private record ReadFailure(String reason, long timeMs) {}
+
+  private final Bucket bucket;
+  private final MetadataService metadata;
+  private final Path directory;
+  private final Executor restores;
+  private final Clock clock;
+  private final DownloadCache<ObjectId, Manifest> manifests;
+  private final DownloadCache<Extent, CachedChunk> chunks;
+  private final AtomicLong files = new AtomicLong();
+  private volatile @Nullable ReadFailure lastFailure;
+
+  /**
+   * Creates a reader.
+   *
+   * @param directory the directory of the cache, whose content is deleted
+   * @param cacheBytes the limit on the size of that directory
+   * @param downloads runs the downloads for clients
+   * @param restores runs the downloads of whole logs
+   */
+  public RemoteReader(
+      Bucket bucket,
+      MetadataService metadata,
+      Path directory,
+      long cacheBytes,
+      Executor downloads,
+      Executor restores,
+      Clock clock)
+      throws IOException {
+    this.bucket = bucket;
+    this.metadata = metadata;
+    this.directory = directory;
+    this.restores = restores;
+    this.clock = clock;
+    if (Files.exists(directory)) {
+      LogFiles.deleteRecursively(directory);
+    }
+    this.manifests =
+        new DownloadCache<>(
+            RecordLimits.HEAP_BYTES / 32,
+            _ -> CONSUMED_PROTECTED_MS,
+            downloads,
+            clock,
+            this::onFailure);
+    this.chunks =
+        new DownloadCache<>(
+            cacheBytes,
+            new DownloadCache.Eviction<>() {
+              @Override
+              public long protectedMs(CachedChunk chunk) {
+                return chunk.isConsumed() ? CONSUMED_PROTECTED_MS : UNREAD_PROTECTED_MS;
+              }
+
+              @Override
+              public void release(CachedChunk chunk) throws IOException {
+                chunk.delete();
+              }
+            },
+            downloads,
+            clock,
+            this::onFailure);
+  }
+
+  @Override
+  public LogView extend(Replica replica, LogView local, TierPointer pointer) {
+    return new TieredLogView(this, replica, local, pointer);
+  }
+
+  Manifest manifest(ObjectId id, Replica replica) throws RemoteReadException {
+    return manifests.get(id, MANIFEST_BYTES, () -> bucket.manifest(id), replica);
+  }
+
+  /** An operation on a chunk. */
+  interface ChunkRead<T> {
+    T from(CachedChunk chunk) throws IOException;
+  }
+
+  /**
+   * Reads a cached chunk. If its file is damaged or has just been evicted, it is downloaded again.
+   */
+  <T> T withChunk(Extent extent, Replica replica, ChunkRead<T> read) throws RemoteReadException {
+    CachedChunk chunk = chunks.get(extent, weightOf(extent), () -> fetch(extent), replica);
+    try {
+      return read.from(chunk);
+    } catch (IOException failure) {
+      onFailure(StoreFailures.describe(failure));
+      chunks.invalidate(extent, chunk);
+      throw later(replica, "the records are being downloaded again");
+    }
+  }
+
+  void prefetch(Extent extent) {
+    chunks.prefetch(extent, weightOf(extent), () -> fetch(extent));
+  }
+
+  RemoteReadException later(Replica replica, String reason) {
+    return chunks.later(replica, reason);
+  }
+
+  private static long weightOf(Extent extent) {
+    return Math.max(CHUNK_WEIGHT_MIN, extent.storedBytes());
+  }
+
+  private CachedChunk fetch(Extent extent) throws IOException {
+    Files.createDirectories(directory);
+    return CachedChunk.download(
+        bucket, extent, directory.resolve(files.incrementAndGet() + ".chunk"));
+  }
+
+  @Override
+  public CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log) {
+    return StoreFailures.async(restores, () -> fill(log, seed)).thenRun(() -> {});
+  }
+
+  private ReplicatedLog fill(ReplicatedLog log, TierPointer.Seed seed) throws IOException {
+    Map<ObjectId, Manifest> pages = new HashMap<>();
+    Manifest.Loader loader =
+        id -> {
+          if (!pages.containsKey(id)) {
+            pages.clear();
+            pages.put(id, bucket.manifest(id));
+          }
+          return Objects.requireNonNull(pages.get(id));
+        };
+    Manifest manifest = bucket.manifest(Objects.requireNonNull(seed.manifest()));
+    for (long offset = seed.startOffset(); offset < seed.endOffset(); offset = log.logEndOffset()) {
+      Extent chunk = manifest.chunkAt(loader, offset);
+      if (chunk == null) {
+        throw new IOException("the restore point lacks the records from offset " + offset + " on");
+      }
+      ByteBuffer batches = bucket.batches(chunk, offset);
+      if (offset == seed.startOffset()) {
+        log.truncateFullyAndStartAt(Math.min(offset, BatchLayout.baseOffset(batches, 0)));
+      }
+      if (manifest.compactedOffset() > seed.startOffset() || hasGap(batches, log.logEndOffset())) {
+        log.updateCompaction(CompactionState.NONE.withGapsUpTo(seed.endOffset()));
+      }
+      if (log.appendAsFollower(MemoryRecords.readableRecords(batches), clock.wallClockMs())
+          instanceof AppendOutcome.Rejected rejected) {
+        throw new IOException(rejected.message());
+      }
+      log.advanceLogStartOffset(seed.startOffset());
+    }
+    return log;
+  }
+
+  private static boolean hasGap(ByteBuffer batches, long offset) {
+    long expected = offset;
+    for (int at = 0; at < batches.limit(); at += BatchLayout.sizeBytes(batches, at)) {
+      if (BatchLayout.baseOffset(batches, at) != expected) {
+        return true;
+      }
+      expected = BatchLayout.lastOffset(batches, at) + 1;
+    }
+    return false;
+  }
+
+  @Override
+  public VerifiedBatches read(TierPointer pointer, long offset) throws IOException {
+    if (pointer.manifest() == null
+        || offset < pointer.startOffset()
+        || offset >= pointer.endOffset()) {
+      return VerifiedBatches.none();
+    }
+    Manifest manifest = bucket.manifest(pointer.manifest());
+    Extent chunk = manifest.chunkAt(bucket::manifest, offset);
+    return chunk == null
+        ? VerifiedBatches.none()
+        : new VerifiedBatches(
+            manifest.compactedOffset(),
+            pointer.endOffset(),
+            chunk.endOffset(),
+            false,
+            bucket.batches(chunk, offset));
+  }
+
+  @Override
+  public CompletionStage<Void> deleteRecords(Replica replica, int leaderEpoch, long offset) {
+    MetadataImage image = metadata.image();
+    int partition = replica.partition().partition();
+    return TierConfigs.isTiered(image, replica.partition().topic())
+            && offset > image.tier().pointer(replica.topicId(), partition).startOffset()
+        ? new TierCommand.DeleteRecords(replica.topicId(), partition, leaderEpoch, offset)
+            .submit(metadata)
+        : CompletableFuture.completedStage(null);
+  }
+
+  private void onFailure(String reason) {
+    lastFailure = new ReadFailure(reason, clock.wallClockMs());
+  }
+
+  /** Returns why a download has failed within the last minute, or null. */
+  public @Nullable String problem() {
+    ReadFailure last = lastFailure;
+    return last == null || clock.wallClockMs() - last.timeMs() > REPORTED_MS ? null : last.reason();
+  }
+
+  /** Returns the disk space that the cache uses or has reserved. */
+  public long cachedBytes() {
+    return chunks.used();
+  }
+
+  /** Frees what no client has read for a while. This must be called periodically. */
+  public void evictIdle() {
+    manifests.evictIdle(IDLE_MS);
+    chunks.evictIdle(IDLE_MS);
+  }
+
+  /** Deletes the cached files. */
+  public void clear() {
+    chunks.evictIdle(0);
+  }
+}

@@ -1,0 +1,81 @@
+package io.milena.tier.store;
+
+import io.milena.common.files.AtomicFileWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Stores each object as a file. All nodes must see the same directory. */
+record DirectoryStore(Path root) implements ObjectStore {
+  private static final int COPY_BYTES = 128 * 1024;
+
+  @Override
+  public void put(String key, Content content) throws IOException {
+    Path file = root.resolve(key).toAbsolutePath();
+    Path directory = Objects.requireNonNull(file.getParent());
+    createDurably(directory);
+    // The name keeps the key as its prefix, so that a sweep removes what a crash leaves behind.
+    Path temporary = Files.createTempFile(directory, file.getFileName() + ".", ".tmp");
+    try {
+      try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+        content.writeTo(Channels.newOutputStream(channel));
+        channel.force(true);
+      }
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+    AtomicFileWriter.syncDirectory(directory);
+  }
+
+  private static void createDurably(Path directory) throws IOException {
+    Path parent = directory.getParent();
+    if (parent != null && !Files.isDirectory(directory)) {
+      createDurably(parent);
+      Files.createDirectories(directory);
+      AtomicFileWriter.syncDirectory(parent);
+    }
+  }
+
+  @Override
+  public void get(String key, long position, long length, OutputStream target) throws IOException {
+    try (FileChannel channel = FileChannel.open(root.resolve(key))) {
+      long end = length == TO_END ? channel.size() : position + length;
+      ByteBuffer buffer = ByteBuffer.allocate(Math.clamp(end - position, 1, COPY_BYTES));
+      for (long at = position;
+          at < end
+              && channel.read(buffer.clear().limit((int) Math.min(buffer.capacity(), end - at)), at)
+                  > 0;
+          at += buffer.position()) {
+        target.write(buffer.array(), 0, buffer.position());
+      }
+    }
+  }
+
+  @Override
+  public List<String> list(String directory) throws IOException {
+    try (Stream<Path> entries = Files.list(root.resolve(directory))) {
+      return entries
+          .map(entry -> entry.getFileName() + (Files.isDirectory(entry) ? "/" : ""))
+          .sorted()
+          .toList();
+    } catch (NoSuchFileException _) {
+      return List.of();
+    }
+  }
+
+  @Override
+  public void delete(String key) throws IOException {
+    Files.deleteIfExists(root.resolve(key));
+  }
+}

@@ -1,0 +1,168 @@
+package io.milena.tier.store;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.core.sync.ResponseTransformer;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/**
+ * An S3 bucket, with the credentials and the region of the AWS SDK's default chains. No other class
+ * refers to the SDK, so only a node with such a bucket loads it.
+ */
+final class S3Store implements ObjectStore {
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The deadline of a call with its retries. An upload gets a second more for each of the next. */
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int UPLOAD_BYTES_PER_SECOND_MIN = 256 * 1024;
+
+  private final String bucket;
+  private final String prefix;
+  private final @Nullable URI endpoint;
+
+  /** Created by the first call, because that takes seconds. Guarded by this. */
+  private @Nullable S3Client client;
+
+  private S3Store(String bucket, String prefix, @Nullable URI endpoint) {
+    this.bucket = bucket;
+    this.prefix = prefix;
+    this.endpoint = endpoint;
+  }
+
+  static ObjectStore open(String bucket, String prefix, @Nullable String endpoint) {
+    if (endpoint != null && !endpoint.matches("https?://[^/@]+(/.*)?")) {
+      throw new IllegalArgumentException(
+          "milena.tier.endpoint must be https://HOST[:PORT] or http://HOST[:PORT]");
+    }
+    return new S3Store(bucket, prefix, endpoint == null ? null : URI.create(endpoint));
+  }
+
+  private synchronized S3Client client() {
+    if (client == null) {
+      // Other stores reject the SDK's default checksums and its chunked encoding.
+      S3ClientBuilder builder =
+          S3Client.builder()
+              .httpClientBuilder(
+                  UrlConnectionHttpClient.builder()
+                      .connectionTimeout(IDLE_TIMEOUT)
+                      .socketTimeout(IDLE_TIMEOUT))
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
+              .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT));
+      if (endpoint != null) {
+        builder
+            .endpointOverride(endpoint)
+            .forcePathStyle(true)
+            .region(Region.of(System.getenv().getOrDefault("AWS_REGION", "us-east-1")));
+      }
+      client = builder.build();
+    }
+    return client;
+  }
+
+  @Override
+  public void put(String key, Content content) throws IOException {
+    Duration timeout = CALL_TIMEOUT.plusSeconds(content.sizeBytes() / UPLOAD_BYTES_PER_SECOND_MIN);
+    call(
+        key,
+        s3 ->
+            s3.putObject(
+                put ->
+                    put.bucket(bucket)
+                        .key(prefix + key)
+                        .contentMD5(content.md5())
+                        .overrideConfiguration(call -> call.apiCallTimeout(timeout)),
+                RequestBody.fromContentProvider(
+                    content::open, content.sizeBytes(), "application/octet-stream")));
+  }
+
+  @Override
+  public void get(String key, long position, long length, OutputStream target) throws IOException {
+    String range =
+        "bytes=" + position + "-" + (length == TO_END ? "" : Long.toString(position + length - 1));
+    call(
+        key,
+        s3 ->
+            s3.getObject(
+                get -> get.bucket(bucket).key(prefix + key).range(range),
+                ResponseTransformer.toOutputStream(target)));
+  }
+
+  @Override
+  public List<String> list(String directory) throws IOException {
+    String start = prefix + directory;
+    List<String> names = new ArrayList<>();
+    call(
+        directory,
+        s3 -> {
+          for (ListObjectsV2Response page :
+              s3.listObjectsV2Paginator(list -> list.bucket(bucket).prefix(start).delimiter("/"))) {
+            page.commonPrefixes()
+                .forEach(each -> names.add(each.prefix().substring(start.length())));
+            page.contents().forEach(each -> names.add(each.key().substring(start.length())));
+          }
+        });
+    return names;
+  }
+
+  @Override
+  public void delete(String key) throws IOException {
+    call(key, s3 -> s3.deleteObject(delete -> delete.bucket(bucket).key(prefix + key)));
+  }
+
+  private void call(String key, Consumer<S3Client> request) throws IOException {
+    try {
+      request.accept(client());
+    } catch (NoSuchKeyException _) {
+      throw new NoSuchFileException("s3://" + bucket + "/" + prefix + key);
+    } catch (S3Exception rejected) {
+      throw new IOException(
+          "the store responded with %d %s: %s"
+              .formatted(
+                  rejected.statusCode(),
+                  rejected.awsErrorDetails().errorCode(),
+                  rejected.awsErrorDetails().errorMessage()),
+          rejected);
+    } catch (SdkException | UncheckedIOException failure) {
+      throw new IOException(describe(String.valueOf(failure.getMessage())), failure);
+    }
+  }
+
+  /** Replaces the SDK's messages that list every provider of a chain. */
+  private static String describe(String message) {
+    if (message.startsWith("Unable to load credentials")) {
+      return "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a"
+                 + " profile or a role";
+    }
+    return message.startsWith("Unable to load region")
+        ? "no region was found: set AWS_REGION, or milena.tier.endpoint for a store other than AWS"
+        : message;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (client != null) {
+      client.close();
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.milena.tier.upload;
+
+import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.storage.batch.LogConfig;
+import io.milena.tier.format.RestorePoint;
+import org.apache.kafka.common.internals.Topic;
+
+/**
+ * What the bucket holds of a topic.
+ *
+ * @param isTiered whether the topic has {@code remote.storage.enable=true}
+ * @param copies whether new records are uploaded
+ */
+record UploadPolicy(boolean isTiered, boolean copies, LogConfig log) {
+  /** The least delay that a short local retention causes, which limits the number of requests. */
+  private static final long DELAY_MS_MIN = 30_000;
+
+  static UploadPolicy of(
+      MetadataImage image, TopicImage topic, LogConfig log, UploadSettings settings) {
+    boolean isTiered = TierConfigs.isTiered(image, topic.name());
+    // A restore aborts the open transactions and starts with new producer IDs, so it needs no
+    // transaction state.
+    boolean copies =
+        (isTiered || log.compact() || topic.internal() || settings.copiesAllTopics())
+            && !TierConfigs.isCopyDisabled(image, topic.name())
+            && !topic.name().equals(Topic.TRANSACTION_STATE_TOPIC_NAME);
+    return new UploadPolicy(isTiered, copies, log);
+  }
+
+  /** Returns how long records may wait if no restore point requests their upload. */
+  long delayMs(UploadSettings settings) {
+    long delayMs = settings.intervalMs() + settings.intervalMs() / 4;
+    return isTiered && log.localRetentionMs() >= 0
+        ? Math.min(delayMs, Math.max(DELAY_MS_MIN, log.localRetentionMs()))
+        : delayMs;
+  }
+
+  RestorePoint.Coverage coverage() {
+    if (copies) {
+      return RestorePoint.Coverage.ALL;
+    }
+    return isTiered ? RestorePoint.Coverage.UNTIL_COPY_DISABLED : RestorePoint.Coverage.NONE;
+  }
+}

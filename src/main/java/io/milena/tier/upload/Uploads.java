@@ -1,0 +1,443 @@
+package io.milena.tier.upload;
+
+import io.milena.common.Clock;
+import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.command.TierCommand;
+import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.image.tier.TierState;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.format.RestorePoint;
+import io.milena.tier.store.StoreFailures;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Schedules the uploads of the partitions that this node leads, and commits their results. Each
+ * partition has at most one step in progress. This class is thread-safe.
+ */
+public final class Uploads {
+  private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
+  private static final long RETRY_MS_MIN = 500;
+  private static final long RETRY_MS_MAX = 30_000;
+
+  /** A partition's part of a restore point. */
+  public record Captured(RestorePoint.Coverage coverage, TierPointer pointer) {}
+
+  /**
+   * A view that a restore point has chosen. Uploads do not pass it until its result is complete.
+   */
+  public record Cut(ReplicaView view, CompletableFuture<Captured> result) {}
+
+  /**
+   * The committed records of a partition that are not in the bucket yet.
+   *
+   * @param ageMs for how long the oldest of them has waited, as far as this leader knows
+   * @param problem why they cannot be uploaded, or null
+   */
+  public record Lag(TopicPartition partition, long bytes, long ageMs, @Nullable String problem) {}
+
+  /** The progress of one partition. Guarded by the enclosing instance; times are monotonic. */
+  private static final class Led {
+    final Replica replica;
+    boolean isBusy;
+    @Nullable Cut cut;
+    @Nullable String problem;
+    long backoffMs;
+    long retryAtMs;
+    long checkedMs;
+    long waitingSinceMs;
+
+    /** The records from this offset on became stable after {@link #markMs}. */
+    long markOffset;
+
+    long markMs;
+
+    Led(Replica replica, long nowMs) {
+      this.replica = replica;
+      retryAtMs = nowMs;
+      checkedMs = nowMs;
+      waitingSinceMs = nowMs;
+      markMs = nowMs;
+    }
+  }
+
+  private final Bucket bucket;
+  private final MetadataService metadata;
+  private final ReplicaDirectory replicas;
+  private final BiFunction<MetadataImage, String, LogConfig> configs;
+  private final UploadSettings settings;
+  private final Executor executor;
+  private final Clock clock;
+
+  // Guarded by this.
+  private final Map<Replica, Led> partitions = new LinkedHashMap<>();
+  private final Map<Uuid, UploadPolicy> policies = new HashMap<>();
+  private MetadataImage ofPolicies = MetadataImage.EMPTY;
+
+  /**
+   * Creates an instance.
+   *
+   * @param configs returns the effective configuration of a topic
+   * @param executor runs the steps, which block on the store
+   */
+  public Uploads(
+      Bucket bucket,
+      MetadataService metadata,
+      ReplicaDirectory replicas,
+      BiFunction<MetadataImage, String, LogConfig> configs,
+      UploadSettings settings,
+      Executor executor,
+      Clock clock) {
+    this.bucket = bucket;
+    this.metadata = metadata;
+    this.replicas = replicas;
+    this.configs = configs;
+    this.settings = settings;
+    this.executor = executor;
+    this.clock = clock;
+  }
+
+  /** Returns whether the cluster has a directory of its own in the bucket. */
+  public static boolean isActive(MetadataImage image) {
+    return image.clusterId().equals(Optional.of(image.tier().state().home().clusterId()));
+  }
+
+  /** Starts the steps that are due. This must be called about once per second. */
+  public synchronized void tick() {
+    MetadataImage image = metadata.image();
+    for (Iterator<Led> each = partitions.values().iterator(); each.hasNext(); ) {
+      Led led = each.next();
+      if (!led.isBusy && !isTracked(image, led.replica)) {
+        abandonCut(led, "its leader has changed");
+        each.remove();
+      }
+    }
+    for (Replica replica : replicas.all()) {
+      if (isTracked(image, replica)) {
+        startIfDue(led(replica));
+      }
+    }
+  }
+
+  private boolean isTracked(MetadataImage image, Replica replica) {
+    UploadPolicy policy =
+        replica.view().role() == ReplicaRole.LEADER ? policyOf(image, replica) : null;
+    return policy != null
+        && (policy.copies()
+            || policy.isTiered()
+            || !pointerOf(image, replica).equals(TierPointer.NONE));
+  }
+
+  private Led led(Replica replica) {
+    return partitions.computeIfAbsent(replica, _ -> new Led(replica, nowMs()));
+  }
+
+  /**
+   * Chooses the current view of a replica for a restore point, or returns null if it does not lead.
+   */
+  public synchronized @Nullable Cut cut(Replica replica) {
+    ReplicaView view = replica.view();
+    UploadPolicy policy = policyOf(metadata.image(), replica);
+    if (policy == null || !isUsable(view)) {
+      return null;
+    }
+    Cut cut = new Cut(view, new CompletableFuture<>());
+    if (policy.copies() || policy.isTiered()) {
+      Led led = led(replica);
+      abandonCut(led, "another restore point has begun");
+      led.cut = cut;
+    } else {
+      long end = view.highWatermark();
+      cut.result()
+          .complete(
+              new Captured(
+                  policy.coverage(),
+                  TierPointer.NONE.withSeed(
+                      end == 0 ? null : new TierPointer.Seed(end, end, null))));
+    }
+    return cut;
+  }
+
+  /** Describes what the bucket holds of a topic, in a few words. */
+  public String describePolicy(MetadataImage image, TopicImage topic) {
+    UploadPolicy policy =
+        UploadPolicy.of(image, topic, configs.apply(image, topic.name()), settings);
+    return switch (policy.coverage()) {
+      case ALL -> policy.isTiered() ? "tiered" : "backed up";
+      case UNTIL_COPY_DISABLED -> "tiered, uploads disabled";
+      case NONE -> "not backed up";
+    };
+  }
+
+  /** Returns whether a replica belongs to a compacted topic. */
+  public synchronized boolean isCompacted(Replica replica) {
+    UploadPolicy policy = policyOf(metadata.image(), replica);
+    return policy != null && policy.log().compact();
+  }
+
+  private static boolean isUsable(ReplicaView view) {
+    return view.role() == ReplicaRole.LEADER
+        && view.isHighWatermarkCurrent()
+        && view.highWatermark() >= view.log().compaction().compactedOffset();
+  }
+
+  private static void abandonCut(Led led, String reason) {
+    if (led.cut != null) {
+      led.cut.result().completeExceptionally(new IOException(reason));
+      led.cut = null;
+    }
+  }
+
+  private void startIfDue(Led led) {
+    MetadataImage image = metadata.image();
+    ReplicaView view = led.replica.view();
+    UploadPolicy policy = policyOf(image, led.replica);
+    TierPointer pointer = pointerOf(image, led.replica);
+    long nowMs = nowMs();
+    if (policy == null
+        || !policy.copies()
+        || Math.max(pointer.endOffset(), view.log().logStartOffset()) >= view.highWatermark()) {
+      led.waitingSinceMs = nowMs;
+    } else if (pointer.endOffset() >= led.markOffset) {
+      led.waitingSinceMs = Math.max(led.waitingSinceMs, led.markMs);
+    }
+    if (led.cut != null && led.cut.view().leaderEpoch() != view.leaderEpoch()) {
+      abandonCut(led, "its leader has changed");
+    }
+    if (policy == null
+        || led.isBusy
+        || nowMs < led.retryAtMs
+        || !isUsable(view)
+        || !isActive(image)) {
+      return;
+    }
+    Cut cut = led.cut;
+    boolean hasRecords = policy.copies() && pointer.endOffset() < view.lastStableOffset();
+    boolean uploads =
+        cut != null
+            || (hasRecords
+                && (nowMs - led.waitingSinceMs >= policy.delayMs(settings)
+                    || view.log().availableBytes(pointer.endOffset(), view.lastStableOffset())
+                        >= Math.min(settings.objectBytes(), policy.log().segmentBytes())));
+    boolean checks = nowMs - led.checkedMs >= settings.retentionCheckMs();
+    if (!uploads
+        && !checks
+        && (pointer.tiered() == policy.isTiered() || view.log().logEndOffset() == 0)) {
+      return;
+    }
+    if (uploads && hasRecords && pointer.endOffset() >= led.markOffset) {
+      led.markOffset = (cut == null ? view : cut.view()).lastStableOffset();
+      led.markMs = nowMs;
+    }
+    led.checkedMs = checks ? nowMs : led.checkedMs;
+    led.isBusy = true;
+    executor.execute(new Step(led, policy, view, cut, uploads, checks));
+  }
+
+  /** One commit of a partition, or the completion of its cut if there is nothing to commit. */
+  private final class Step implements Runnable {
+    private final Led led;
+    private final UploadPolicy policy;
+    private final ReplicaView view;
+    private final @Nullable Cut cut;
+    private final boolean uploads;
+    private final boolean checks;
+    private @Nullable Exception failure;
+
+    Step(
+        Led led,
+        UploadPolicy policy,
+        ReplicaView view,
+        @Nullable Cut cut,
+        boolean uploads,
+        boolean checks) {
+      this.led = led;
+      this.policy = policy;
+      this.view = view;
+      this.cut = cut;
+      this.uploads = uploads;
+      this.checks = checks;
+    }
+
+    @Override
+    public void run() {
+      MetadataImage image = metadata.image();
+      TierState state = image.tier().state();
+      TierPointer before = pointerOf(image, led.replica);
+      TopicImage topic = image.topic(led.replica.topicId());
+      if (topic == null
+          || image
+                  .replicaSetOf(topic.partitions().get(led.replica.partition().partition()))
+                  .leaderEpoch()
+              != view.leaderEpoch()) {
+        end(new IOException("its leader has changed"));
+        return;
+      }
+      TierPointer after = next(state, before);
+      if (after.equals(before)) {
+        end(failure);
+        return;
+      }
+      var _ =
+          new TierCommand.Commit(
+                  led.replica.topicId(),
+                  led.replica.partition().partition(),
+                  view.leaderEpoch(),
+                  state.generation(),
+                  before,
+                  after)
+              .submit(metadata)
+              .whenCompleteAsync(
+                  (_, rejected) -> {
+                    if (rejected == null) {
+                      onCommitted(before, after);
+                    }
+                    end(failure != null ? failure : rejected);
+                  },
+                  executor);
+    }
+
+    /**
+     * Returns as much of the change as has succeeded, because retention must not depend on uploads.
+     */
+    private TierPointer next(TierState state, TierPointer before) {
+      PartitionUpload latest =
+          new PartitionUpload(bucket, state, settings, policy, view, clock.wallClockMs());
+      PartitionUpload chosen =
+          cut == null
+              ? latest
+              : new PartitionUpload(
+                  bucket, state, settings, policy, cut.view(), clock.wallClockMs());
+      TierPointer after = chosen.align(before);
+      try {
+        after = checks ? latest.expire(after) : after;
+        after = uploads ? chosen.upload(after) : after;
+        if (cut != null && after.equals(before)) {
+          cut.result().complete(new Captured(policy.coverage(), chosen.snapshot(before)));
+        }
+      } catch (IOException | RuntimeException e) {
+        failure = e;
+        if (e instanceof ObjectBuilder.CorruptLogException corrupt) {
+          var _ = led.replica.onCorruptRead(corrupt.offset);
+        }
+        if (e instanceof CorruptSegmentException corrupt) {
+          var _ = led.replica.onCorruptRead(Math.max(before.endOffset(), corrupt.offset()));
+        }
+      }
+      return after;
+    }
+
+    private void onCommitted(TierPointer before, TierPointer after) {
+      long localStart = (cut == null ? view : cut.view()).log().logStartOffset();
+      if (before.tiered() && before.manifest() != null && localStart > before.endOffset()) {
+        LOG.error(
+            "Offsets {} to {} of {} were lost before their upload, and consumers skip them",
+            before.endOffset(),
+            localStart - 1,
+            led.replica.partition());
+      }
+      if (after.tiered() && after.startOffset() > localStart) {
+        led.replica.wakeReaders();
+      }
+    }
+
+    private void end(@Nullable Throwable cause) {
+      synchronized (Uploads.this) {
+        led.isBusy = false;
+        led.problem = cause == null ? null : StoreFailures.describe(cause);
+        led.backoffMs =
+            cause == null
+                ? 0
+                : Math.min(
+                    Math.max(RETRY_MS_MIN, 2 * led.backoffMs),
+                    Math.min(RETRY_MS_MAX, settings.intervalMs()));
+        led.retryAtMs = nowMs() + led.backoffMs;
+        if (cause != null) {
+          LOG.debug("Cannot upload {}: {}", led.replica.partition(), led.problem);
+        }
+        // The files of an old view disappear, so a cut is not retried for long.
+        if (cut != null
+            && cut.equals(led.cut)
+            && (cut.result().isDone()
+                || led.backoffMs >= Math.min(4 * RETRY_MS_MIN, settings.intervalMs()))) {
+          abandonCut(led, String.valueOf(led.problem));
+        }
+        if (cause == null && uploads) {
+          startIfDue(led);
+        }
+      }
+    }
+  }
+
+  /** Returns the partitions that have records to upload. */
+  public synchronized List<Lag> lags() {
+    MetadataImage image = metadata.image();
+    List<Lag> lags = new ArrayList<>();
+    for (Led led : partitions.values()) {
+      ReplicaView view = led.replica.view();
+      UploadPolicy policy = policyOf(image, led.replica);
+      long end = pointerOf(image, led.replica).endOffset();
+      long bytes = view.log().availableBytes(end, view.highWatermark());
+      if (policy != null && policy.copies() && bytes > 0) {
+        String problem = led.problem;
+        if (!isActive(image)) {
+          problem =
+              TierConfigs.obstacle(image)
+                  .orElse("the cluster has not created its directory in the bucket yet");
+        } else if (!isUsable(view)) {
+          problem = "too few replicas are in sync";
+        } else if (problem == null && end >= view.lastStableOffset()) {
+          problem = "a transaction is open at offset " + view.lastStableOffset();
+        }
+        lags.add(new Lag(led.replica.partition(), bytes, nowMs() - led.waitingSinceMs, problem));
+      }
+    }
+    return lags;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // An unchanged part of an image is the same object.
+  private @Nullable UploadPolicy policyOf(MetadataImage image, Replica replica) {
+    if (image.configs() != ofPolicies.configs() || image.topicsById() != ofPolicies.topicsById()) {
+      policies.clear();
+      ofPolicies = image;
+    }
+    TopicImage topic = image.topic(replica.topicId());
+    return topic == null
+        ? null
+        : policies.computeIfAbsent(
+            topic.id(),
+            _ -> UploadPolicy.of(image, topic, configs.apply(image, topic.name()), settings));
+  }
+
+  private static TierPointer pointerOf(MetadataImage image, Replica replica) {
+    return image.tier().pointer(replica.topicId(), replica.partition().partition());
+  }
+
+  private long nowMs() {
+    return TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos());
+  }
+}
