@@ -1,6 +1,5 @@
 package io.milena.metadata.actor;
 
-import akka.actor.testkit.typed.Effect;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
