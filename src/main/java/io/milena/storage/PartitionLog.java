@@ -298,6 +298,14 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
+  /**
+   * Has the checksums of all current batches verified when clients read them. Later batches of the
+   * active segment are assumed to be in the page cache until the next call.
+   */
+  public void settle() {
+    log.segments.active().settle();
+  }
+
   /** Applies a new configuration to subsequent operations. */
   public void updateConfig(LogConfig newConfig) {
     log.config = newConfig;

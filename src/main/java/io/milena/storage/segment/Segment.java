@@ -64,6 +64,7 @@ public final class Segment {
   private volatile boolean isDisposed;
   private volatile boolean precedesPermanentGap;
   private volatile int overwrites;
+  private volatile int settledBytes;
   private volatile long firstBatchCrc = SegmentSummary.UNKNOWN;
   private final long fileId;
 
@@ -234,6 +235,15 @@ public final class Segment {
   /** Returns whether the segment has bytes that must be verified before they are used. */
   public boolean isInherited() {
     return inherited != null;
+  }
+
+  /** Makes readers verify the current content from now on, because it may leave the page cache. */
+  public void settle() {
+    settledBytes = sizeBytes;
+  }
+
+  int settledBytes() {
+    return settledBytes;
   }
 
   @Nullable Inherited inherited() {
@@ -745,6 +755,7 @@ public final class Segment {
     clearPositionCaches();
     precedesPermanentGap = false;
     shortenSummaries(position);
+    settledBytes = Math.min(settledBytes(), position);
     sizeBytes = position;
     TransactionIndex aborted = transactions;
     if (aborted != null) {

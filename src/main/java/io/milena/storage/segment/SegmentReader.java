@@ -262,9 +262,9 @@ public record SegmentReader(
   }
 
   /**
-   * Returns how much of a range may be sent to a client. A sealed segment is verified even if this
-   * process wrote it. The first batch is verified on every call, because the client may be fetching
-   * it again after finding it corrupt.
+   * Returns how much of a range may be sent to a client. A sealed segment, and the settled part of
+   * the active one, is verified even if this process wrote it. The first batch is verified on every
+   * call, because the client may be fetching it again after finding it corrupt.
    *
    * @param first the batch at which the range starts, as {@link #find} has returned it
    * @throws CorruptSegmentException if the first batch is corrupt
@@ -272,7 +272,8 @@ public record SegmentReader(
   public int clientBytes(Located first, int bytes, boolean isSealed, CheckBudget budget)
       throws IOException {
     int from = first.positionBytes();
-    int limit = isSealed ? sizeBytes : inheritedBytes();
+    int limit =
+        isSealed ? sizeBytes : Math.clamp(segment.settledBytes(), inheritedBytes(), sizeBytes);
     if (from >= limit) {
       return bytes;
     }
