@@ -239,6 +239,8 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
           new InetSocketAddress(node.host(), node.port()),
           request,
           (int) timeout.toMillis());
+        } catch (ApiException rejected) {
+      throw new CliException(Failures.exitCode(rejected), String.valueOf(rejected.getMessage()));
     } catch (IOException failure) {
       throw new CliException(
           ExitCode.UNREACHABLE, "the node did not respond: " + failure.getMessage());

@@ -78,7 +78,7 @@ public final class Bucket {
   /** Creates a directory for a cluster, and returns its namespace. */
   public long createNamespace(Uuid clusterId) throws IOException {
     long namespace = random.getAsLong();
-    store.put(directory(namespace) + "/owner", Content.of(Utils.utf8(clusterId + "\n")));
+    putVerified(directory(namespace) + "/owner", Content.of(Utils.utf8(clusterId + "\n")));
     return namespace;
   }
 
@@ -190,7 +190,7 @@ public final class Bucket {
 
   /** Makes a restore point visible to a restore that has no metadata. */
   public void publish(TierState.Point point) throws IOException {
-    store.put(key(point), Content.of(Utils.utf8(Instant.ofEpochMilli(point.timeMs()) + "\n")));
+    putVerified(key(point), Content.of(Utils.utf8(Instant.ofEpochMilli(point.timeMs()) + "\n")));
   }
 
   /** Reverts {@link #publish}. */

@@ -152,7 +152,7 @@ final class S3Store implements ObjectStore {
   private static String describe(String message) {
     if (message.startsWith("Unable to load credentials")) {
       return "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a"
-                 + " profile or a role";
+          + " profile or a role";
     }
     return message.startsWith("Unable to load region")
         ? "no region was found: set AWS_REGION, or milena.tier.endpoint for a store other than AWS"

@@ -6,7 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
@@ -20,8 +19,7 @@ public final class CommitPause {
   private final AtomicLong started = new AtomicLong();
   private final AtomicLong completed = new AtomicLong();
   private final AtomicInteger requests = new AtomicInteger();
-  private final AtomicReference<CompletableFuture<Void>> pause =
-      new AtomicReference<>(CompletableFuture.completedFuture(null));
+  private volatile CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
 
   public CommitPause(Clock clock) {
     this.clock = clock;
@@ -30,23 +28,21 @@ public final class CommitPause {
   /** Delays further commit requests until {@link #end}, or for at most the given time. */
   public void begin(long durationMs) {
     CompletableFuture<Void> next = new CompletableFuture<>();
-    pause.getAndSet(next).complete(null);
+    pause = next;
     clock.delayed(durationMs, Runnable::run).execute(() -> next.complete(null));
   }
 
   /** Lets the delayed requests continue. */
   public void end() {
-    pause.get().complete(null);
+    pause.complete(null);
   }
 
   /** Runs a commit request now, or after the current pause. */
   public <T> CompletionStage<T> admit(Supplier<CompletionStage<T>> request) {
-    return pause
-        .get()
-        .thenCompose(_ -> {
-          requests.incrementAndGet();
-          return request.get().whenComplete((_, _) -> requests.decrementAndGet());
-        });
+    return pause.thenCompose(_ -> {
+      requests.incrementAndGet();
+      return request.get().whenComplete((_, _) -> requests.decrementAndGet());
+    });
   }
 
   /** Counts and runs the writing of a transaction's commit markers. */
