@@ -155,7 +155,7 @@ final class Clients {
         partition,
         replica -> {
           ReplicaView view = replica.view();
-          long start = view.log().logStartOffset();
+          long start = replica.clientView().log().logStartOffset();
           if (view.role() == ReplicaRole.LEADER && view.highWatermark() > start) {
             long offset = start + 1 + time.random.nextLong((view.highWatermark() - start + 1) / 2);
             time.trace("node {} deletes the records of {} below {}", node.id, partition, offset);

@@ -62,6 +62,10 @@ final class ClusterSimulation {
   final SimulatedQuorum quorum;
   final Faults faults;
   final List<SimulatedBroker> nodes = new ArrayList<>();
+
+  /** The bucket, if {@link #addTier} was called. */
+  @Nullable SimulatedTier tier;
+
   private final Clients clients;
   private int operatorActions;
   private int pipelinedResponses;
@@ -78,6 +82,12 @@ final class ClusterSimulation {
     for (int id = 1; id <= settings.nodes(); id++) {
       nodes.add(new SimulatedBroker(id, this));
     }
+  }
+
+  /** Gives the cluster a bucket, before {@link #run}. */
+  SimulatedTier addTier(boolean pausesCommits) {
+    tier = new SimulatedTier(this, pausesCommits);
+    return tier;
   }
 
   SimulatedBroker node(int id) {
@@ -104,6 +114,15 @@ final class ClusterSimulation {
       createCluster();
       time.every(100, clients::step);
       time.every(400, faults::step);
+      if (tier != null) {
+        tier.start();
+        // The topic has records by the time that it becomes tiered.
+        time.after(
+            time.random.nextInt(2_000),
+            () ->
+                configure(
+                    TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG, Boolean.toString(tier.isTiered)));
+      }
       for (int round = 0; round < ROUNDS && !checker.hasLoss(); round++) {
         checker.beginRound();
         faults.beginRound();
@@ -111,6 +130,9 @@ final class ClusterSimulation {
         time.run(FAULTS_MS);
         time.setCalm(true);
         recover();
+        if (tier != null) {
+          tier.checker.awaitRestorePoint();
+        }
       }
       return new Counts(
           time.nowMs(),

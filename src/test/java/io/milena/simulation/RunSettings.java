@@ -78,6 +78,8 @@ record RunSettings(
                 "200",
                 TopicConfig.RETENTION_MS_CONFIG,
                 "-1",
+                TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG,
+                Integer.toString(segmentBytes % 3 * 500),
                 // The records have the timestamp 0.
                 LogConfig.PRODUCER_EXPIRATION_CONFIG,
                 Long.toString(Long.MAX_VALUE),

@@ -190,8 +190,19 @@ final class SafetyChecker {
     }
   }
 
+  /** Returns the offset below which the records are deleted or in the bucket. */
+  private long dispensableTo(Copy copy) {
+    MetadataImage image = cluster.quorum.image();
+    return Math.max(
+        history(copy.partition()).deletedTo,
+        image
+            .tier()
+            .pointer(image.topic(RunSettings.TOPIC).id(), copy.partition().partition())
+            .tieredEndOffset());
+  }
+
   private void checkNothingDiscarded(Copy copy, History history, LogView before, LogView log) {
-    if (log.logStartOffset() > Math.max(history.deletedTo, before.logStartOffset())) {
+    if (log.logStartOffset() > Math.max(dispensableTo(copy), before.logStartOffset())) {
       time.violate(
           "undamaged %s now starts at %d, but only %d records were deleted",
           copy, log.logStartOffset(), history.deletedTo);
@@ -205,7 +216,7 @@ final class SafetyChecker {
             && (history.endIn(before) < history.purgedTo
                 || before.compaction().isPartial(before.logEndOffset()));
     long had = history.endIn(before);
-    if (history.endIn(log) < had && had > history.deletedTo && !isRebuilt) {
+    if (history.endIn(log) < had && had > dispensableTo(copy) && !isRebuilt) {
       time.violate(
           "undamaged %s discarded committed records: it had %d, and now ends at %d",
           copy, had, log.logEndOffset());
@@ -217,7 +228,7 @@ final class SafetyChecker {
     boolean lacksRecords =
         history.endIn(log) < history.endOffset()
             && (isCurrent || view.highWatermark() > history.endIn(log));
-    if (lacksRecords || log.logStartOffset() > history.deletedTo || !history.commit(view)) {
+    if (lacksRecords || log.logStartOffset() > dispensableTo(copy) || !history.commit(view)) {
       if (mayHaveLostLastCopy()) {
         time.trace("{} leads without committed records, which the faults explain", copy);
         history.hasLoss = true;

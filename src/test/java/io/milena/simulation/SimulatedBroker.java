@@ -4,6 +4,7 @@ import akka.cluster.Member;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
@@ -31,6 +32,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -159,6 +161,9 @@ final class SimulatedBroker {
               new PeerTraffic(),
               process);
       leading = new LeaderSessions(sessions);
+      if (cluster.tier != null) {
+        cluster.tier.attach(id, process, metadata, replicas);
+      }
       metadata.subscribe(replicas);
       metadata.subscribe(leading);
       metadata.subscribe((_, _) -> cluster.checker.watch(id, this));
@@ -179,7 +184,7 @@ final class SimulatedBroker {
               cluster.settings.isFsync(),
               ClusterFeatures.ofThisRelease(),
               0,
-              null,
+              cluster.tier == null ? null : Map.of(TierConfigs.URL, SimulatedTier.URL),
               history.beginAttempt(incarnation),
               directories.hasLostDirectory()),
           reply -> {

@@ -245,7 +245,10 @@ final class SimulatedQuorum {
                     decision(
                         command,
                         index == 0 ? MetadataImage.EMPTY : log.get(index - 1).applied().image());
-                if (decision.records().isEmpty()) {
+                // A real quorum confirms its leadership before every reply, which restore points
+                // rely on.
+                if (decision.records().isEmpty()
+                    && !(command instanceof MetadataCommand.ChangeTier)) {
                   responder.respond(decision.reply(), index);
                 } else {
                   own.propose(

@@ -1,0 +1,274 @@
+package io.milena.tier;
+
+import static io.milena.tier.TieredNode.REMOTE_ONLY;
+import static io.milena.tier.TieredNode.numbers;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.node.Await;
+import io.milena.node.TestNode;
+import io.milena.tier.backup.RestorePlan;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.store.ObjectStore;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks what survives the loss of disks and files. */
+class RestoreTest {
+  private static final String SECRET = "milena.tier.secret=" + "s".repeat(32);
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+  @TempDir Path directory;
+
+  private Path bucket() {
+    return directory.resolve("bucket");
+  }
+
+  private TieredNode start(String name, String... settings) {
+    return TieredNode.start(directory.resolve(name), bucket(), settings);
+  }
+
+  private String restore() {
+    return "milena.tier.restore.from=file:" + bucket();
+  }
+
+  private static Map<Path, String> contents(Path root) throws IOException {
+    Map<Path, String> contents = new HashMap<>();
+    try (Stream<Path> files = Files.walk(root)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        contents.put(file, Files.readString(file, StandardCharsets.ISO_8859_1));
+      }
+    }
+    return contents;
+  }
+
+  @Test
+  void largerClusterContinuesFromTheChosenRestorePoint() throws Exception {
+    Instant at;
+    try (TieredNode original = start("original", SECRET, "log.retention.hours=-1");
+        var producer = original.node().producer(Map.of("transactional.id", "t"))) {
+      original.create("orders", 2, "remote.storage.enable=true");
+      original.create("table", 1, "cleanup.policy=compact");
+      original.create("scratch", 1);
+      for (String topic : List.of("orders", "table", "scratch")) {
+        original.produce(topic, 0, 20);
+      }
+      original.node().setPassword("alice-the-user", "password");
+      original.alter(ConfigResource.Type.GROUP, "g", "share.auto.offset.reset=earliest");
+      original
+          .admin()
+          .alterConsumerGroupOffsets("g", Map.of(ORDERS, new OffsetAndMetadata(10)))
+          .all()
+          .get();
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("orders", 0, "k", "open")).get();
+      producer.send(new ProducerRecord<>("table", "k", "open")).get();
+      producer.sendOffsetsToTransaction(
+          Map.of(ORDERS, new OffsetAndMetadata(20)), groupMetadata(original));
+      original.produce("orders", 20, 30);
+      at = original.backUp();
+      producer.commitTransaction();
+      original.backUp();
+    }
+    Map<Path, String> objects = contents(bucket());
+    assertThat(objects.values()).noneMatch(content -> content.contains("alice-the-user"));
+    Bucket bucket = new Bucket(ObjectStore.at("file:" + bucket(), null), () -> 0);
+    assertThat(
+            String.join(
+                "\n",
+                RestorePlan.select(bucket, "URL", OptionalLong.empty(), at.toEpochMilli(), null)
+                    .describe(1)))
+        .containsPattern("orders .* " + at)
+        .containsPattern("scratch .* not backed up")
+        .contains("The passwords of 1 user(s) are not restored");
+    assertThatThrownBy(() -> RestorePlan.select(bucket, "URL", OptionalLong.empty(), 0, null))
+        .hasMessageContaining("no restore point is that old");
+    assertThatThrownBy(
+            () -> RestorePlan.select(bucket, "URL", OptionalLong.empty(), Long.MAX_VALUE, "wrong"))
+        .hasMessageContaining("not the secret");
+
+    String grace = "milena.tier.grace-period=1s";
+    TieredNode first =
+        start(
+            "first",
+            SECRET,
+            grace,
+            restore(),
+            "milena.tier.restore.at=" + at,
+            "milena.tier.restore.nodes=2");
+    TieredNode second =
+        start("second", SECRET, grace, "milena.cluster.join=" + first.node().bootstrap());
+    try {
+      TestNode.awaitSameMetadata(List.of(first.node(), second.node()));
+      second.produce("orders", 30, 40);
+      second.backUp();
+      assertThat(second.consume("orders", 0)).isEqualTo(numbers(0, 40));
+      assertThat(second.consume("table", 0)).isEqualTo(numbers(0, 20));
+      assertThat(second.offset("scratch", OffsetSpec.earliest())).isEqualTo(20);
+      assertThat(
+              second
+                  .admin()
+                  .listConsumerGroupOffsets(
+                      "g", new ListConsumerGroupOffsetsOptions().requireStable(true))
+                  .partitionsToOffsetAndMetadata()
+                  .get()
+                  .get(ORDERS)
+                  .offset())
+          .isEqualTo(10);
+      assertThat(second.node().image().security().scramCredentials()).containsKey("alice-the-user");
+      assertThat(
+              second.node().image().overrides(new ConfigResource(ConfigResource.Type.GROUP, "g")))
+          .containsValue("earliest");
+      assertThatThrownBy(
+              () -> RestorePlan.select(bucket, "URL", OptionalLong.empty(), Long.MAX_VALUE, null))
+          .hasMessageContaining("several clusters");
+    } finally {
+      first.admin().close();
+      second.admin().close();
+      TestNode.closeAll(List.of(first.node(), second.node()));
+    }
+    assertThat(contents(bucket())).containsAllEntriesOf(objects);
+  }
+
+  private static ConsumerGroupMetadata groupMetadata(TieredNode node) {
+    try (var consumer = node.node().consumer(Map.of("group.id", "g"))) {
+      return consumer.groupMetadata();
+    }
+  }
+
+  @Test
+  void singleReplicaIsRepairedFromTheBucket() throws Exception {
+    List<String> topics = List.of("flipped", "middle", "head", "all", "compacted");
+    try (TieredNode node = start("data", "log.cleaner.enable=false")) {
+      for (String topic : topics) {
+        node.create(
+            topic,
+            1,
+            "retention.ms=-1",
+            "internal.segment.bytes=500",
+            topic.equals("compacted") ? "cleanup.policy=compact" : "remote.storage.enable=true");
+        node.produce(topic, 0, 100);
+      }
+      node.backUp();
+    }
+    for (String topic : List.of("flipped", "compacted")) {
+      byte[] bytes = Files.readAllBytes(segment(topic, 1));
+      bytes[100] ^= 1;
+      Files.write(segment(topic, 1), bytes);
+    }
+    Files.delete(segment("middle", 1));
+    Files.delete(segment("head", 0));
+    Utils.delete(segment("all", 0).getParent().toFile());
+
+    try (TieredNode node = start("data", "log.cleaner.enable=false")) {
+      for (String topic : topics) {
+        node.produce(topic, 100, 110);
+        assertThat(node.consume(topic, 0)).as(topic).isEqualTo(numbers(0, 110));
+      }
+    }
+    assertThatThrownBy(() -> TestNode.start(directory.resolve("data")))
+        .hasMessageContaining("start the node with -o milena.tier=file:" + bucket());
+    assertThatThrownBy(
+            () -> TieredNode.start(directory.resolve("data"), directory.resolve("other")))
+        .hasMessageContaining("copy all objects first");
+  }
+
+  private Path segment(String topic, int index) throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("data/partitions/" + topic + "-0"))) {
+      return files.filter(file -> file.toString().endsWith(".log")).sorted().toList().get(index);
+    }
+  }
+
+  /** KAFKA-16511. Both clusters have the same ID, as if it had been copied from an example. */
+  @Test
+  @Tag("extended")
+  void sweepDeletesOnlyTheUnreferencedObjectsOfItsOwnCluster() throws Exception {
+    String[] settings = {"milena.tier.grace-period=1s", "milena.cluster.id=" + new Uuid(5, 5)};
+    try (TieredNode one = start("one", settings);
+        TieredNode other = start("other", settings)) {
+      for (TieredNode node : List.of(one, other)) {
+        node.create("t", 1, REMOTE_ONLY);
+        node.produce("t", 0, 50);
+        node.awaitRemoteOnly("t");
+      }
+      one.create("erased", 1, REMOTE_ONLY);
+      one.produce("erased", 7_654_321, 7_654_322);
+      one.awaitRemoteOnly("erased");
+      Callable<Boolean> isStored =
+          () ->
+              contents(bucket()).values().stream().anyMatch(content -> content.contains("7654321"));
+      Await.await("the record is stored").ignoreExceptions().until(isStored);
+      one.admin().deleteTopics(List.of("erased")).all().get();
+      Await.await("the record is erased")
+          .pollInterval(Duration.ofMillis(500))
+          .ignoreExceptions()
+          .until(() -> !isStored.call());
+      assertThat(one.consume("t", 0)).isEqualTo(numbers(0, 50));
+      assertThat(other.consume("t", 0)).isEqualTo(numbers(0, 50));
+    }
+  }
+
+  @Test
+  void newReplicaCopiesOnlyTheLocalTailAndServesEverything() throws Exception {
+    TieredNode first = start("first");
+    TieredNode second =
+        start("second", "node.id=2", "milena.cluster.join=" + first.node().bootstrap());
+    try {
+      TestNode.createTopics(
+          first.admin(),
+          List.of(first.node(), second.node()),
+          List.of(new NewTopic("orders", Map.of(0, List.of(1)))));
+      first.alter(ConfigResource.Type.TOPIC, "orders", REMOTE_ONLY);
+      TestNode.awaitSameMetadata(List.of(first.node(), second.node()));
+      first.produce("orders", 0, 200);
+      first.awaitRemoteOnly("orders");
+      first.alter(ConfigResource.Type.TOPIC, "orders", "local.retention.bytes=-2");
+      TestNode.awaitSameMetadata(List.of(first.node(), second.node()));
+      first.produce("orders", 200, 220);
+      first
+          .admin()
+          .alterPartitionReassignments(
+              Map.of(ORDERS, Optional.of(new NewPartitionReassignment(List.of(2)))))
+          .all()
+          .get();
+      Await.until(
+          () ->
+              Stream.of(first, second)
+                  .map(each -> each.node().image())
+                  .noneMatch(image -> image.hasReplicasOn(1)),
+          "the partition has moved");
+      assertThat(second.offset("orders", OffsetSpec.earliestLocal())).isEqualTo(200);
+      assertThat(second.consume("orders", 0)).isEqualTo(numbers(0, 220));
+    } finally {
+      first.admin().close();
+      second.admin().close();
+      TestNode.closeAll(List.of(first.node(), second.node()));
+    }
+  }
+}
