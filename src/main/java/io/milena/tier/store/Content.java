@@ -14,6 +14,7 @@ import java.util.Base64;
 import java.util.Enumeration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,8 +60,12 @@ public final class Content {
     return md5;
   }
 
-  /** Returns the bytes. A part that cannot be read causes an {@link UncheckedIOException}. */
-  public InputStream open() {
+  /**
+   * Returns the bytes, whose parts are read on an executor. A part that cannot be read causes an
+   * {@link UncheckedIOException}.
+   */
+  @SuppressWarnings("JdkObsolete") // SequenceInputStream requires an Enumeration.
+  public InputStream open(Executor readers) {
     Iterator<Part> each = parts.iterator();
     return new SequenceInputStream(
         new Enumeration<InputStream>() {
@@ -72,7 +77,7 @@ public final class Content {
           @Override
           public InputStream nextElement() {
             try {
-              ByteBuffer bytes = each.next().read();
+              ByteBuffer bytes = StoreFailures.runOn(readers, each.next()::read);
               return new ByteArrayInputStream(
                   bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
             } catch (IOException failure) {

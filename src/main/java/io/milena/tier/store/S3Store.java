@@ -8,8 +8,12 @@ import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -39,13 +43,23 @@ final class S3Store implements ObjectStore {
   private final String prefix;
   private final @Nullable URI endpoint;
 
+  private final LongFunction<Duration> timeoutByUploadSize;
+  private final Executor readers =
+      Executors.newCachedThreadPool(
+          Thread.ofPlatform().daemon().name("milena-tier-content-", 0).factory());
+
   /** Created by the first call, because that takes seconds. Guarded by this. */
   private @Nullable S3Client client;
 
-  private S3Store(String bucket, String prefix, @Nullable URI endpoint) {
+  S3Store(
+      String bucket,
+      String prefix,
+      @Nullable URI endpoint,
+      LongFunction<Duration> timeoutByUploadSize) {
     this.bucket = bucket;
     this.prefix = prefix;
     this.endpoint = endpoint;
+    this.timeoutByUploadSize = timeoutByUploadSize;
   }
 
   static ObjectStore open(String bucket, String prefix, @Nullable String endpoint) {
@@ -53,7 +67,11 @@ final class S3Store implements ObjectStore {
       throw new IllegalArgumentException(
           "milena.tier.endpoint must be https://HOST[:PORT] or http://HOST[:PORT]");
     }
-    return new S3Store(bucket, prefix, endpoint == null ? null : URI.create(endpoint));
+    return new S3Store(
+        bucket,
+        prefix,
+        endpoint == null ? null : URI.create(endpoint),
+        bytes -> CALL_TIMEOUT.plusSeconds(bytes / UPLOAD_BYTES_PER_SECOND_MIN));
   }
 
   private synchronized S3Client client() {
@@ -68,7 +86,7 @@ final class S3Store implements ObjectStore {
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
-              .overrideConfiguration(all -> all.apiCallTimeout(CALL_TIMEOUT));
+              .overrideConfiguration(all -> all.apiCallTimeout(timeoutByUploadSize.apply(0)));
       if (endpoint != null) {
         builder
             .endpointOverride(endpoint)
@@ -80,9 +98,33 @@ final class S3Store implements ObjectStore {
     return client;
   }
 
+  /**
+   * At the deadline, the SDK interrupts the thread that sends the request. That must be a virtual
+   * thread, because nothing else ends a blocked write to a TLS socket. It must not read the
+   * content, because an interrupt closes a segment's channel for all its users.
+   */
   @Override
   public void put(String key, Content content) throws IOException {
-    Duration timeout = CALL_TIMEOUT.plusSeconds(content.sizeBytes() / UPLOAD_BYTES_PER_SECOND_MIN);
+    try {
+      var _ =
+          StoreFailures.runOn(
+              Thread::startVirtualThread,
+              () -> {
+                send(key, content);
+                return key;
+              });
+    } catch (IOException failure) {
+      // HttpURLConnection loses a response that precedes the end of the request. A request without
+      // a body reveals a wrong bucket or wrong credentials.
+      if (StoreFailures.describe(failure).contains("Error writing request body")) {
+        var _ = list(key + "/");
+      }
+      throw failure;
+    }
+  }
+
+  private void send(String key, Content content) throws IOException {
+    Duration timeout = timeoutByUploadSize.apply(content.sizeBytes());
     call(
         key,
         s3 ->
@@ -93,7 +135,7 @@ final class S3Store implements ObjectStore {
                         .contentMD5(content.md5())
                         .overrideConfiguration(call -> call.apiCallTimeout(timeout)),
                 RequestBody.fromContentProvider(
-                    content::open, content.sizeBytes(), "application/octet-stream")));
+                    () -> content.open(readers), content.sizeBytes(), "application/octet-stream")));
   }
 
   @Override
@@ -136,12 +178,13 @@ final class S3Store implements ObjectStore {
     } catch (NoSuchKeyException _) {
       throw new NoSuchFileException("s3://" + bucket + "/" + prefix + key);
     } catch (S3Exception rejected) {
+      AwsErrorDetails error = rejected.awsErrorDetails();
       throw new IOException(
-          "the store responded with %d %s: %s"
-              .formatted(
-                  rejected.statusCode(),
-                  rejected.awsErrorDetails().errorCode(),
-                  rejected.awsErrorDetails().errorMessage()),
+          "the store responded with "
+              + rejected.statusCode()
+              + (error.errorCode() == null
+                  ? ""
+                  : " " + error.errorCode() + ": " + error.errorMessage()),
           rejected);
     } catch (SdkException | UncheckedIOException failure) {
       throw new IOException(describe(String.valueOf(failure.getMessage())), failure);

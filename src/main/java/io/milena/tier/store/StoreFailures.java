@@ -5,6 +5,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -29,6 +30,27 @@ public final class StoreFailures {
       }
     });
     return result;
+  }
+
+  /** Runs a computation on an executor, and waits for it without reacting to interrupts. */
+  static <T> T runOn(Executor executor, Blocking<T> computation) throws IOException {
+    try {
+      return CompletableFuture.supplyAsync(
+              () -> {
+                try {
+                  return computation.run();
+                } catch (IOException failure) {
+                  throw new CompletionException(failure);
+                }
+              },
+              executor)
+          .join();
+    } catch (CompletionException wrapped) {
+      if (wrapped.getCause() instanceof IOException failure) {
+        throw failure;
+      }
+      throw wrapped;
+    }
   }
 
   /** Returns the cause of a failure as a clause. */
