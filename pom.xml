@@ -76,8 +76,8 @@
     <skipUnitTests>${skipTests}</skipUnitTests>
     <skipNodeTests>${skipUnitTests}</skipNodeTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, connect in -Pconnect, sql in -Psql. -->
-    <excludedTags>extended,whole-list,connect,sql,kubernetes</excludedTags>
+    <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, the others in the profile of their name. -->
+    <excludedTags>extended,whole-list,connect,sql,kubernetes,tier</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
@@ -1202,7 +1202,7 @@
       <id>extended</id>
       <properties>
         <groups>extended</groups>
-        <excludedTags>whole-list,connect,sql,kubernetes</excludedTags>
+        <excludedTags>whole-list,connect,sql,kubernetes,tier</excludedTags>
         <testReports>${project.build.directory}/extended</testReports>
       </properties>
     </profile>
@@ -1213,7 +1213,7 @@
       <properties>
         <unitTestPhase/>
         <skipNodeTests>true</skipNodeTests>
-        <excludedTags>whole-list,connect,sql,kubernetes</excludedTags>
+        <excludedTags>whole-list,connect,sql,kubernetes,tier</excludedTags>
       </properties>
     </profile>
     <profile>
@@ -1419,6 +1419,33 @@
                   <arguments>
                     <argument>${project.build.directory}/clients</argument>
                   </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn verify -Ptier: installs MinIO and S3Proxy, and runs only the integration tests of tiered storage. -->
+      <id>tier</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
+        <integrationTests>io/milena/tier/**/*IT.java</integrationTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>tier</id>
+                <phase>pre-integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/multi-jvm/tier/install</executable>
                 </configuration>
               </execution>
             </executions>

@@ -23,7 +23,8 @@ public final class ForeignClient {
   /** The directory into which {@code mvn verify -Pclients} installs the clients. */
   static final Path INSTALLED = Path.of("target/clients").toAbsolutePath();
 
-  static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+  public static final String JAVA =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -55,7 +56,7 @@ public final class ForeignClient {
     return run(TIMEOUT, environment, input, command);
   }
 
-  static String run(
+  public static String run(
       Duration timeout, Map<String, String> environment, String input, String... command)
       throws Exception {
     Path output = Files.createTempFile("milena-client", ".txt");

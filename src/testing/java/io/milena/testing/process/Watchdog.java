@@ -74,7 +74,7 @@ public final class Watchdog {
   }
 
   /** Starts a process that appends its output to a file, and is killed when this JVM ends. */
-  static Process start(List<String> command, Path output) throws IOException {
+  public static Process start(List<String> command, Path output) throws IOException {
     Watchdog watchdog = instance();
     List<String> gated = new ArrayList<>(GATE);
     gated.addAll(command);
