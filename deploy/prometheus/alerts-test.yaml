@@ -164,6 +164,36 @@ tests:
       - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 41m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{alertname="MilenaBalancingStalled", alertstate="firing"})', eval_time: 66m, exp_samples: [{value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'milena_tier_pending_age_seconds{instance="n1"}', values: 0+60x20}
+      - {series: 'milena_tier_pending_age_seconds{instance="n2"}', values: 375x20}
+      - {series: 'milena_tier_interval_seconds{instance="n1"}', values: 300x20}
+      - {series: 'milena_tier_interval_seconds{instance="n2"}', values: 300x20}
+    alert_rule_test: [{alertname: MilenaUploadsStalled, eval_time: 15m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUploadsStalled", alertstate="firing"})', eval_time: 17m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_tier_disk_full_seconds{instance="n1"}', values: 90000x4 3600x9}
+      - {series: 'milena_tier_disk_full_seconds{instance="n2"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf}
+    alert_rule_test: [{alertname: MilenaStalledUploadsFillDisk, eval_time: 6m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaStalledUploadsFillDisk", alertstate="firing"})', eval_time: 8m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_tier_restore_point_age_seconds{instance="n1"}', values: 0+60x25}
+      - {series: 'milena_tier_restore_point_age_seconds{instance="n2"}', values: 0+60x25}
+      - {series: 'milena_tier_interval_seconds{instance="n1"}', values: 300x25}
+      - {series: 'milena_tier_interval_seconds{instance="n2"}', values: 300x25}
+    alert_rule_test: [{alertname: MilenaRestorePointOverdue, eval_time: 20m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaRestorePointOverdue", alertstate="firing"})', eval_time: 22m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_tier_errors_total{instance="n1", operation="copy"}', values: 0+50x20}
+      - {series: 'milena_tier_errors_total{instance="n1", operation="fetch"}', values: 0+1x20}
+      - {series: 'milena_tier_requests_total{instance="n1", operation="copy"}', values: 0+100x20}
+      - {series: 'milena_tier_requests_total{instance="n1", operation="fetch"}', values: 0+100x20}
+    alert_rule_test: [{alertname: MilenaStoreRequestsFailing, eval_time: 14m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaStoreRequestsFailing", alertstate="firing"})', eval_time: 17m, exp_samples: [{value: 1}]}]
   - name: the targets of one cluster disappear, and then those of the other
     interval: 1m
     input_series:

@@ -226,3 +226,35 @@ groups:
           summary: "A replica move is stalled or keeps failing, or a node cannot be emptied"
           description: "'bin/milena cluster rebalance --status' shows the cause and the remedy."
           runbook_url: docs/operations/runbook.md#milenabalancingstalled
+      - alert: MilenaUploadsStalled
+        expr: milena_tier_pending_age_seconds > 2 * milena_tier_interval_seconds + 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not keep up with its uploads to the bucket"
+          description: "Records stay on disk until they are uploaded. 'bin/milena tier' shows the cause."
+          runbook_url: docs/operations/runbook.md#milenauploadsstalled
+      - alert: MilenaStalledUploadsFillDisk
+        expr: milena_tier_disk_full_seconds < 6 * 3600
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}, because uploads are stalled"
+          description: "Restore access to the bucket, or add disk space."
+          runbook_url: docs/operations/runbook.md#milenastalleduploadsfilldisk
+      - alert: MilenaRestorePointOverdue
+        expr: min by (namespace, milena_cluster) (milena_tier_restore_point_age_seconds - 2 * milena_tier_interval_seconds) > 10
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has not written a restore point for twice its interval"
+          description: "A restore would lose everything since the last one. 'bin/milena tier' shows the cause."
+          runbook_url: docs/operations/runbook.md#milenarestorepointoverdue
+      - alert: MilenaStoreRequestsFailing
+        expr: rate(milena_tier_errors_total[10m]) > 0.1 * rate(milena_tier_requests_total[10m])
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 10% of the {{ $labels.operation }} requests of {{ $labels.instance }} to the bucket fail"
+          description: "Check the store and the credentials. 'bin/milena tier' shows the error."
+          runbook_url: docs/operations/runbook.md#milenastorerequestsfailing

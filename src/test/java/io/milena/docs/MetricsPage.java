@@ -49,6 +49,7 @@ final class MetricsPage {
       requests it. [Monitor a cluster](../operations/monitor.md) explains which of them to watch.
 
       A metric is omitted while it has no samples. Micrometer's standard `jvm_*`, `process_*` and `system_*` metrics are also served.
+      Only a node with a [bucket](../operations/tiered-storage.md) has the `milena_tier_*` metrics.
 
       The node measures lag and jobs, and queries the metadata quorum, at most every 5 s. A scrape waits at most one second for these, and then
       returns the last known values. If a partition's leader does not respond, its lag keeps the previous value for one minute and is then
@@ -71,6 +72,8 @@ final class MetricsPage {
     settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");
     settings.put("inter.broker.listener.name", "SSL");
     settings.put("milena.http", "127.0.0.1:0");
+    settings.put("milena.tier.url", "file:" + directory.resolve("bucket"));
+    settings.put("milena.tier.interval", "1s");
     settings.put("offsets.topic.num.partitions", "1");
     settings.put("share.coordinator.state.topic.num.partitions", "1");
     try (TestNode node = TestNode.start(directory.resolve("data"), settings);
@@ -181,6 +184,7 @@ final class MetricsPage {
 
   private static boolean declaresMetrics(Path source) {
     return source.getParent().endsWith("http/metrics")
+        || source.endsWith("TierMetrics.java")
         || (source.toString().endsWith("Collector.java") && source.getParent().endsWith("http"));
   }
 }

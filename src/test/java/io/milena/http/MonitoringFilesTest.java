@@ -63,6 +63,8 @@ class MonitoringFilesTest {
     settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");
     settings.put("inter.broker.listener.name", "SSL");
     settings.put("milena.http", "127.0.0.1:0");
+    settings.put("milena.tier.url", "file:" + data.resolve("bucket"));
+    settings.put("milena.tier.interval", "1s");
     settings.put("share.coordinator.state.topic.num.partitions", "1");
     try (TestNode node = TestNode.start(data.resolve("node"), settings);
         Admin admin = node.admin();
