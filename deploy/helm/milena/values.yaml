@@ -41,6 +41,32 @@ security:
   # The step of a rotation to the CA in existingSecret: trust, switch, retire or finish (docs/operations/rotate-credentials.md).
   rotation: ""
 
+# Tiered storage and continuous backup (docs/operations/tiered-storage.md). The other milena.tier.* settings belong in `config`.
+tier:
+  # The bucket, as s3://BUCKET/PREFIX.
+  url: ""
+  # The URL of an S3-compatible store other than AWS.
+  endpoint: ""
+  # The bucket's region, unless the environment provides it.
+  region: ""
+  # Backs up every topic, and not only the tiered, compacted and internal ones.
+  allTopics: false
+  # A Secret whose keys become environment variables of the nodes: MILENA_TIER_SECRET, and without a role also AWS_ACCESS_KEY_ID and
+  # AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+  # Restores a new release with empty volumes.
+  restore:
+    # The value of `url`, followed by the directory of the original cluster if the bucket has several.
+    from: ""
+    # The latest time of the restore point, such as "2026-12-24T09:00Z". The default is the last restore point.
+    at: ""
+
+# A ServiceAccount for the nodes, with the name of their StatefulSet, to which you can bind a role that has access to the bucket.
+serviceAccount:
+  create: false
+  # For example, eks.amazonaws.com/role-arn.
+  annotations: {}
+
 rack:
   # The label of the pod whose value becomes broker.rack. Kubernetes 1.35 and later copy this label from the machine.
   label: topology.kubernetes.io/zone

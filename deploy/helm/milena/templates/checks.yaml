@@ -48,6 +48,18 @@
   {{- end }}
 {{- end }}
 
+{{- with .Values.tier }}
+  {{- if and (not .url) (or .endpoint .region .allTopics .existingSecret (.restore).from) }}
+    {{- fail "The values in tier have no effect without tier.url. Set it to s3://BUCKET/PREFIX" }}
+  {{- end }}
+  {{- if and (.restore).at (not (.restore).from) }}
+    {{- fail "tier.restore.at requires tier.restore.from" }}
+  {{- end }}
+{{- end }}
+{{- if and (.Values.serviceAccount).annotations (not (.Values.serviceAccount).create) }}
+  {{- fail "serviceAccount.annotations requires serviceAccount.create" }}
+{{- end }}
+
 {{- $external := .Values.external }}
 {{- if $external.enabled }}
   {{- if not .Values.security.enabled }}

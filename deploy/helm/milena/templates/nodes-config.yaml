@@ -17,7 +17,21 @@
   "milena.http" "0.0.0.0:8080"
   "milena.secure" .Values.security.enabled
   "milena.cluster.join" (eq $contacts 1 | ternary "none" (join "," $join)) }}
-{{- range concat (keys $managed) (list "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory" "milena.cluster.ca-rotation") }}
+{{- /* The values that --reuse-values takes from an older chart have no tier. */}}
+{{- $tier := .Values.tier | default dict }}
+{{- $tierSettings := dict
+  "milena.tier.url" $tier.url
+  "milena.tier.endpoint" $tier.endpoint
+  "milena.tier.all-topics" $tier.allTopics
+  "milena.tier.restore.from" ($tier.restore).from
+  "milena.tier.restore.at" ($tier.restore).at
+  "milena.tier.restore.nodes" (and ($tier.restore).from (int .Values.replicas)) }}
+{{- range $setting, $value := $tierSettings }}
+{{- if $value }}
+{{- $_ := set $managed $setting $value }}
+{{- end }}
+{{- end }}
+{{- range concat (keys $managed $tierSettings) (list "milena.tier" "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory" "milena.cluster.ca-rotation") }}
 {{- if hasKey $config . }}
 {{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}
 {{- end }}

@@ -25,6 +25,9 @@ spec:
         {{- end }}
     spec:
       {{- include "milena.pod" . | nindent 6 }}
+      {{- if (.Values.serviceAccount).create }}
+      serviceAccountName: {{ $name }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ add .Values.safeToStopWaitSeconds 120 }}
       {{- $affinity := deepCopy (.Values.affinity | default dict) }}
       {{- if .Values.requireSeparateMachines }}
@@ -50,6 +53,9 @@ spec:
         - name: {{ .Values.containerName }}
           {{- include "milena.container" . | nindent 10 }}
           command: [bash, /etc/milena/config/start.sh]
+          {{- with (.Values.tier).existingSecret }}
+          envFrom: [{secretRef: {name: {{ quote . }}}}]
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -63,6 +69,9 @@ spec:
             - {name: MILENA_DATA, value: /var/lib/milena/data}
             {{- with .Values.heap }}
             - {name: MILENA_HEAP, value: {{ quote . }}}
+            {{- end }}
+            {{- with (.Values.tier).region }}
+            - {name: AWS_REGION, value: {{ quote . }}}
             {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}

@@ -199,6 +199,10 @@ class HelmChartIT {
           podLabels.app\\.kubernetes\\.io/name=kafka         | podLabels must not contain
           monitoring.labels.helm\\.sh/chart=other            | monitoring.labels must not contain
           heap=1g,env[0].name=MILENA_HEAP                    | would override heap
+          tier.allTopics=true                                | no effect without tier.url
+          tier.url=s3://b,tier.restore.at=2026-12-24         | requires tier.restore.from
+          config.milena.tier=s3://b                          | must not contain milena.tier
+          serviceAccount.annotations.role=r                  | requires serviceAccount.create
           """)
   void rejectsValuesThatASecuredReleaseCannotApply(String values, String message) throws Exception {
     String options = SECURED + ",external.enabled=true,external.type=NodePort," + values;
@@ -220,6 +224,27 @@ class HelmChartIT {
     String options = "--set security.enabled=false," + name + "=x";
     assertThat(tools.run(1, "helm template m " + CHART + " " + options))
         .contains("no effect without security.enabled");
+  }
+
+  @Test
+  void theNodesReceiveTheBucketAndItsCredentials() throws Exception {
+    createNamespace("tier");
+    helm(
+        0,
+        "tier",
+        SECURED
+            + ",replicas=5,tier.url=s3://b/p,tier.restore.from=s3://b/p,tier.existingSecret=keys"
+            + ",serviceAccount.create=true,serviceAccount.annotations.role=r");
+
+    JsonNode pod = api.get("tier", "statefulset/m").at("/spec/template/spec");
+    assertThat(pod.at("/containers/0/envFrom/0/secretRef/name").asText()).isEqualTo("keys");
+    JsonNode account = api.get("tier", "serviceaccount/" + pod.get("serviceAccountName").asText());
+    assertThat(account.at("/metadata/annotations/role").asText()).isEqualTo("r");
+    assertThat(api.get("tier", "configmap/m").at("/data/milena.conf").asText())
+        .contains(
+            "milena.tier.url = \"s3://b/p\"",
+            "milena.tier.restore.from = \"s3://b/p\"",
+            "milena.tier.restore.nodes = 5");
   }
 
   @Test
