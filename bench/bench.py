@@ -23,6 +23,8 @@ import machine
 import operations
 import report
 import sql
+import store
+import tier
 import wire
 import zones
 from machine import progress
@@ -43,7 +45,7 @@ def numbers(text):
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "operations", "sql" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "operations", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires --nodes 3 and root')
@@ -79,7 +81,7 @@ def arguments():
     if options.monitored and (options.previous or options.secure or options.nodes > 1):
         parser.error('--monitored cannot be combined with --previous, --secure or --nodes 3')
     if options.previous or options.monitored:
-        if re.search('http|groups|operations|sql|failover|partitions', options.only):
+        if re.search('http|groups|operations|sql|tier|failover|partitions', options.only):
             parser.error('--previous and --monitored support only the workloads that produce and consume over the Kafka protocol')
         options.sides, options.only = ['milena', 'previous' if options.previous else 'unmonitored'], options.only or SELF_COMPARISON_WORKLOADS
     elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
@@ -103,6 +105,13 @@ def arguments():
     options.sql = [name for name in sql.NAMES if 'sql' in options.only and re.search(options.only, name)]
     if options.sql and (options.nodes > 1 or options.secure or 'milena' not in options.sides):
         parser.error('the SQL workloads run on one Milena node: omit --nodes 3, --secure and --sides')
+    options.tier = [name for name in tier.NAMES if 'tier' in options.only and re.search(options.only, name)]
+    if options.tier:
+        if options.nodes > 1 or options.secure:
+            parser.error('the tier workloads start their own clusters: omit --nodes and --secure')
+        if not store.find_minio():
+            parser.error('the tier workloads need MinIO: put minio on the PATH, or run src/multi-jvm/tier/install')
+        options.sides = ['milena']
     if 'rabbitmq' in options.sides and groups.SINGLE_JOBS in options.groups:
         found = shutil.which(options.rabbitmq) if options.rabbitmq else shutil.which(DEBIAN_RABBITMQ) or shutil.which('rabbitmq-server')
         if not found:
@@ -177,6 +186,8 @@ class Bench:
                 self._operations(self.sides[0])
             if self.options.sql:
                 self._sql(next(side for side in self.sides if isinstance(side, Milena)))
+            for name in self.options.tier:
+                self._tier(self.sides[0], name)
             if 'partitions' in self.options.only:
                 for side in self.sides:
                     self._lifecycle(lifecycle.many_partitions, side, self.options.partitions, 5 if self.options.quick else 10)
@@ -327,6 +338,15 @@ class Bench:
                 self._write({'kind': 'operations', 'pass': number, 'side': cluster.name, 'workload': name, **figures})
                 progress('bench: pass %d  %-22s %s' % (number, name, ', '.join('%s %s' % pair for pair in figures.items())))
 
+    def _tier(self, side, name):
+        try:
+            with self._locked():
+                for number, figures in tier.WORKLOADS[name](side, self.options.passes, self.options.scale):
+                    self._write({'kind': 'tier', 'pass': number, 'side': side.name, 'workload': name, **figures})
+                    progress('bench: pass %d  %-18s %s' % (number, name, ', '.join('%s %s' % pair for pair in figures.items())))
+        except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
+            self._record_failure(side, name, self.options.passes, failure)
+
     def _sql(self, node):
         """Runs the SQL workloads against one node. Each makes its own passes."""
         server = sql.Server(node)
@@ -455,7 +475,7 @@ def main():
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
         print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *operations.NAMES, *sql.NAMES, *zones.NAMES]))
+                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *operations.NAMES, *sql.NAMES, *tier.NAMES, *zones.NAMES]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import groups
 import operations
 import sql
+import tier
 import zones
 
 WARM_PASS = 3  # the earliest pass that can count as warm
@@ -90,6 +91,18 @@ JOIN_RATIO = 0.25
 JOIN_GAP_MS = 5 * groups.RECORD_INTERVAL_MS  # a longer gap between the records of a member counts as a pause
 DELAYED_JOB_BYTES = 64
 
+TIER_TARGETS = [  # the target, and the figure by which its figure is divided
+    (Target(tier.LATENCY, 'uploading_ms', 'ack p99 while uploading', 'ms', 1.5), 'undisturbed_ms'),
+    (Target(tier.LATENCY, 'readers_ms', 'ack p99 while ten consumers read history', 'ms', 1.5), 'undisturbed_ms'),
+    (Target(tier.LATENCY, 'store_hangs_ms', 'ack p99 while the store hangs', 'ms', 1.5), 'undisturbed_ms'),
+    (Target(tier.LATENCY, 'store_down_ms', 'ack p99 while the store is down', 'ms', 1.5), 'undisturbed_ms'),
+    (Target(tier.HISTORY, 'remote_mb_per_s', 'throughput', 'MB/s', 0.5, at_least=True), 'local_mb_per_s'),
+    (Target(tier.HISTORY, 'first_record_ms', 'first record', 'ms', 300), None),
+    (Target(tier.DECOMMISSION, 'tiered_s', 'duration', 's', 0.2), 'local_s'),
+    (Target(tier.RESTORE, 'all_s', 'first record', 's', 30), None),
+    (Target(tier.RESTORE, 'tenth_s', 'the same with a tenth of the data', 's', 30), None),
+]
+
 SQL_TARGETS = [  # workload, title, figure, limit
     (sql.FIRST_ROW, 'server running, s', 'running_s', 1.5),
     (sql.FIRST_ROW, 'server not running, s', 'stopped_s', 8),
@@ -110,7 +123,7 @@ class Results:
         self.figures, self.failures, self.header = {}, [], {}
         self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups, operations, SQL and zones workloads
+        self.lines = []  # the lines of the groups, operations, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -145,7 +158,7 @@ class Results:
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'failover':
                 self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
-            case 'groups' | 'operations' | 'sql' | 'zones':
+            case 'groups' | 'operations' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -316,6 +329,17 @@ def _operations_rows(results):
     return ['', '| workload | ack p50, ms | p99 | max | ratio of p99 | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
 
 
+def _tier_rows(results):
+    rows = []
+    for target, baseline in TIER_TARGETS:
+        value, base = (_warm_figure(results, target.workloads, 'milena', figure) for figure in (target.figure, baseline))
+        if value is not None:
+            rows.append('| %s | %s, %s | %s | %s | %s | %s | %s |' % (
+                target.workloads, target.title, target.unit, _text(value), _text(base), '**%.2f**' % (value / base) if base else '-',
+                target.text(), 'met' if target.is_met(value / (base or 1)) else 'missed'))
+    return ['', '| workload | figure | result | undisturbed or local | ratio | target | |', '|---|---|---|---|---|---|---|', *rows] if rows else []
+
+
 def _zones_rows(results):
     """Reports each round-trip time in one row, with Milena's figure before the peer's."""
     columns = [
@@ -361,7 +385,7 @@ def summarise(paths):
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     print('\n'.join(rows + _zones_rows(results) + _http_rows(results) + _secured_start_rows(results)
-                    + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results)))
+                    + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
     for side in sorted(results.improving()):
         print('\nThe CPU cost of %s had not stopped falling, so its warm figures may be too high.' % side)
     for failure in results.failures:

@@ -127,7 +127,8 @@ class Tools:
             if load.wait():
                 raise _load_failure(load)
         finally:
-            self.stop()
+            load.kill()
+            load.wait()
 
     def _run(self, classpath, main, arguments):
         """Runs a tool and returns (its output, its CPU seconds)."""

@@ -10,7 +10,7 @@ from typing import NamedTuple, Optional
 import login
 
 PRODUCE, METADATA, SASL_HANDSHAKE, API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, SASL_AUTHENTICATE = 0, 3, 17, 18, 19, 20, 36
-LIST_OFFSETS, DESCRIBE_QUORUM = 2, 55
+FETCH, LIST_OFFSETS, INCREMENTAL_ALTER_CONFIGS, DESCRIBE_QUORUM = 1, 2, 44, 55
 NONE, NOT_LEADER_OR_FOLLOWER = 0, 6
 RETRIABLE_CREATE_ERRORS = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
 
@@ -241,6 +241,28 @@ def _lists_offsets(endpoint, topic, indexes):
     reader = _request(endpoint, LIST_OFFSETS, 1, body.bytes(), 30.0)
     reader.take('i'), reader.text()
     return [reader.take('4xh16x') for _ in reader.each()] == [NONE] * len(indexes)
+
+
+def fetches_first_record(endpoint, topic):
+    """Returns whether the node serves offset 0 of partition 0 within half a second."""
+    body = _Writer().put('iiiibi', -1, 500, 1, 1, 0, 1).text(topic).put('iiqi', 1, 0, 0, 1)
+    try:
+        reader = _request(endpoint, FETCH, 4, body.bytes(), 30.0)
+    except (OSError, WireError):
+        return False
+    reader.take('ii'), reader.text()
+    error, size = reader.take('8xh20xi')  # read_uncommitted lists no aborted transactions
+    return error == NONE and size > 0
+
+
+def alter_topic(endpoint, name, settings):
+    body = _Writer().put('ib', 1, 2).text(name).put('i', len(settings))  # 2 is a topic
+    for key, value in settings.items():
+        body.text(key).put('b', 0).text(value)
+    reader = _request(endpoint, INCREMENTAL_ALTER_CONFIGS, 0, body.put('?', False).bytes(), 60.0)
+    error, message = reader.take('8xh'), reader.text()
+    if error != NONE:
+        raise WireError('topic %s cannot be altered: error %d, %s' % (name, error, message))
 
 
 def delete_topic(endpoint, name):
