@@ -20,8 +20,12 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
    */
   private @Nullable PooledBuffer memory;
 
-  private TokenRequest(Connection connection, PooledBuffer memory) {
+  private final AuthenticationSession authentication;
+
+  private TokenRequest(
+      Connection connection, AuthenticationSession authentication, PooledBuffer memory) {
     super(connection);
+    this.authentication = authentication;
     this.memory = memory;
   }
 
@@ -38,7 +42,7 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
       BufferPool pool) {
     byte[] token = new byte[frame.remaining()];
     frame.get(token);
-    TokenRequest request = new TokenRequest(connection, pool.acquire(token.length));
+    TokenRequest request = new TokenRequest(connection, authentication, pool.acquire(token.length));
     request.await(
         authentication
             .authenticate(request, new SaslAuthenticateRequestData().setAuthBytes(token))
@@ -51,7 +55,9 @@ final class TokenRequest extends InFlightRequest<SaslAuthenticateResponseData> {
    * just closed.
    */
   void respond(ResponseBatch batch) {
-    if (response != null && response.errorCode() == Errors.NONE.code()) {
+    if (response != null
+        && response.errorCode() == Errors.NONE.code()
+        && authentication.respondsToRawToken()) {
       batch.addBare(response.authBytes());
     }
   }

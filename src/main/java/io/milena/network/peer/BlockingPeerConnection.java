@@ -46,6 +46,7 @@ public final class BlockingPeerConnection implements Closeable {
   }
 
   private final SocketChannel channel;
+  private final String host;
   private final PeerConnection connection;
 
   /** Guards the connection, whose buffers must not be released during an operation. */
@@ -58,6 +59,7 @@ public final class BlockingPeerConnection implements Closeable {
       PrivateClient client, SocketChannel channel, InetSocketAddress node, int responseBytesMax)
       throws IOException {
     this.channel = channel;
+    this.host = node.getHostString();
     this.connection = client.newConnection(channel, node, POOL, this::tlsBuffers, responseBytesMax);
   }
 
@@ -91,7 +93,7 @@ public final class BlockingPeerConnection implements Closeable {
           }
           flush();
           if (sasl != null) {
-            sasl.authenticate((api, version, request) -> exchange(api, version, "", request));
+            sasl.authenticate(host, (api, version, request) -> exchange(api, version, "", request));
           }
           return this;
         });

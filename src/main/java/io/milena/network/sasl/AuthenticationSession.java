@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -28,8 +29,8 @@ public final class AuthenticationSession implements SaslAuthentication {
    */
   private static final int MESSAGE_BYTES_MAX = 4 * 1024;
 
-  /** The maximum size of an OAUTHBEARER message, whose token may list many groups. */
-  private static final int OAUTH_BYTES_MAX = 64 * 1024;
+  /** The maximum size of an OAUTHBEARER or GSSAPI message, whose token may list many groups. */
+  private static final int TOKEN_BYTES_MAX = 64 * 1024;
 
   private final ListenerAuthenticator authenticator;
   private final Supplier<ClientEndpoint> client;
@@ -50,6 +51,17 @@ public final class AuthenticationSession implements SaslAuthentication {
   /** Returns whether the next frame is a raw SASL token rather than a request. */
   public boolean expectsRawToken() {
     return authentication.phase() == AuthenticationState.Phase.BARE_TOKENS;
+  }
+
+  /**
+   * Returns whether the client expects a response to its last raw token. GSSAPI ends without one.
+   */
+  public boolean respondsToRawToken() {
+    return !(isDone() && isKerberos());
+  }
+
+  private boolean isKerberos() {
+    return authentication.mechanism().equals(SaslConfigs.GSSAPI_MECHANISM);
   }
 
   /** Returns whether the client is authenticated and is not re-authenticating. */
@@ -109,7 +121,8 @@ public final class AuthenticationSession implements SaslAuthentication {
     byte[] message = request.authBytes();
     int bytesMax =
         authentication.mechanism().equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)
-            ? OAUTH_BYTES_MAX
+                || isKerberos()
+            ? TOKEN_BYTES_MAX
             : MESSAGE_BYTES_MAX;
     if (message.length > bytesMax) {
       connection.closeConnection(

@@ -1,6 +1,7 @@
 package io.milena.network.sasl;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
 import javax.security.auth.callback.Callback;
@@ -10,6 +11,7 @@ import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.sasl.Sasl;
 import javax.security.sasl.SaslClient;
+import javax.security.sasl.SaslException;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
@@ -45,7 +47,10 @@ public final class PeerAuthenticator {
   private final @Nullable String password;
   private final String setting;
   private final @Nullable OAuthLogin oauth;
+  private final @Nullable Kerberos kerberos;
   private final boolean isToken;
+
+  private record Kerberos(KerberosLogin login, String serviceName) {}
 
   /**
    * Creates an authenticator that uses a password.
@@ -67,6 +72,7 @@ public final class PeerAuthenticator {
     this.password = password;
     this.setting = setting;
     this.oauth = null;
+    this.kerberos = null;
     this.isToken = isToken;
   }
 
@@ -77,16 +83,57 @@ public final class PeerAuthenticator {
     this.password = "";
     this.setting = SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS;
     this.oauth = oauth;
+    this.kerberos = null;
+    this.isToken = false;
+  }
+
+  /**
+   * Creates an authenticator that uses GSSAPI.
+   *
+   * @throws ConfigException if the service name is not configured
+   */
+  PeerAuthenticator(KerberosLogin login, Map<String, String> settings) {
+    this.mechanism = SaslConfigs.GSSAPI_MECHANISM;
+    this.user = "the Kerberos principal";
+    this.password = "";
+    this.setting = "the JAAS configuration";
+    this.oauth = null;
+    this.kerberos = new Kerberos(login, login.serviceName(settings));
     this.isToken = false;
   }
 
   /**
    * Authenticates one connection. Blocks.
    *
+   * @param host the name or address of the other node
    * @throws IOException with the reason, if authentication fails
    */
-  public void authenticate(Requests connection) throws IOException {
-    SaslClient client = client();
+  public void authenticate(String host, Requests connection) throws IOException {
+    if (kerberos == null) {
+      exchange(client(), connection);
+      return;
+    }
+    String service = kerberos.serviceName();
+    // As in Kafka's clients, the principal of an IP address is found by a reverse lookup.
+    String hostName = InetAddress.getByName(host).getHostName();
+    var _ =
+        KerberosLogin.callAs(
+            kerberos.login().subject(),
+            () -> {
+              SaslClient client =
+                  Sasl.createSaslClient(
+                      new String[] {mechanism},
+                      null,
+                      service,
+                      hostName,
+                      Map.of(Sasl.SERVER_AUTH, "true"),
+                      null);
+              exchange(client, connection);
+              return client;
+            });
+  }
+
+  private void exchange(SaslClient client, Requests connection) throws IOException {
     SaslHandshakeResponseData handshake =
         (SaslHandshakeResponseData)
             connection.call(
@@ -104,8 +151,7 @@ public final class PeerAuthenticator {
       while (token != null) {
         byte[] challenge = send(connection, token);
         // SCRAM's final message proves that the other node also has the credential.
-        byte[] next = client.isComplete() ? null : client.evaluateChallenge(challenge);
-        token = client.isComplete() ? null : next;
+        token = client.isComplete() ? null : client.evaluateChallenge(challenge);
       }
     } catch (RuntimeException unreadable) {
       throw new IOException("the node sent a malformed response during authentication", unreadable);
@@ -121,7 +167,7 @@ public final class PeerAuthenticator {
                 VERSION,
                 new SaslAuthenticateRequestData().setAuthBytes(token));
     if (response.errorCode() != Errors.NONE.code()) {
-      throw new IOException(
+      throw new SaslException(
           "authentication failed for %s from %s: %s"
               .formatted(
                   SaslExchange.sanitize(String.valueOf(user)), setting, response.errorMessage()));

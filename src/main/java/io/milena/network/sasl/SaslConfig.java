@@ -51,6 +51,7 @@ public final class SaslConfig {
   private static final String SERVER_HANDLER =
       BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG;
   private static final String PLAIN = PlainSaslServer.PLAIN_MECHANISM;
+  private static final String GSSAPI = SaslConfigs.GSSAPI_MECHANISM;
   private static final String OAUTHBEARER = OAuthBearerLoginModule.OAUTHBEARER_MECHANISM;
 
   /** Kafka's OAuth handlers, which {@link #bearers} replaces. */
@@ -59,7 +60,7 @@ public final class SaslConfig {
           OAuthBearerValidatorCallbackHandler.class.getName(),
           OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
 
-  /** Kafka's default is GSSAPI, which Milena does not support. */
+  /** Kafka's default, GSSAPI, applies only if {@code sasl.kerberos.service.name} is set. */
   private static final String MECHANISMS_DEFAULT = "SCRAM-SHA-256,SCRAM-SHA-512";
 
   /** The default JAAS entry for OAUTHBEARER. Kafka's classes require one, even without options. */
@@ -167,10 +168,15 @@ public final class SaslConfig {
     String mechanism =
         config.settings.getOrDefault(
             BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG,
-            config.mechanisms().stream()
-                .filter(SaslConfig::isByPassword)
-                .findFirst()
-                .orElse(OAUTHBEARER));
+            config.mechanisms().contains(GSSAPI)
+                ? GSSAPI
+                : config.mechanisms().stream()
+                    .filter(SaslConfig::isByPassword)
+                    .findFirst()
+                    .orElse(OAUTHBEARER));
+    if (mechanism.equals(GSSAPI)) {
+      return new PeerAuthenticator(config.kerberosLogin(), config.of(GSSAPI));
+    }
     if (mechanism.equals(OAUTHBEARER)) {
       Map<String, String> own = config.of(mechanism);
       Optional.ofNullable(own.get(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL))
@@ -180,7 +186,7 @@ public final class SaslConfig {
     }
     if (!isByPassword(mechanism)) {
       throw new ConfigException(
-          "%s is %s, but nodes can authenticate to each other only with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
+          "%s is %s, but nodes can authenticate to each other only with PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI"
               .formatted(
                   BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG, mechanism));
     }
@@ -189,22 +195,25 @@ public final class SaslConfig {
 
   /**
    * Returns a client's authenticator, from {@code sasl.mechanism} and {@code sasl.jaas.config}. If
-   * the mechanism is not password-based, connecting fails.
+   * the mechanism is neither password-based nor GSSAPI, connecting fails.
    *
    * @throws ConfigException if {@code sasl.jaas.config} cannot be parsed
    */
   public static PeerAuthenticator ofClient(Map<String, String> settings) {
-    String mechanism = settings.getOrDefault(SaslConfigs.SASL_MECHANISM, "");
+    String mechanism = settings.getOrDefault(SaslConfigs.SASL_MECHANISM, GSSAPI);
     String jaas = settings.get(SaslConfigs.SASL_JAAS_CONFIG);
-    if (jaas == null || !isByPassword(mechanism)) {
+    boolean isKerberos = mechanism.equals(GSSAPI) && (jaas != null || hasJaasFile());
+    if (!isKerberos && (jaas == null || !isByPassword(mechanism))) {
       return new PeerAuthenticator(mechanism, null, null, false, SaslConfigs.SASL_JAAS_CONFIG);
     }
     try {
-      return peerAuthenticator(
-          mechanism,
-          JaasContext.loadClientContext(Map.of(SaslConfigs.SASL_JAAS_CONFIG, new Password(jaas)))
-              .configurationEntries(),
-          SaslConfigs.SASL_JAAS_CONFIG);
+      JaasContext context =
+          JaasContext.loadClientContext(
+              jaas == null ? Map.of() : Map.of(SaslConfigs.SASL_JAAS_CONFIG, new Password(jaas)));
+      return isKerberos
+          ? new PeerAuthenticator(new KerberosLogin(context), settings)
+          : peerAuthenticator(
+              mechanism, context.configurationEntries(), SaslConfigs.SASL_JAAS_CONFIG);
     } catch (IllegalArgumentException | SecurityException unreadable) {
       throw unreadable(SaslConfigs.SASL_JAAS_CONFIG);
     }
@@ -236,7 +245,10 @@ public final class SaslConfig {
     return Stream.of(
             settings
                 .getOrDefault(
-                    BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, MECHANISMS_DEFAULT)
+                    BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG,
+                    settings.containsKey(SaslConfigs.SASL_KERBEROS_SERVICE_NAME)
+                        ? GSSAPI
+                        : MECHANISMS_DEFAULT)
                 .split(",", -1))
         .map(String::strip)
         .toList();
@@ -264,12 +276,6 @@ public final class SaslConfig {
       throw new ConfigException(
           "%s applies only with the prefix of a listener and a mechanism: rename it to %s"
               .formatted(SERVER_HANDLER, settingName(mechanisms().getFirst(), SERVER_HANDLER)));
-    }
-    if (!settings.containsKey(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG)
-        && settings.containsKey(SaslConfigs.SASL_KERBEROS_SERVICE_NAME)) {
-      throw new ConfigException(
-          "Kerberos (GSSAPI) is configured but not supported: set %s to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
-              .formatted(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG));
     }
   }
 
@@ -337,19 +343,36 @@ public final class SaslConfig {
     return new PlainUsers(passwords(jaas), scram);
   }
 
+  private Users pluginUsers(String mechanism, String className) {
+    Map<String, Object> configs = plugins.securityConfigs(of(mechanism));
+    List<AppConfigurationEntry> jaas =
+        mechanism.equals(OAUTHBEARER) ? jaasOfBearers() : jaas(mechanism);
+    return new PluginUsers(
+        plugins.create(
+            settingName(mechanism, SERVER_HANDLER),
+            className,
+            AuthenticateCallbackHandler.class,
+            handler -> handler.configure(configs, mechanism, jaas)),
+        plugins);
+  }
+
+  private KerberosLogin kerberosLogin() {
+    return new KerberosLogin(
+        jaasContext(GSSAPI)
+            .orElseThrow(() ->
+                new ConfigException(
+                    "GSSAPI requires a keytab: set %s, or name a JAAS file with a KafkaServer section in -D%s"
+                        .formatted(jaasName(GSSAPI), JaasUtils.JAVA_LOGIN_CONFIG_PARAM))));
+  }
+
   private Users users(String mechanism) {
     Optional<String> custom = handlerClass(mechanism);
+    if (mechanism.equals(GSSAPI)) {
+      return new KerberosUsers(
+          kerberosLogin(), of(GSSAPI), custom.map(name -> pluginUsers(GSSAPI, name)).orElse(null));
+    }
     if (custom.isPresent() && (isByPassword(mechanism) || mechanism.equals(OAUTHBEARER))) {
-      Map<String, Object> configs = plugins.securityConfigs(of(mechanism));
-      List<AppConfigurationEntry> jaas =
-          mechanism.equals(OAUTHBEARER) ? jaasOfBearers() : jaas(mechanism);
-      return new PluginUsers(
-          plugins.create(
-              settingName(mechanism, SERVER_HANDLER),
-              custom.get(),
-              AuthenticateCallbackHandler.class,
-              handler -> handler.configure(configs, mechanism, jaas)),
-          plugins);
+      return pluginUsers(mechanism, custom.get());
     }
     if (mechanism.equals(PLAIN)) {
       return plainUsers();
@@ -361,7 +384,7 @@ public final class SaslConfig {
       return bearers(plugins.securityConfigs(of(mechanism)));
     }
     throw new ConfigException(
-        "%s contains the unsupported mechanism %s: use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER (Kerberos is not supported)"
+        "%s contains the unsupported mechanism %s: use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or GSSAPI"
             .formatted(BrokerSecurityConfigs.SASL_ENABLED_MECHANISMS_CONFIG, mechanism));
   }
 
@@ -387,15 +410,23 @@ public final class SaslConfig {
    * are optional.
    */
   private List<AppConfigurationEntry> jaas(String mechanism) {
+    return jaasContext(mechanism).map(JaasContext::configurationEntries).orElse(List.of());
+  }
+
+  private static boolean hasJaasFile() {
+    return System.getProperty(JaasUtils.JAVA_LOGIN_CONFIG_PARAM) != null;
+  }
+
+  private Optional<JaasContext> jaasContext(String mechanism) {
     String name = ListenerName.saslMechanismPrefix(mechanism) + SaslConfigs.SASL_JAAS_CONFIG;
     String text = settings.get(name);
-    if (text == null && System.getProperty(JaasUtils.JAVA_LOGIN_CONFIG_PARAM) == null) {
-      return List.of();
+    if (text == null && !hasJaasFile()) {
+      return Optional.empty();
     }
     try {
-      return JaasContext.loadServerContext(
-              listener, mechanism, text == null ? Map.of() : Map.of(name, new Password(text)))
-          .configurationEntries();
+      return Optional.of(
+          JaasContext.loadServerContext(
+              listener, mechanism, text == null ? Map.of() : Map.of(name, new Password(text))));
     } catch (IllegalArgumentException | SecurityException unreadable) {
       throw unreadable(jaasName(mechanism));
     }

@@ -3,25 +3,21 @@ package io.milena.network.sasl;
 import static org.apache.kafka.common.security.authenticator.SaslInternalConfigs.CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY;
 
 import java.io.IOException;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
-import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
-import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
-import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslServer;
-import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
-import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +39,11 @@ final class SaslExchange implements AuthenticateCallbackHandler {
   private static final int SHOWN_CHARACTERS_MAX = 100;
 
   private final Users users;
-  private final SaslServer server;
+  private final String mechanism;
   private final Function<SaslServer, KafkaPrincipal> principals;
+
+  /** It is created with the first token, because the constructor runs on an event loop. */
+  private @Nullable SaslServer server;
 
   /** The user name that the client claims. */
   private @Nullable String user;
@@ -54,18 +53,13 @@ final class SaslExchange implements AuthenticateCallbackHandler {
   /**
    * Creates an exchange.
    *
-   * @param mechanism PLAIN, OAUTHBEARER or a SCRAM mechanism
+   * @param mechanism PLAIN, OAUTHBEARER, GSSAPI or a SCRAM mechanism
    * @param principals builds the principal once the server has authenticated the client
    */
   SaslExchange(String mechanism, Users users, Function<SaslServer, KafkaPrincipal> principals) {
     this.principals = principals;
     this.users = users;
-    this.server =
-        switch (mechanism) {
-          case PlainSaslServer.PLAIN_MECHANISM -> new PlainSaslServer(this);
-          case OAuthBearerLoginModule.OAUTHBEARER_MECHANISM -> new OAuthBearerSaslServer(this);
-          default -> scram(ScramMechanism.forMechanismName(mechanism));
-        };
+    this.mechanism = mechanism;
   }
 
   /** Creates an exchange whose principal is the authenticated user name. */
@@ -73,33 +67,28 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     this(
         mechanism,
         users,
-        server -> new KafkaPrincipal(KafkaPrincipal.USER_TYPE, server.getAuthorizationID()));
-  }
-
-  private SaslServer scram(ScramMechanism mechanism) {
-    try {
-      return new ScramSaslServer(mechanism, Map.of(), this);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+        server -> new KafkaPrincipal(KafkaPrincipal.USER_TYPE, users.userName(server)));
   }
 
   /** Evaluates a client's token. This may take milliseconds. */
   Outcome evaluate(byte[] token) {
     try {
+      if (server == null) {
+        server = users.createServer(mechanism, this);
+      }
       byte[] response = server.evaluateResponse(token);
       byte[] next = response == null ? new byte[0] : response;
-      return server.isComplete() ? accepted(next) : new Outcome.Challenge(next);
+      return server.isComplete() ? accepted(server, next) : new Outcome.Challenge(next);
     } catch (SaslAuthenticationException e) {
       return new Outcome.Rejected(e.getMessage(), reason(e));
-    } catch (SaslException | RuntimeException | StackOverflowError e) {
+    } catch (IOException | RuntimeException | StackOverflowError e) {
       // Only a SaslAuthenticationException has a message for the client. Malformed tokens cause the
       // unchecked exceptions.
       return new Outcome.Rejected(null, reason(e));
     }
   }
 
-  private Outcome.Accepted accepted(byte[] response) {
+  private Outcome.Accepted accepted(SaslServer server, byte[] response) {
     boolean byToken =
         server instanceof ScramSaslServer
             && Boolean.parseBoolean(
@@ -108,7 +97,9 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     try {
       principal = principals.apply(server);
     } catch (KafkaException rejected) {
-      reason = "principal.builder.class rejected the client: " + rejected.getMessage();
+      if (!(rejected instanceof SaslAuthenticationException)) {
+        reason = "principal.builder.class rejected the client: " + rejected.getMessage();
+      }
       throw rejected;
     }
     if (byToken) {
@@ -127,11 +118,18 @@ final class SaslExchange implements AuthenticateCallbackHandler {
       cause = message;
     } else if (cause == null && message.startsWith(WRONG_NONCE)) {
       cause = "invalid SCRAM nonce, a known bug in librdkafka before 2.6.1: upgrade the client";
+    } else if (cause == null && mechanism.equals(SaslConfigs.GSSAPI_MECHANISM)) {
+      cause =
+          "the ticket was rejected (%s): check that this node's keytab has the current key of its principal, and that the clocks agree"
+              .formatted(
+                  sanitize(
+                      String.valueOf(
+                          Objects.requireNonNullElse(rejected.getCause(), rejected).getMessage())));
     } else if (cause == null) {
       cause = user == null ? "malformed SASL message for this mechanism" : WRONG_PASSWORD;
     }
     return "%s failed to authenticate with %s: %s"
-        .formatted(user == null ? "the client" : sanitize(user), server.getMechanismName(), cause);
+        .formatted(user == null ? "the client" : sanitize(user), mechanism, cause);
   }
 
   /**

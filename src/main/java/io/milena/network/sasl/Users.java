@@ -1,9 +1,18 @@
 package io.milena.network.sasl;
 
 import java.io.IOException;
+import java.security.NoSuchAlgorithmException;
+import java.util.Map;
 import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslServer;
+import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +20,29 @@ import org.jspecify.annotations.Nullable;
  * are thread-safe.
  */
 interface Users {
+
+  /** Creates the SASL server for one exchange. This may read files. */
+  default SaslServer createServer(String mechanism, CallbackHandler handler) throws IOException {
+    try {
+      return switch (mechanism) {
+        case PlainSaslServer.PLAIN_MECHANISM -> new PlainSaslServer(handler);
+        case OAuthBearerLoginModule.OAUTHBEARER_MECHANISM -> new OAuthBearerSaslServer(handler);
+        default ->
+            new ScramSaslServer(ScramMechanism.forMechanismName(mechanism), Map.of(), handler);
+      };
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  /**
+   * Returns the name of the user that a server has authenticated.
+   *
+   * @throws org.apache.kafka.common.errors.SaslAuthenticationException if the client has none
+   */
+  default String userName(SaslServer server) {
+    return server.getAuthorizationID();
+  }
 
   /**
    * Handles a callback from the mechanism's SASL server.

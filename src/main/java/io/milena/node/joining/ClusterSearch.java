@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import javax.security.sasl.SaslException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,6 +65,9 @@ final class ClusterSearch {
 
   /** The state that this node reports to other nodes that are also searching for a cluster. */
   private volatile BootstrapCandidate self = BootstrapCandidate.begin();
+
+  /** Why authentication has failed since the last progress report, or an empty string. */
+  private String authenticationFailure = "";
 
   private long nextReportNanos = startNanos + FIRST_PROGRESS.toNanos();
 
@@ -250,12 +254,21 @@ final class ClusterSearch {
   }
 
   private <R> R request(HostPort name, Rpc<Empty, R> rpc, int timeoutMs) throws IOException {
-    return rpc.call(client, new InetSocketAddress(name.host(), name.port()), Empty.BODY, timeoutMs);
+    try {
+      return rpc.call(
+          client, new InetSocketAddress(name.host(), name.port()), Empty.BODY, timeoutMs);
+    } catch (IOException failure) {
+      if (failure.getCause() instanceof SaslException rejected) {
+        authenticationFailure = ". Cannot authenticate to %s: %s".formatted(name, rejected);
+      }
+      throw failure;
+    }
   }
 
   private void report(String blocker) {
     if (System.nanoTime() - nextReportNanos > 0) {
-      String waiting = "waiting for a cluster at " + names + ": " + blocker;
+      String waiting = "waiting for a cluster at " + names + ": " + blocker + authenticationFailure;
+      authenticationFailure = "";
       LOG.info("{}", waiting);
       starting.write(StartingFile.Awaits.OTHERS, waiting);
       nextReportNanos = System.nanoTime() + PROGRESS_INTERVAL.toNanos();
