@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the container's {@code configure} script with a directory in place of the image's root. */
-final class ContainerScripts {
+public final class ContainerScripts {
 
   private static final Path CONFIGURE = Path.of("deploy/docker/scripts/configure").toAbsolutePath();
 
@@ -19,7 +19,7 @@ final class ContainerScripts {
    *
    * @return the script's output
    */
-  static String configure(int exitCode, Path root, Map<String, String> environment)
+  public static String configure(int exitCode, Path root, Map<String, String> environment)
       throws Exception {
     ProcessBuilder builder =
         new ProcessBuilder(

@@ -26,6 +26,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -224,6 +225,84 @@ class SecuredContainerTest {
                   login("SCRAM-SHA-512", "broker", "between")))
           .isTrue();
     }
+  }
+
+  @Test
+  @Tag("extended")
+  void bitnamiStyleBrokerJoinsADedicatedControllerWithItsCredentials() throws Exception {
+    String address = "127.0.0.1:" + FreePorts.next();
+    Map<String, String> variables =
+        Map.of(
+            "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP",
+            "CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT",
+            "KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL",
+            "PLAIN",
+            "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL",
+            "SCRAM-SHA-512",
+            "KAFKA_CFG_AUTHORIZER_CLASS_NAME",
+            "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "KAFKA_CFG_SUPER_USERS",
+            "User:controller_user",
+            "KAFKA_CONTROLLER_PASSWORD",
+            "quorum",
+            "KAFKA_CLIENT_PASSWORDS",
+            "secret");
+
+    Node broker = startControllerAndBroker(address, variables);
+
+    assertThat(
+            admits(
+                broker.kafkaAddresses().getFirst().toString(),
+                login("SCRAM-SHA-512", "user", "secret")))
+        .isTrue();
+    assertThat(admits(address, login("PLAIN", "user", "secret"))).isFalse();
+  }
+
+  @Test
+  @Tag("extended")
+  void secureModeWorksWithADedicatedController() throws Exception {
+    Path authority = root.resolve("ca");
+    Commands.run(0, "certs", "init", "--export", authority.toString());
+
+    Node broker =
+        startControllerAndBroker(
+            "127.0.0.1:" + FreePorts.next(),
+            Map.of(
+                "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
+                "CONTROLLER:SASL_SSL,INTERNAL:SASL_SSL",
+                "KAFKA_MILENA_SECURE",
+                "true",
+                "KAFKA_MILENA_CLUSTER_CA___DIRECTORY",
+                authority.toString()));
+
+    assertThat(
+            Commands.run(
+                0,
+                "cluster",
+                "--bootstrap",
+                broker.kafkaAddresses().getFirst().toString(),
+                "--command-config",
+                authority.resolve("client.properties").toString()))
+        .contains("controller-only nodes: 1");
+  }
+
+  /** Starts a controller at an address and then a broker, which is returned. */
+  private Node startControllerAndBroker(String address, Map<String, String> common)
+      throws Exception {
+    for (String role : List.of("controller", "broker")) {
+      Path container = Files.createDirectories(root.resolve(role));
+      Map<String, String> variables = new HashMap<>(common);
+      variables.put("KAFKA_PROCESS_ROLES", role);
+      variables.put("KAFKA_NODE_ID", Integer.toString(nodes.size() + 1));
+      variables.put("KAFKA_CONTROLLER_LISTENER_NAMES", "CONTROLLER");
+      variables.put("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@" + address);
+      variables.put(
+          "KAFKA_LISTENERS",
+          nodes.isEmpty() ? "CONTROLLER://" + address : "INTERNAL://127.0.0.1:0");
+      ContainerScripts.configure(0, container, variables);
+      nodes.addFirst(Node.start(config(container))); // The broker must stop first.
+    }
+    return nodes.getFirst();
   }
 
   private static NodeConfig config(Path container) {

@@ -327,7 +327,7 @@ public final class Policies {
   /** Returns a running node that has a policy. */
   private Optional<Integer> nodeWith(String setting) {
     MetadataImage image = metadata.image();
-    return image.nodes().values().stream()
+    return image.members().values().stream()
         .filter(
             each -> !each.fenced() && RegisteredSettings.of(image, each.id()).containsKey(setting))
         .map(NodeImage::id)

@@ -106,6 +106,13 @@ public final class DataDirectory {
     return readStatusFile("milena.ready", node);
   }
 
+  /**
+   * Returns whether the entries of a {@code milena.ready} file are those of a controller-only node.
+   */
+  public static boolean isControllerOnly(Map<String, String> readyEntries) {
+    return "controller".equals(readyEntries.get("role"));
+  }
+
   /** Returns whether the node cannot finish its startup until other nodes are running. */
   public boolean isWaitingForPeers(ProcessHandle node) {
     return "others".equals(readStatusFile("milena.starting", node).get("awaits"));

@@ -61,6 +61,11 @@ public final class StatusCommand implements Callable<Integer> {
   /** Whether a local node has reported an error in its {@code milena.ready} file. */
   private boolean hasNodeError;
 
+  /**
+   * Whether the local node is controller-only, so that it cannot describe the cluster to a client.
+   */
+  private boolean isControllerOnly;
+
   @Override
   public Integer call() {
     ObjectNode report = Output.object();
@@ -85,6 +90,10 @@ public final class StatusCommand implements Callable<Integer> {
         print(report, lines);
         return isRunning ? ExitCode.UNREACHABLE : ExitCode.NOT_FOUND;
       }
+    }
+    if (isControllerOnly) {
+      print(report, lines);
+      return hasNodeError ? ExitCode.FAILURE : ExitCode.OK;
     }
     int exitCode = describeCluster(report, lines);
     return exitCode == ExitCode.OK && hasNodeError ? ExitCode.FAILURE : exitCode;
@@ -177,6 +186,7 @@ public final class StatusCommand implements Callable<Integer> {
     String kafka = readiness.get("kafka");
     if (kafka != null && !isBootstrapGiven()) {
       connection.bootstrap(reachable(kafka));
+      isControllerOnly = DataDirectory.isControllerOnly(readiness);
     }
     return true;
   }

@@ -43,7 +43,7 @@ public record ClusterInfo(
     return new ClusterInfo(
         image.clusterId().orElseThrow(),
         image.appliedIndex(),
-        image.nodes().values().stream()
+        image.members().values().stream()
             .sorted(Comparator.comparingInt(NodeImage::id))
             .map(node ->
                 new Registration(

@@ -106,11 +106,11 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
    * @param protocol the protocol of Akka's addresses
    */
   static List<Address> seeds(MetadataImage image, int nodeId, String protocol, String system) {
-    NodeImage self = image.nodes().get(nodeId);
+    NodeImage self = image.members().get(nodeId);
     if (self == null || self.fenced()) {
       return List.of();
     }
-    return image.nodes().values().stream()
+    return image.members().values().stream()
         .filter(node -> !node.fenced())
         .sorted(Comparator.comparingLong(NodeImage::nodeEpoch))
         .map(node ->

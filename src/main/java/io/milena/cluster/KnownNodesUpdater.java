@@ -44,8 +44,8 @@ public final class KnownNodesUpdater implements MetadataListener {
 
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
-    boolean hasOthers = image.nodes().size() > 1 || !image.nodes().containsKey(self);
-    if (delta.nodes().isEmpty() || image.nodes().isEmpty() || !hasOthers) {
+    boolean hasOthers = image.members().size() > 1 || !image.members().containsKey(self);
+    if (delta.nodes().isEmpty() || image.members().isEmpty() || !hasOthers) {
       return;
     }
     newest = image;

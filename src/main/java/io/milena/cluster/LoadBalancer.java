@@ -187,7 +187,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
     }
     hasReportedLoad = !isIdle;
     LoadReport report = new LoadReport(nodeId, self.nodeEpoch(), own, withLongLocks);
-    for (NodeImage node : image.nodes().values()) {
+    for (NodeImage node : image.members().values()) {
       if (node.id() != nodeId && !node.fenced()) {
         resolver
             .<Command>resolveActorRef(

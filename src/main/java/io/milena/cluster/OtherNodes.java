@@ -48,7 +48,7 @@ public final class OtherNodes implements MetadataListener {
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
     for (int nodeId : delta.nodes()) {
-      NodeImage node = image.nodes().get(nodeId);
+      NodeImage node = image.members().get(nodeId);
       if (node != null && node.fenced()) {
         // A node that is unfenced later was only refusing connections.
         departed.remove(nodeId, node.nodeEpoch());
@@ -72,7 +72,7 @@ public final class OtherNodes implements MetadataListener {
   }
 
   private void check(MetadataImage image) {
-    if (isWatching && image.nodes().values().stream().noneMatch(this::stays)) {
+    if (isWatching && image.members().values().stream().noneMatch(this::stays)) {
       noneStays.complete(null);
     }
   }

@@ -114,7 +114,7 @@ public final class RemotePeers implements Peers {
             new ConcurrentHashMap<>());
     // Akka sends nothing to the address of a removed member until it receives a message from a new
     // system there. A learner requests no votes, so the leader would otherwise never reach it.
-    Stream.concat(known.keySet().stream(), image.get().nodes().keySet().stream())
+    Stream.concat(known.keySet().stream(), image.get().members().keySet().stream())
         .filter(node -> node != self)
         .distinct()
         .forEach(node -> send(node, new MetadataQuorum.GetLeaderStatus(system.ignoreRef(), 0)));
@@ -174,7 +174,7 @@ public final class RemotePeers implements Peers {
     long newest =
         Stream.concat(
                 known.values().stream().map(ClusterInfo.Member::nodeEpoch),
-                image.get().nodes().values().stream().map(NodeImage::nodeEpoch))
+                image.get().members().values().stream().map(NodeImage::nodeEpoch))
             .max(Comparator.naturalOrder())
             .orElse(0L);
     known.put(nodeId, new ClusterInfo.Member(nodeId, newest, address));
@@ -182,7 +182,7 @@ public final class RemotePeers implements Peers {
 
   /** Returns the last known address of a node, or null. */
   @Nullable ClusterAddress address(int nodeId) {
-    NodeImage registered = image.get().nodes().get(nodeId);
+    NodeImage registered = image.get().members().get(nodeId);
     ClusterInfo.Member before = known.get(nodeId);
     // An image that is being recovered may be older than the file.
     if (registered != null && (before == null || before.nodeEpoch() < registered.nodeEpoch())) {

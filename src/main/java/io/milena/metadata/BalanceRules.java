@@ -51,7 +51,11 @@ final class BalanceRules {
     if (!image.nodes().containsKey(node)) {
       return draft.decided(
           new MetadataReply.Done(
-              Errors.BROKER_ID_NOT_REGISTERED, "Node " + node + " is not registered"));
+              Errors.BROKER_ID_NOT_REGISTERED,
+              image.members().containsKey(node)
+                  ? "Node %d is controller-only and has no replicas to move: you can stop it directly"
+                      .formatted(node)
+                  : "Node " + node + " is not registered"));
     }
     if (image.balance().mode(node) == command.mode()) {
       return draft.decided(DONE);

@@ -1,6 +1,12 @@
 package io.milena.metadata;
 
+import io.milena.metadata.config.RegisteredSettings;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.placement.LoadBalance;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
@@ -26,5 +32,27 @@ public record DecisionContext(
 
   public DecisionContext {
     nodeConfig = Map.copyOf(nodeConfig);
+  }
+
+  /** Applies {@link #withDefaultsOf} to the settings of the broker that has registered last. */
+  DecisionContext withBrokerDefaults(MetadataImage image) {
+    return image.nodes().values().stream()
+        .max(Comparator.comparingLong(NodeImage::nodeEpoch))
+        .map(broker -> withDefaultsOf(RegisteredSettings.of(image, broker.id())))
+        .orElse(this);
+  }
+
+  /**
+   * Completes the configuration of a controller-only node with a broker's. Settings such as {@code
+   * min.insync.replicas} are commonly given only to the brokers, and must not be ignored then.
+   */
+  DecisionContext withDefaultsOf(Map<String, String> brokerSettings) {
+    if (NodeRole.of(nodeConfig) != NodeRole.CONTROLLER) {
+      return this;
+    }
+    Map<String, String> merged = new HashMap<>(brokerSettings);
+    merged.keySet().removeIf(name -> !RegisteredSettings.affectsDecisions(name));
+    merged.putAll(nodeConfig);
+    return new DecisionContext(merged, topicIds, loadBySet);
   }
 }

@@ -82,7 +82,7 @@ final class FeatureRules {
               + ". This feature cannot be downgraded, because data written at this level is"
               + " unreadable at a lower one.");
     }
-    for (NodeImage node : new TreeMap<>(image.nodes()).values()) {
+    for (NodeImage node : new TreeMap<>(image.members()).values()) {
       if (!ClusterFeatures.supports(node.features(), feature.name(), update.level())) {
         throw new Rejection(
             Errors.INVALID_UPDATE_VERSION,

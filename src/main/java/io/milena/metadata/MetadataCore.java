@@ -21,7 +21,8 @@ public final class MetadataCore {
    */
   public static Decision<? extends MetadataReply> decide(
       MetadataImage image, MetadataCommand<?> command, DecisionContext context) {
-    return ReplicaSetReconciler.of(decideCommand(image, command, context), context);
+    DecisionContext effective = context.withBrokerDefaults(image);
+    return ReplicaSetReconciler.of(decideCommand(image, command, effective), effective);
   }
 
   private static Decision<? extends MetadataReply> decideCommand(

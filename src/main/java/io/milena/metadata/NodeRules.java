@@ -9,6 +9,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.util.Collections;
@@ -38,11 +39,15 @@ final class NodeRules {
     try {
       checkRegistration(command);
       checkIdentity(image, command);
-      checkFeatures(image, command);
+      checkRole(image, command);
+      // The first registration raises the levels, which a controller-only node depends on.
+      if (image.clusterId().isPresent() || role(command) != NodeRole.CONTROLLER) {
+        checkFeatures(image, command);
+      }
     } catch (Rejection e) {
       return draft.decided(new MetadataReply.NodeRegistered(e.error(), e.reason(), -1));
     }
-    NodeImage known = image.nodes().get(command.nodeId());
+    NodeImage known = image.members().get(command.nodeId());
     if (known != null && isRepeated(known, command)) {
       return draft.decided(new MetadataReply.NodeRegistered(Errors.NONE, "", known.nodeEpoch()));
     }
@@ -54,17 +59,19 @@ final class NodeRules {
         }
       }
     }
-    DefaultMinIsr.initialize(draft, context);
-    DefaultReplicationFactor.initialize(draft, context);
+    boolean isBroker = role(command) != NodeRole.CONTROLLER;
+    if (isBroker) {
+      DecisionContext defaults = context.withDefaultsOf(settings(command));
+      DefaultMinIsr.initialize(draft, defaults);
+      DefaultReplicationFactor.initialize(draft, defaults);
+    }
     if (known != null && !known.fenced()) {
       fence(draft, known, context);
     }
     RecoveryRules.onRegistration(draft, command, known);
     // The rules above need the settings with which the previous incarnation wrote its records.
-    RegisteredSettings.replace(
-            image, command.nodeId(), Objects.requireNonNullElse(command.settings(), Map.of()))
-        .ifPresent(draft::add);
-    if (known == null) {
+    RegisteredSettings.replace(image, command.nodeId(), settings(command)).ifPresent(draft::add);
+    if (known == null && isBroker) {
       BalanceRules.onNewNode(draft, command.nodeId(), context.nodeConfig());
     }
     long nodeEpoch = image.next().nodeEpoch();
@@ -85,7 +92,8 @@ final class NodeRules {
                 // Decisions must not depend on a field that the current format does not persist.
                 ClusterFeatures.formats(draft.image()) < MetadataRecordCodec.WITH_HEAPS
                     ? 0
-                    : command.heapBytes())));
+                    : command.heapBytes(),
+                hasRoles(draft.image()) ? role(command) : NodeRole.COMBINED)));
     return draft.decided(new MetadataReply.NodeRegistered(Errors.NONE, "", nodeEpoch));
   }
 
@@ -106,6 +114,39 @@ final class NodeRules {
       MetadataCommand.RegisterNode command) {
     // An older release does not send its features.
     return Objects.requireNonNullElse(command.features(), Map.of());
+  }
+
+  private static Map<String, String> settings(MetadataCommand.RegisterNode command) {
+    return Objects.requireNonNullElse(command.settings(), Map.of());
+  }
+
+  private static NodeRole role(MetadataCommand.RegisterNode command) {
+    return NodeRole.of(settings(command));
+  }
+
+  private static boolean hasRoles(MetadataImage image) {
+    return ClusterFeatures.formats(image) >= MetadataRecordCodec.RELEASE_0_3;
+  }
+
+  /** Ensures that no partition ever has a replica on a controller-only node. */
+  private static void checkRole(MetadataImage image, MetadataCommand.RegisterNode command) {
+    int id = command.nodeId();
+    boolean isController = role(command) == NodeRole.CONTROLLER;
+    if (isController && image.clusterId().isPresent() && !hasRoles(image)) {
+      throw new Rejection(
+          Errors.UNSUPPORTED_VERSION,
+          "process.roles=controller requires a newer format version. Upgrade every node, then run 'bin/milena features --upgrade %s'"
+              .formatted(ClusterFeatures.FORMATS));
+    }
+    NodeImage known = image.members().get(id);
+    if (known != null
+        ? known.isControllerOnly() != isController
+        : isController && image.hasReplicasOn(id)) {
+      throw new Rejection(
+          Errors.INVALID_REGISTRATION,
+          "Node id %d belongs to a %s: restore process.roles, or start this node with another node.id and an empty data directory"
+              .formatted(id, isController ? "broker" : "controller-only node"));
+    }
   }
 
   /** Rejects a node that does not support the cluster's current feature levels. */
@@ -182,7 +223,7 @@ final class NodeRules {
           "Node %d has been decommissioned. To add it to the cluster again, start it with empty data and log directories"
               .formatted(command.nodeId()));
     }
-    NodeImage known = image.nodes().get(command.nodeId());
+    NodeImage known = image.members().get(command.nodeId());
     if (known != null
         && !known.logDirs().equals(command.logDirs())
         && Collections.disjoint(known.logDirs(), command.logDirs())) {
@@ -296,7 +337,7 @@ final class NodeRules {
   static Decision<MetadataReply.Done> unregister(
       MetadataImage image, MetadataCommand.UnregisterNode command) {
     Draft draft = new Draft(image);
-    NodeImage node = image.nodes().get(command.nodeId());
+    NodeImage node = image.members().get(command.nodeId());
     if (node == null) {
       return draft.decided(
           new MetadataReply.Done(
@@ -328,7 +369,7 @@ final class NodeRules {
   /** Checks that the node in a voter change is registered with the given directory ID. */
   static Decision<MetadataReply.Done> checkVoter(
       MetadataImage image, MetadataCommand.ChangeVoter command) {
-    NodeImage node = image.nodes().get(command.nodeId());
+    NodeImage node = image.members().get(command.nodeId());
     MetadataReply.Done reply;
     if (node == null) {
       reply =
@@ -378,7 +419,7 @@ final class NodeRules {
    * @throws Rejection if the node is not registered or has a different epoch
    */
   static NodeImage registered(MetadataImage image, int nodeId, long nodeEpoch) {
-    @Nullable NodeImage node = image.nodes().get(nodeId);
+    @Nullable NodeImage node = image.members().get(nodeId);
     if (node == null) {
       throw new Rejection(Errors.BROKER_ID_NOT_REGISTERED, "Node " + nodeId + " is not registered");
     }

@@ -28,7 +28,8 @@ public record Banner(
     Optional<String> httpUrl,
     Path data,
     boolean isEncrypted,
-    boolean isSecured) {
+    boolean isSecured,
+    boolean isControllerOnly) {
 
   private static final String DEFAULT_BOOTSTRAP = "127.0.0.1:" + ListenerSettings.DEFAULT_PORT;
 
@@ -41,7 +42,8 @@ public record Banner(
         node.httpUrl(),
         node.dataDirectory().toAbsolutePath(),
         node.isEncrypted(),
-        node.isSecured());
+        node.isSecured(),
+        node.isControllerOnly());
   }
 
   /** Returns the banner of a node process, or empty unless the node is ready. */
@@ -60,7 +62,8 @@ public record Banner(
         Optional.ofNullable(entries.get(BANNER_PREFIX + "http")),
         data,
         Boolean.parseBoolean(entries.get(BANNER_PREFIX + "encrypted")),
-        Boolean.parseBoolean(entries.get(BANNER_PREFIX + "secured")));
+        Boolean.parseBoolean(entries.get(BANNER_PREFIX + "secured")),
+        DataDirectory.isControllerOnly(entries));
   }
 
   /** Returns the lines that the banner adds to {@code milena.ready}. */
@@ -71,6 +74,9 @@ public record Banner(
     httpUrl.ifPresent(url -> text.append(BANNER_PREFIX + "http=").append(url).append('\n'));
     text.append(BANNER_PREFIX + "encrypted=").append(isEncrypted).append('\n');
     text.append(BANNER_PREFIX + "secured=").append(isSecured).append('\n');
+    if (isControllerOnly) {
+      text.append("role=controller\n");
+    }
     return text.toString();
   }
 
@@ -87,6 +93,10 @@ public record Banner(
     text.append("  data   ").append(data).append('\n');
     if (!log.isEmpty()) {
       text.append("  log    ").append(log).append('\n');
+    }
+    if (isControllerOnly) {
+      return text.append("This node is only a controller. Clients connect to the brokers.\n")
+          .toString();
     }
     text.append(clientSettings());
     text.append(log.isEmpty() ? "Try, in another terminal:\n" : "Try next:\n").append(examples());

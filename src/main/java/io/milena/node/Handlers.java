@@ -18,6 +18,7 @@ import io.milena.broker.nodes.AlterReplicaLogDirsHandler;
 import io.milena.broker.nodes.ApiVersionsHandler;
 import io.milena.broker.nodes.ChangeVoterHandlers;
 import io.milena.broker.nodes.ClusterLoadApi;
+import io.milena.broker.nodes.ControllersApi;
 import io.milena.broker.nodes.DescribeClusterHandler;
 import io.milena.broker.nodes.DescribeLogDirsHandler;
 import io.milena.broker.nodes.DescribeQuorumHandler;
@@ -100,6 +101,7 @@ final class Handlers {
     List<PrivateApi> apis = new ArrayList<>(services.replication().apis());
     apis.add(new NodeAddressApi(discovery::respond));
     apis.add(new ClusterLoadApi(services.metadata(), incarnation.clusterLoad()));
+    apis.add(new ControllersApi(services.metadata()));
     apis.add(new ReplicaStallsApi(incarnation.nodeId(), services.replicas()));
     apis.add(services.transactions().report());
     apis.add(new HttpAddressApi(httpAddress));

@@ -149,6 +149,10 @@ public final class Node {
     return KafkaListeners.onThisMachine(parts.listeners());
   }
 
+  boolean isControllerOnly() {
+    return config.isControllerOnly();
+  }
+
   /** Returns whether the node manages its own TLS and authentication ({@code milena.secure}). */
   boolean isSecured() {
     return config.isSecured();

@@ -71,6 +71,7 @@ final class SettingsCheck {
     NetworkExposure.warning(config).ifPresent(LOG::warn);
     Map<String, String> values =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, config.kafka());
+    var _ = config.controllerListenerToJoin();
     var _ = StaticConfig.cordoned(config);
     var _ = NetworkSettings.of(config, values);
     var _ = GroupSettings.of(values);

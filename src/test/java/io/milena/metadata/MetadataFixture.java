@@ -12,6 +12,7 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.ArrayList;
@@ -176,7 +177,7 @@ public final class MetadataFixture {
         List.of(new Uuid(3, id)),
         recordsMayBeLost,
         "fsync".equals(staticConfig.get("log.durability")),
-        ClusterFeatures.ofThisRelease(),
+        ClusterFeatures.ofThisRelease(NodeRole.of(staticConfig)),
         0,
         RegisteredSettings.select(staticConfig),
         null);
@@ -229,6 +230,16 @@ public final class MetadataFixture {
     submit(new MetadataCommand.UnfenceNode(id, nodeEpoch));
   }
 
+  /** Registers and unfences a node with its own static configuration. */
+  MetadataReply.NodeRegistered startWith(int id, Map<String, String> staticConfig) {
+    MetadataReply.NodeRegistered reply =
+        submit(
+            registration(
+                id, new Uuid(1, nextIncarnation++), Optional.empty(), false, staticConfig));
+    submit(new MetadataCommand.UnfenceNode(id, reply.nodeEpoch()));
+    return reply;
+  }
+
   /** Starts a node that is ready to serve and reports the given maximum heap size. */
   void startWithHeap(int id, long heapBytes) {
     MetadataCommand.RegisterNode command =
@@ -255,11 +266,11 @@ public final class MetadataFixture {
   }
 
   public MetadataReply.Done fence(int id) {
-    return submit(new MetadataCommand.FenceNode(id, image.nodes().get(id).nodeEpoch()));
+    return submit(new MetadataCommand.FenceNode(id, image.members().get(id).nodeEpoch()));
   }
 
   public MetadataReply.Done unfence(int id) {
-    return submit(new MetadataCommand.UnfenceNode(id, image.nodes().get(id).nodeEpoch()));
+    return submit(new MetadataCommand.UnfenceNode(id, image.members().get(id).nodeEpoch()));
   }
 
   public static NewTopic topic(String name, int partitions, int replicationFactor) {

@@ -22,7 +22,7 @@ public record ChangeTimes(
   public ChangeTimes next(MetadataImage next, long nowMs) {
     return new ChangeTimes(
         next,
-        times(byNode, image.nodes(), next.nodes(), NodeImage::fenced, nowMs),
+        times(byNode, image.members(), next.members(), NodeImage::fenced, nowMs),
         times(
             byReplicaSet,
             image.replicaSets(),

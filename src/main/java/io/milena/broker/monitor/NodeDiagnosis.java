@@ -18,7 +18,7 @@ public final class NodeDiagnosis {
   /** Returns the findings for all registered nodes. */
   public static List<Finding> of(ClusterSnapshot snapshot, ChangeTimes times) {
     List<Finding> found = new ArrayList<>();
-    for (NodeImage node : snapshot.image().nodes().values()) {
+    for (NodeImage node : snapshot.image().members().values()) {
       int id = node.id();
       NodeReport report = snapshot.reports().get(id);
       if (node.fenced()) {
@@ -29,10 +29,12 @@ public final class NodeDiagnosis {
                 "is unavailable",
                 "It is fenced: stopped, still starting, unreachable from the other nodes, or no"
                     + " longer applying metadata.",
-                "Restart it or check its log. If it has been removed permanently, reassign its"
-                    + " partitions to other nodes.",
+                "Restart it or check its log. If it has been removed permanently, "
+                    + (node.isControllerOnly()
+                        ? "unregister it."
+                        : "reassign its partitions to other nodes."),
                 times.byNode().get(id)));
-      } else if (report == null) {
+      } else if (report == null && !node.isControllerOnly()) {
         found.add(
             finding(
                 Severity.WARNING,
@@ -42,7 +44,7 @@ public final class NodeDiagnosis {
                     + " here.",
                 "Check that it is running and reachable, and check its log.",
                 null));
-      } else {
+      } else if (report != null) {
         report.disks().forEach(disk -> of(id, disk).ifPresent(found::add));
       }
     }

@@ -152,7 +152,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
       return response;
     }
     for (int nodeId : raft.membership().members()) {
-      NodeImage node = image.nodes().get(nodeId);
+      NodeImage node = image.members().get(nodeId);
       if (node != null) {
         response.nodes().add(node(node));
       }
@@ -177,7 +177,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
   private static ReplicaState state(
       int nodeId, LeaderStatus response, MetadataImage image, long nowMs) {
     RaftStatus raft = response.status();
-    NodeImage node = image.nodes().get(nodeId);
+    NodeImage node = image.members().get(nodeId);
     ReplicaState state =
         new ReplicaState()
             .setReplicaId(nodeId)

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.QuorumInfo;
@@ -125,7 +126,7 @@ public final class ClusterCommand implements Callable<Integer> {
             "PREFERRED",
             "REPLICAS",
             "IN SYNC");
-    for (Node node : view.nodes()) {
+    for (Node node : view.members()) {
       Roles counts = Roles.of(node.id(), view.partitions());
       nodes.row(
           node.id(),
@@ -146,6 +147,15 @@ public final class ClusterCommand implements Callable<Integer> {
           counts.inSync());
     }
     nodes.lines().forEach(output::line);
+    if (!view.controllers().isEmpty()) {
+      output.line(
+          "controller-only nodes: "
+              + view.controllers().stream()
+                  .map(Node::id)
+                  .sorted()
+                  .map(String::valueOf)
+                  .collect(Collectors.joining(", ")));
+    }
     view.leaderless().ifPresent(leaderless -> leaderless.lines().forEach(output::line));
     for (PartitionHealthIssue issue : diagnosis.issues()) {
       output.line(
@@ -241,13 +251,14 @@ public final class ClusterCommand implements Callable<Integer> {
         .ifPresent(leaderless ->
             report.putObject("metadata").put("leader", -1).put("reason", leaderless.reason()));
     ArrayNode nodes = report.putArray("nodes");
-    for (Node node : view.nodes()) {
+    for (Node node : view.members()) {
       Roles counts = Roles.of(node.id(), view.partitions());
       nodes
           .addObject()
           .put("id", node.id())
           .put("address", node.host() + ":" + node.port())
           .put("rack", node.rack())
+          .put("controllerOnly", view.controllers().contains(node))
           .put("fenced", node.isFenced())
           .put("unresponsive", view.isUnresponsive(node))
           .put("loadMicros", load.map(LoadInfo::byNode).map(all -> all.get(node.id())).orElse(null))

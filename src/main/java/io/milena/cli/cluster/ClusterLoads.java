@@ -3,9 +3,6 @@ package io.milena.cli.cluster;
 import io.milena.broker.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
 import io.milena.network.peer.PrivateClient;
-import io.milena.network.rpc.Empty;
-import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -17,8 +14,6 @@ import org.apache.kafka.common.Node;
  */
 final class ClusterLoads {
 
-  private static final int TIMEOUT_MS = 2_000;
-
   private ClusterLoads() {}
 
   /**
@@ -26,16 +21,7 @@ final class ClusterLoads {
    * cluster.
    */
   static Optional<LoadInfo> fetch(PrivateClient client, List<Node> nodes) {
-    for (Node node : nodes) {
-      try {
-        return Optional.of(
-            ClusterLoadApi.RPC.call(
-                client, new InetSocketAddress(node.host(), node.port()), Empty.BODY, TIMEOUT_MS));
-      } catch (IOException other) {
-        // The load column is optional, so try the next node.
-      }
-    }
-    return Optional.empty();
+    return AnyNode.query(client, nodes, ClusterLoadApi.RPC);
   }
 
   /** Formats the load of a node or a replica set, where 1.00 is one core. */

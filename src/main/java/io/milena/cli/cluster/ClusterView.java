@@ -2,6 +2,7 @@ package io.milena.cli.cluster;
 
 import io.milena.broker.monitor.health.NodeState;
 import io.milena.broker.monitor.health.PartitionState;
+import io.milena.broker.nodes.ControllersApi;
 import io.milena.broker.operations.ClusterDiagnosis;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param controller the node ID of the controller as reported to clients, or -1 if there is none
  * @param nodes the nodes sorted by ID, including fenced nodes if the server reports them
+ * @param controllers the controller-only nodes, which are not among {@code nodes}; only Milena
+ *     reports them
  * @param quorum the metadata quorum; empty if the server cannot describe it or it has no leader
  * @param leaderless the diagnosis, if the metadata quorum has no leader
  * @param topics the number of topics, including internal topics
@@ -46,6 +50,7 @@ public record ClusterView(
     String clusterId,
     int controller,
     List<Node> nodes,
+    List<Node> controllers,
     Optional<QuorumInfo> quorum,
     Optional<LeaderlessQuorum> leaderless,
     int topics,
@@ -88,13 +93,19 @@ public record ClusterView(
     List<Node> sorted = nodes.stream().sorted(Comparator.comparingInt(Node::id)).toList();
     Optional<QuorumInfo> quorum = Optional.empty();
     Optional<LeaderlessQuorum> leaderless = Optional.empty();
+    List<Node> controllers = List.of();
     try {
       quorum = quorum(admin, Math.min(connection.timeout().toMillis(), QUORUM_TIMEOUT_MS));
+      if (quorum.isPresent()
+          && quorum.get().voters().size() + quorum.get().observers().size() > sorted.size()) {
+        controllers = controllers(connection, sorted);
+      }
     } catch (CliException e) {
       if (!(e.getCause() instanceof TimeoutException)) {
         throw e;
       }
-      leaderless = LeaderlessQuorum.find(connection, sorted);
+      controllers = controllers(connection, sorted);
+      leaderless = LeaderlessQuorum.find(connection, merged(sorted, controllers));
       if (leaderless.isEmpty()) { // the quorum was slow, or has just elected a leader
         quorum = quorum(admin, connection.timeout().toMillis());
       }
@@ -103,10 +114,33 @@ public record ClusterView(
         id,
         controller == null || leaderless.isPresent() ? NO_CONTROLLER : controller.id(),
         sorted,
+        controllers,
         quorum,
         leaderless,
         topics.size(),
         leaderless.isEmpty() ? withReassignments(admin, partitions) : partitions);
+  }
+
+  private static List<Node> controllers(Connection connection, List<Node> brokers) {
+    return AnyNode.query(
+            connection.privateClient(),
+            brokers.stream().filter(node -> !node.isFenced()).toList(),
+            ControllersApi.RPC)
+        .stream()
+        .flatMap(response -> response.controllers().stream())
+        .map(each -> new Node(each.id(), each.host(), each.port(), each.rack(), each.fenced()))
+        .toList();
+  }
+
+  private static List<Node> merged(List<Node> brokers, List<Node> controllers) {
+    return Stream.concat(brokers.stream(), controllers.stream())
+        .sorted(Comparator.comparingInt(Node::id))
+        .toList();
+  }
+
+  /** Returns all nodes sorted by ID, including controller-only ones. */
+  List<Node> members() {
+    return merged(nodes, controllers);
   }
 
   /** Marks the replicas that reassignments are adding, which do not count as missing. */

@@ -81,7 +81,7 @@ public final class UnregisterCommand implements Callable<Integer> {
           "the metadata quorum has no leader: 'bin/milena cluster' shows the nodes to start");
     }
     Node node =
-        view.nodes().stream()
+        view.members().stream()
             .filter(each -> each.id() == nodeId)
             .findFirst()
             .orElseThrow(() ->

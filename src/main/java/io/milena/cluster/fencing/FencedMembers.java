@@ -84,7 +84,7 @@ final class FencedMembers {
       }
     }
     Set<Long> epochs = new HashSet<>();
-    for (NodeImage node : image.nodes().values()) {
+    for (NodeImage node : image.members().values()) {
       incarnations.add(node.incarnation());
       epochs.add(node.nodeEpoch());
     }
@@ -97,7 +97,7 @@ final class FencedMembers {
   private boolean isGone(MetadataImage image, Seen member, long nowNanos) {
     Uuid incarnation = member.identity().incarnation();
     boolean isStarting = member.reachable() && !haveBeenLive.contains(incarnation);
-    NodeImage node = image.nodes().get(member.identity().nodeId());
+    NodeImage node = image.members().get(member.identity().nodeId());
     if (node == null || !node.incarnation().equals(incarnation)) {
       return !isStarting;
     }

@@ -162,7 +162,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     var self = getContext().getSelf();
     service.subscribe((delta, image) -> {
       for (int nodeId : delta.nodes()) {
-        NodeImage node = image.nodes().get(nodeId);
+        NodeImage node = image.members().get(nodeId);
         if (node != null) {
           rules.note(node, System.nanoTime());
         }
@@ -188,7 +188,7 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     }
     Set<MemberIdentity> down = rules.toDown(metadata::image, seen, System.nanoTime());
     MetadataImage image = metadata.image();
-    if (seen.stream().anyMatch(member -> !image.canLead(member.identity().nodeId()))) {
+    if (seen.stream().anyMatch(member -> !image.isLiveMember(member.identity().nodeId()))) {
       timers.startSingleTimer(Check.INSTANCE, FENCED_CHECK_INTERVAL);
     }
     logged.retainAll(down);

@@ -85,7 +85,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
   @Override
   public synchronized void onImage(MetadataDelta delta, MetadataImage image) {
     for (int nodeId : delta.nodes()) {
-      NodeImage node = nodeId == self || closed ? null : image.nodes().get(nodeId);
+      NodeImage node = nodeId == self || closed ? null : image.members().get(nodeId);
       Watched before = watched.get(nodeId);
       // A node that hangs is fenced first, and may be killed later. A node that is live again after
       // a reported exit was only refusing connections.

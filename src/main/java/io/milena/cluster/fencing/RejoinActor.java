@@ -114,7 +114,7 @@ public final class RejoinActor extends AbstractOnMessageBehavior<RejoinActor.Com
           "Node {} (this node) was fenced, because it was paused, overloaded or unreachable. It"
               + " leads no partitions until it has caught up with the metadata",
           nodeId);
-    } else if (wasFenced && image.canLead(nodeId) && step == Rejoin.Wait.NOTHING_TO_DO) {
+    } else if (wasFenced && image.isLiveMember(nodeId) && step == Rejoin.Wait.NOTHING_TO_DO) {
       LOG.info("Node {} (this node) is no longer fenced", nodeId);
     }
     carryOut(step);

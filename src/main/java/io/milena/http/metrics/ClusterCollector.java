@@ -57,9 +57,9 @@ final class ClusterCollector implements MultiCollector {
                 "Replica sets whose leader was chosen by load balancing")
             .add(image.replicaSets().values().stream().filter(ReplicaSetImage::isPlaced).count())
             .gauge(),
-        new Samples("milena_nodes", "Registered nodes").add(image.nodes().size()).gauge(),
+        new Samples("milena_nodes", "Registered nodes").add(image.members().size()).gauge(),
         new Samples("milena_nodes_fenced", "Registered nodes that are fenced")
-            .add(image.nodes().values().stream().filter(NodeImage::fenced).count())
+            .add(image.members().values().stream().filter(NodeImage::fenced).count())
             .gauge(),
         new Samples(
                 "milena_metadata_applied_index",

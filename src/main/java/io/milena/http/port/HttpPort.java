@@ -62,6 +62,7 @@ import io.milena.http.transport.HttpLoop;
 import io.milena.http.transport.HttpSocket;
 import io.milena.http.transport.ListeningSocket;
 import io.milena.http.transport.SocketStage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.network.PeerLog;
 import io.milena.schema.store.SchemaStore;
 import java.io.IOException;
@@ -142,8 +143,6 @@ public final class HttpPort {
     Partitions partitions = new Partitions(node, new HttpAddresses(node.metadata(), node.nodes()));
     metrics.streams(streams::open, streams::records);
     List<Endpoint> endpoints = new ArrayList<>(HealthEndpoints.of(node));
-    endpoints.addAll(OpenApi.endpoints());
-    endpoints.addAll(new ConsoleEndpoints(node, settings.isConsoleReadOnly()).endpoints());
     endpoints.addAll(metrics.endpoints());
     List<Endpoint> whenReady =
         new ArrayList<>(new SegmentEndpoints(partitions, node.clock()).endpoints());
@@ -187,7 +186,12 @@ public final class HttpPort {
         new ConsumersV2(node, members, bodies, feeds, system.scheduler(), executor).endpoints());
     whenReady.addAll(new SchemaEndpoints(schemas, bodies, node.clusterId()).endpoints());
     BooleanSupplier ready = onceReady(node);
-    whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
+    // A controller lacks the security settings for clients, so it must not forward their requests.
+    if (NodeRole.of(node.identity().staticConfig()) != NodeRole.CONTROLLER) {
+      endpoints.addAll(OpenApi.endpoints());
+      endpoints.addAll(new ConsoleEndpoints(node, settings.isConsoleReadOnly()).endpoints());
+      whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
+    }
     PeerLog log =
         new PeerLog(node.clock(), tell -> apis.after(Duration.ofMillis(PeerLog.INTERVAL_MS), tell));
     HttpAuthenticator authenticator =

@@ -104,7 +104,7 @@ final class MetadataMaintenance {
   List<MetadataCommand<?>> commands(MetadataImage image) {
     List<MetadataCommand<?>> commands = new ArrayList<>();
     for (NodeLiveness.FenceDecision verdict : liveness.fenceDecisions(image)) {
-      NodeImage node = image.nodes().get(verdict.command().nodeId());
+      NodeImage node = image.members().get(verdict.command().nodeId());
       LOG.atLevel(node != null && node.controlledShutdown() ? Level.INFO : Level.WARN)
           .log(
               "Node {} {}: fencing it and moving its leaderships to other nodes",
@@ -130,7 +130,8 @@ final class MetadataMaintenance {
   private Set<Integer> caughtUp(MetadataImage image, RaftCore raft) {
     long staying =
         raft.membership().voters().stream()
-            .filter(node -> !image.balance().isDecommissioning(node))
+            .filter(node ->
+                !image.balance().isDecommissioning(node) && MembershipPlan.mayVote(image, node))
             .count();
     if (raft.membership().learners().isEmpty()
         || (staying >= settings.votersTarget()

@@ -512,7 +512,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
 
   /** Handles a process exit. A late report about an earlier incarnation is ignored. */
   private void onPeerExited(int nodeId, long nodeEpoch) {
-    NodeImage registered = application.image().nodes().get(nodeId);
+    NodeImage registered = application.image().members().get(nodeId);
     if (registered == null || registered.nodeEpoch() <= nodeEpoch) {
       maintenance.recordExit(nodeId, nodeEpoch);
       step(new Input.PeerExited(nodeId));

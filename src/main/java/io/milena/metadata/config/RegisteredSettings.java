@@ -2,10 +2,13 @@ package io.milena.metadata.config;
 
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.NodeRole;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigResource;
 
@@ -31,6 +34,7 @@ public final class RegisteredSettings {
 
   private static final List<String> NAMES =
       List.of(
+          NodeRole.CONFIG,
           LOG_DIRS,
           CA_ROTATION,
           TierConfigs.URL,
@@ -39,11 +43,40 @@ public final class RegisteredSettings {
           ALTER_CONFIG_POLICY,
           ConfigDefinitions.LOG_FLUSH_MESSAGES);
 
+  private static final Set<String> DECISION_INPUTS =
+      Set.of(
+          "auto.replica.rebalance.enable",
+          "default.replication.factor",
+          "delete.topic.enable",
+          "log.cleanup.policy",
+          "log.local.retention.bytes",
+          "log.local.retention.ms",
+          "log.retention.bytes",
+          "log.retention.hours",
+          "log.retention.minutes",
+          "log.retention.ms",
+          "min.insync.replicas",
+          "num.partitions",
+          "offsets.topic.replication.factor",
+          "share.coordinator.state.topic.replication.factor",
+          "transaction.state.log.replication.factor",
+          "unclean.leader.election.enable");
+
+  /** The defaults and limits against which the settings of a group are validated. */
+  private static final Pattern GROUP_LIMITS =
+      Pattern.compile("group\\.(consumer|share|streams)\\.((min|max)\\..+|.+\\.ms)");
+
   private RegisteredSettings() {}
+
+  /** Returns whether the metadata leader reads a setting when it decides commands. */
+  public static boolean affectsDecisions(String name) {
+    return DECISION_INPUTS.contains(name) || GROUP_LIMITS.matcher(name).matches();
+  }
 
   /** Selects the settings that a node reports from its static configuration. */
   public static Map<String, String> select(Map<String, String> staticConfig) {
-    return NAMES.stream()
+    return staticConfig.keySet().stream()
+        .filter(name -> NAMES.contains(name) || affectsDecisions(name))
         .filter(name -> !staticConfig.getOrDefault(name, "").isBlank())
         .collect(Collectors.toUnmodifiableMap(name -> name, staticConfig::get));
   }

@@ -1,5 +1,6 @@
 package io.milena.metadata.image;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -96,6 +97,19 @@ public final class ClusterFeatures {
         .collect(
             Collectors.toUnmodifiableMap(
                 Feature::name, feature -> new Levels(feature.minLevel(), feature.maxLevel())));
+  }
+
+  /**
+   * Returns the feature ranges for a role. A controller-only node excludes the formats without
+   * roles, so that a metadata leader of an older release cannot register it as a broker.
+   */
+  public static Map<String, Levels> ofThisRelease(NodeRole role) {
+    Map<String, Levels> features = new HashMap<>(ofThisRelease());
+    if (role == NodeRole.CONTROLLER) {
+      features.put(
+          FORMATS, new Levels(MetadataRecordCodec.RELEASE_0_3, MetadataRecordCodec.NEWEST));
+    }
+    return Map.copyOf(features);
   }
 
   /** Describes each finalized feature level that a node with the given ranges does not support. */

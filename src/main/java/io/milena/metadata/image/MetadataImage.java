@@ -15,7 +15,7 @@ import org.pcollections.PMap;
  *
  * @param appliedIndex the index of the last applied log entry, or 0 if there is none
  * @param clusterId the cluster ID; empty before the first record
- * @param nodes the registered nodes by ID
+ * @param registrations the registered nodes; see {@link #nodes} and {@link #members}
  * @param topics all topics
  * @param replicaSets the replica sets by ID
  * @param configs the dynamic configuration overrides by resource
@@ -28,7 +28,7 @@ import org.pcollections.PMap;
 public record MetadataImage(
     long appliedIndex,
     Optional<Uuid> clusterId,
-    PMap<Integer, NodeImage> nodes,
+    NodesImage registrations,
     TopicsImage topics,
     PMap<Integer, ReplicaSetImage> replicaSets,
     PMap<ConfigResource, PMap<String, String>> configs,
@@ -42,7 +42,7 @@ public record MetadataImage(
       new MetadataImage(
           0,
           Optional.empty(),
-          HashTreePMap.empty(),
+          NodesImage.EMPTY,
           TopicsImage.EMPTY,
           HashTreePMap.empty(),
           HashTreePMap.empty(),
@@ -59,6 +59,22 @@ public record MetadataImage(
    * @param nodeEpoch the node epoch of the next registration
    */
   public record Next(long producerId, int replicaSetId, long nodeEpoch) {}
+
+  /**
+   * Returns the registered nodes that can hold replicas and serve clients, by ID. Controller-only
+   * nodes are not among them.
+   */
+  public PMap<Integer, NodeImage> nodes() {
+    return registrations.brokers();
+  }
+
+  /**
+   * Returns all registered nodes by ID, including controller-only ones. Use this only for
+   * membership and the metadata quorum.
+   */
+  public PMap<Integer, NodeImage> members() {
+    return registrations.members();
+  }
 
   public PMap<String, TopicImage> topicsByName() {
     return topics.byName();
@@ -99,8 +115,16 @@ public record MetadataImage(
   }
 
   /** Returns whether a node is registered, unfenced and not shutting down. */
+  public boolean isLiveMember(int nodeId) {
+    return isLive(members().get(nodeId));
+  }
+
+  /** Returns whether a node is a live member and is not controller-only. */
   public boolean canLead(int nodeId) {
-    NodeImage node = nodes.get(nodeId);
+    return isLive(nodes().get(nodeId));
+  }
+
+  private static boolean isLive(@Nullable NodeImage node) {
     return node != null && !node.fenced() && !node.controlledShutdown();
   }
 
@@ -130,7 +154,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -144,7 +168,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -154,11 +178,11 @@ public record MetadataImage(
         next);
   }
 
-  MetadataImage withNodes(PMap<Integer, NodeImage> nodes) {
+  MetadataImage withNodes(NodesImage registrations) {
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -172,7 +196,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -186,7 +210,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -201,7 +225,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -215,7 +239,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -229,7 +253,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -243,7 +267,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,
@@ -257,7 +281,7 @@ public record MetadataImage(
     return new MetadataImage(
         appliedIndex,
         clusterId,
-        nodes,
+        registrations,
         topics,
         replicaSets,
         configs,

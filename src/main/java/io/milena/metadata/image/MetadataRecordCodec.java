@@ -38,7 +38,7 @@ import org.apache.kafka.common.config.ConfigResource;
  * version 4 leaders placed by load, version 5 the features and default durability of nodes, and
  * version 6 security metadata and heap sizes. Version 7 added {@link RemovedReplicas} to snapshots.
  * Version 8 covers all formats that release 0.2.0 added, such as {@link BalanceRecord}. Version 9
- * added accepted losses and verified replicas to replica sets.
+ * added accepted losses and verified replicas to replica sets, and the roles of nodes.
  */
 public final class MetadataRecordCodec {
 
@@ -146,7 +146,7 @@ public final class MetadataRecordCodec {
   static List<MetadataRecord> recordsOf(MetadataImage image) {
     List<MetadataRecord> records = new ArrayList<>();
     image.clusterId().ifPresent(id -> records.add(new MetadataRecord.ClusterCreated(id)));
-    new TreeMap<>(image.nodes())
+    new TreeMap<>(image.members())
         .values()
         .forEach(node -> records.add(new MetadataRecord.NodeRegistered(node)));
     new TreeMap<>(image.replicaSets())
@@ -368,6 +368,9 @@ public final class MetadataRecordCodec {
     if (version >= WITH_HEAPS) {
       out.number(node.heapBytes());
     }
+    if (version >= RELEASE_0_3) {
+      out.u8(node.role().code());
+    }
   }
 
   private static NodeImage readNode(BytesReader in) {
@@ -383,7 +386,18 @@ public final class MetadataRecordCodec {
         in.bool(),
         in.version() >= 5 && in.bool(),
         in.version() >= 5 ? readFeatures(in) : Map.of(),
-        in.version() >= WITH_HEAPS ? in.number() : 0);
+        in.version() >= WITH_HEAPS ? in.number() : 0,
+        in.version() >= RELEASE_0_3 ? readRole(in) : NodeRole.COMBINED);
+  }
+
+  private static NodeRole readRole(BytesReader in) {
+    int code = in.u8();
+    for (NodeRole role : NodeRole.values()) {
+      if (role.code() == code) {
+        return role;
+      }
+    }
+    throw new UnreadableBytesException("unknown node role " + code);
   }
 
   private static Map<String, ClusterFeatures.Levels> readFeatures(BytesReader in) {

@@ -89,7 +89,7 @@ public final class MetadataReplay {
     return new MetadataDelta(
         Set.copyOf(image.topicsById().keySet()),
         Set.copyOf(image.replicaSets().keySet()),
-        Set.copyOf(image.nodes().keySet()),
+        Set.copyOf(image.members().keySet()),
         Set.copyOf(image.configs().keySet()));
   }
 
@@ -106,13 +106,13 @@ public final class MetadataReplay {
         Next next = image.next();
         long nodeEpoch = Math.max(next.nodeEpoch(), node.nodeEpoch() + 1);
         yield image
-            .withNodes(image.nodes().plus(node.id(), node))
+            .withNodes(image.registrations().plus(node))
             .withNext(new Next(next.producerId(), next.replicaSetId(), nodeEpoch));
       }
       case MetadataRecord.NodeChanged changed -> changeNode(image, changed);
       case MetadataRecord.NodeUnregistered(int nodeId) ->
           image
-              .withNodes(image.nodes().minus(nodeId))
+              .withNodes(image.registrations().minus(nodeId))
               .withBalance(image.balance().withoutNode(nodeId));
       case MetadataRecord.FeatureChanged(String name, short level) ->
           image.withFeatures(image.features().plus(name, level));
@@ -162,7 +162,7 @@ public final class MetadataReplay {
   }
 
   private static MetadataImage changeNode(MetadataImage image, MetadataRecord.NodeChanged changed) {
-    NodeImage node = image.nodes().get(changed.nodeId());
+    NodeImage node = image.members().get(changed.nodeId());
     if (node == null) {
       throw new IllegalStateException("Metadata record changes an unknown node: " + changed);
     }
@@ -179,8 +179,9 @@ public final class MetadataReplay {
             changed.controlledShutdown(),
             node.fsyncByDefault(),
             node.features(),
-            node.heapBytes());
-    return image.withNodes(image.nodes().plus(node.id(), next));
+            node.heapBytes(),
+            node.role());
+    return image.withNodes(image.registrations().plus(next));
   }
 
   private static MetadataImage createTopic(

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     determines the topics whose acknowledged records survive a machine crash in this incarnation
  * @param features the feature levels that its release supports, by name (KIP-584)
  * @param heapBytes the maximum heap size, used by {@code ReplicaCapacity}; 0 if unknown
+ * @param role its {@code process.roles}; always combined if it registered before format version 9
  */
 public record NodeImage(
     int id,
@@ -38,12 +39,18 @@ public record NodeImage(
     boolean controlledShutdown,
     boolean fsyncByDefault,
     Map<String, ClusterFeatures.Levels> features,
-    long heapBytes) {
+    long heapBytes,
+    NodeRole role) {
 
   public NodeImage {
     features = Map.copyOf(features);
     endpoints = List.copyOf(endpoints);
     logDirs = List.copyOf(logDirs);
+  }
+
+  /** Returns whether the node only takes part in the metadata quorum. */
+  public boolean isControllerOnly() {
+    return role == NodeRole.CONTROLLER;
   }
 
   /** Returns the endpoint that other nodes use for Kafka protocol requests. */

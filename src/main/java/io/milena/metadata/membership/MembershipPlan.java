@@ -4,6 +4,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.MembershipChange;
 import java.util.Comparator;
@@ -27,8 +28,8 @@ public final class MembershipPlan {
   /**
    * Returns the next membership change, if any. In order of priority, a registered node is added as
    * a learner, an unregistered member is removed, a live learner that has caught up is promoted to
-   * voter, a node that is being decommissioned loses its vote, and a vote moves to a rack that has
-   * fewer.
+   * voter, a node that is being decommissioned loses its vote, a vote moves from a broker to a
+   * controller, and a vote moves to a rack that has fewer.
    *
    * @param self the quorum leader, which never removes itself
    * @param caughtUp the members whose logs are at or near the end of the leader's log
@@ -36,19 +37,51 @@ public final class MembershipPlan {
    */
   public static Optional<MembershipChange> next(
       MetadataImage image, Membership now, int self, Set<Integer> caughtUp, int votersTarget) {
-    for (int nodeId : sorted(image.nodes().keySet())) {
+    for (int nodeId : sorted(image.members().keySet())) {
       if (!now.contains(nodeId)) {
         return Optional.of(new MembershipChange.AddLearner(nodeId));
       }
     }
     for (int member : now.members()) {
-      if (member != self && !image.nodes().containsKey(member)) {
+      if (member != self && !image.members().containsKey(member)) {
         return Optional.of(new MembershipChange.Remove(member));
       }
     }
     return promotion(image, now, caughtUp, votersTarget)
         .or(() -> replacement(image, now, caughtUp, votersTarget))
+        .or(() -> handoverToControllers(image, now, caughtUp, votersTarget))
         .or(() -> spreading(image, now, self, caughtUp, votersTarget));
+  }
+
+  /**
+   * Returns whether a node's role permits a vote. Brokers vote only if no node is controller-only.
+   */
+  public static boolean mayVote(MetadataImage image, int nodeId) {
+    NodeImage node = image.members().get(nodeId);
+    return node == null
+        || node.role() != NodeRole.BROKER
+        || !image.registrations().hasControllers();
+  }
+
+  /** Moves a vote off a broker. The successor is promoted first, so the quorum never shrinks. */
+  private static Optional<MembershipChange> handoverToControllers(
+      MetadataImage image, Membership now, Set<Integer> caughtUp, int votersTarget) {
+    List<Integer> brokers =
+        sorted(now.voters()).stream().filter(voter -> !mayVote(image, voter)).toList();
+    if (brokers.isEmpty() || now.voters().size() < votersTarget) {
+      return Optional.empty();
+    }
+    if (now.voters().size() == votersTarget) {
+      return candidates(image, now).stream()
+          .filter(caughtUp::contains)
+          .findFirst()
+          .map(MembershipChange.AddVoter::new);
+    }
+    return brokers.stream()
+        .sorted(Comparator.comparing(image::isLiveMember))
+        .<MembershipChange>map(MembershipChange.AddLearner::new)
+        .filter(change -> hasLiveMajority(image, now.with(change)))
+        .findFirst();
   }
 
   /** Returns whether moving a vote to a learner would spread the voters better over the racks. */
@@ -62,7 +95,7 @@ public final class MembershipPlan {
   private static boolean improvesSpread(
       MetadataImage image, Membership now, int voter, int successor) {
     return votersInRackOf(image, now, successor) + 1 < votersInRackOf(image, now, voter)
-        && image.nodes().values().stream().allMatch(node -> node.rack().isPresent());
+        && image.members().values().stream().allMatch(node -> node.rack().isPresent());
   }
 
   /**
@@ -74,8 +107,8 @@ public final class MembershipPlan {
       MetadataImage image, Membership now, int self, Set<Integer> caughtUp, int votersTarget) {
     if (now.voters().size() != votersTarget
         || !now.voters().stream()
-            .allMatch(
-                voter -> image.canLead(voter) && (voter == self || caughtUp.contains(voter)))) {
+            .allMatch(voter ->
+                image.isLiveMember(voter) && (voter == self || caughtUp.contains(voter)))) {
       return Optional.empty();
     }
     return candidates(image, now).stream()
@@ -98,7 +131,7 @@ public final class MembershipPlan {
   }
 
   private static Optional<String> rackOf(MetadataImage image, int node) {
-    return Optional.ofNullable(image.nodes().get(node)).flatMap(NodeImage::rack);
+    return Optional.ofNullable(image.members().get(node)).flatMap(NodeImage::rack);
   }
 
   /**
@@ -130,13 +163,14 @@ public final class MembershipPlan {
   }
 
   private static boolean hasLiveMajority(MetadataImage image, Membership membership) {
-    return membership.isQuorum(membership.voters().stream().filter(image::canLead).toList());
+    return membership.isQuorum(membership.voters().stream().filter(image::isLiveMember).toList());
   }
 
   /** Returns the learners that may become voters once they have caught up, best rack first. */
   private static List<Integer> candidates(MetadataImage image, Membership now) {
     return sorted(now.learners()).stream()
-        .filter(node -> image.canLead(node) && !image.balance().isDecommissioning(node))
+        .filter(node -> image.isLiveMember(node) && !image.balance().isDecommissioning(node))
+        .filter(node -> mayVote(image, node))
         .sorted(Comparator.comparingLong(node -> votersInRackOf(image, now, node)))
         .toList();
   }
@@ -159,6 +193,11 @@ public final class MembershipPlan {
       MetadataImage image, Membership now, MetadataCommand.ChangeVoter command, int votersTarget) {
     int node = command.nodeId();
     boolean isVoter = now.voters().contains(node);
+    if (command.votes() && !mayVote(image, node)) {
+      return rejected(
+          Errors.INVALID_REQUEST,
+          "Node " + node + " cannot vote: add controller to its process.roles first");
+    }
     if (command.votes()) {
       return isVoter
           ? rejected(Errors.DUPLICATE_VOTER, "Node " + node + " is already a voter")

@@ -172,7 +172,7 @@ public final class NodeLiveness {
    * unfenced later has requested that, which disproves a report of its exit.
    */
   public void observe(MetadataImage image) {
-    for (NodeImage node : image.nodes().values()) {
+    for (NodeImage node : image.members().values()) {
       if (node.fenced()) {
         exitedEpochs.remove(node.id(), node.nodeEpoch());
         fenceRequestedNanos.remove(node.nodeEpoch());
@@ -199,7 +199,7 @@ public final class NodeLiveness {
   public List<FenceDecision> fenceDecisions(MetadataImage image) {
     List<FenceDecision> decisions = new ArrayList<>();
     Set<Long> live = new HashSet<>();
-    for (NodeImage node : image.nodes().values()) {
+    for (NodeImage node : image.members().values()) {
       if (node.fenced() || node.id() == self) {
         continue;
       }

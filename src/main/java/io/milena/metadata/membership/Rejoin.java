@@ -55,7 +55,7 @@ public final class Rejoin {
    * @param isCaughtUp the result of {@link #isCaughtUp}, or false if it is unknown
    */
   public Step next(MetadataImage image, boolean isCaughtUp) {
-    NodeImage node = image.nodes().get(nodeId);
+    NodeImage node = image.members().get(nodeId);
     if (node == null) {
       return new RegisterAgain("it was unregistered");
     }

@@ -54,6 +54,9 @@ public final class PrivateApiKeys {
   /** Returns node-local state about the node, its partitions and its groups, for the console. */
   public static final short NODE_REPORT = 0x4D0F;
 
+  /** Lists the controller-only nodes, for the CLI. */
+  public static final short CONTROLLERS = 0x4D13;
+
   /** Returns the logs that the node has quarantined. */
   public static final short QUARANTINED_LOGS = 0x4D18;
 

@@ -242,7 +242,7 @@ public final class CaRotation {
   private synchronized void record(MetadataService metadata) {
     MetadataImage image = metadata.image();
     Map<Integer, String> nodes = new TreeMap<>();
-    for (int id : image.nodes().keySet()) {
+    for (int id : image.members().keySet()) {
       nodes.put(
           id, RegisteredSettings.of(image, id).getOrDefault(RegisteredSettings.CA_ROTATION, ""));
     }

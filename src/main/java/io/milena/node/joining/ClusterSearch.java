@@ -124,8 +124,8 @@ final class ClusterSearch {
         return cluster.get();
       }
       report(
-          "none of these nodes responds: each address must be the Kafka listener of a running"
-              + " node");
+          "none of these nodes responds: each address must be the Kafka or controller listener of a"
+              + " running node");
       pause();
     }
   }
@@ -158,6 +158,9 @@ final class ClusterSearch {
   Optional<ClusterInfo> joinOrBootstrap() {
     if (names.isEmpty()) {
       return Optional.empty();
+    }
+    if (config.controllerListenerToJoin().isPresent()) {
+      return Optional.of(join());
     }
     while (System.nanoTime() - startNanos < BOOTSTRAP_DELAY.toNanos()) {
       Optional<ClusterInfo> cluster = queryOnce(REQUEST_TIMEOUT_MS);

@@ -199,7 +199,7 @@ public final class ClusterSystem {
   private static boolean canConverge(Joined joined) {
     for (Member member : Cluster.get(joined.system()).state().getMembers()) {
       if (MemberIdentity.of(member.getRoles())
-          .map(identity -> joined.metadata().image().nodes().get(identity.nodeId()))
+          .map(identity -> joined.metadata().image().members().get(identity.nodeId()))
           .filter(NodeImage::fenced)
           .isPresent()) {
         return false;

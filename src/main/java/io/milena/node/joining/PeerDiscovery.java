@@ -85,7 +85,7 @@ public final class PeerDiscovery implements AutoCloseable {
 
   private Set<HostPort> addresses() {
     Set<HostPort> addresses = new HashSet<>(names);
-    for (NodeImage node : member.service().image().nodes().values()) {
+    for (NodeImage node : member.service().image().members().values()) {
       if (node.id() != self.nodeId()) {
         Endpoint endpoint = node.endpointForNodes();
         addresses.add(new HostPort(endpoint.host(), endpoint.port()));

@@ -163,7 +163,7 @@ public final class QuorumContactProbe {
     long absentNanos = System.nanoTime() - contactNanos;
     if (absentNanos > absenceMaxNanos
         && !isReplaced
-        && metadata.service().image().nodes().size() > 1) {
+        && metadata.service().image().members().size() > 1) {
       isReplaced = true;
       cluster.replace(
           cluster.current(),
@@ -173,7 +173,7 @@ public final class QuorumContactProbe {
 
   private void queryPeers(Outage during) {
     MetadataImage image = metadata.service().image();
-    for (NodeImage node : image.nodes().values()) {
+    for (NodeImage node : image.members().values()) {
       switch (node.id() == nodeId ? Standing.UNKNOWN : query(node, image)) {
         case UNREGISTERED -> {
           unregistered.complete(

@@ -13,6 +13,7 @@ import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.node.certificates.RotationState;
 import io.milena.node.disks.RegistrationFile;
@@ -124,7 +125,7 @@ public final class Registration {
             mayHaveLostRecords,
             ConfigDefinitions.DURABILITY_FSYNC.equals(
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
-            ClusterFeatures.ofThisRelease(),
+            ClusterFeatures.ofThisRelease(NodeRole.of(staticConfig)),
             Runtime.getRuntime().maxMemory(),
             RegisteredSettings.select(settings),
             history.beginAttempt(self.incarnation()),

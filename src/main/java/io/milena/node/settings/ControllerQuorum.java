@@ -1,29 +1,27 @@
 package io.milena.node.settings;
 
+import io.milena.metadata.image.NodeRole;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
- * Derives join addresses from Kafka's settings. If every node is also a controller, they are the
- * controller listeners in {@code controller.quorum.voters} or {@code
- * controller.quorum.bootstrap.servers}.
+ * Derives join addresses from Kafka's settings. They are the controller listeners in {@code
+ * controller.quorum.voters} or {@code controller.quorum.bootstrap.servers}.
  */
 final class ControllerQuorum {
 
+  private static final String VOTERS = "controller.quorum.voters";
+
   private ControllerQuorum() {}
 
-  /**
-   * Returns the {@code HOST:PORT} of every controller. The list is empty if there is only one, or
-   * if this node is not a controller.
-   */
+  /** Returns the {@code HOST:PORT} of every controller, or none if this node is the only one. */
   static List<String> names(Map<String, String> kafka) {
-    if (!kafka.getOrDefault("process.roles", "controller").contains("controller")) {
-      return List.of();
-    }
-    String voters = kafka.getOrDefault("controller.quorum.voters", "");
+    String voters = kafka.getOrDefault(VOTERS, "");
     List<String> names =
         Stream.of(
                 (voters.isBlank()
@@ -34,7 +32,52 @@ final class ControllerQuorum {
             .filter(name -> !name.isEmpty())
             .distinct()
             .toList();
-    return names.size() > 1 ? names : List.of();
+    return names.size() > 1 || NodeRole.of(kafka) == NodeRole.BROKER ? names : List.of();
+  }
+
+  /**
+   * Returns whether this node serves clients, and is also a join address at its controller
+   * listeners.
+   */
+  static boolean isCombinedWithOthers(Map<String, String> kafka) {
+    return NodeRole.of(kafka) == NodeRole.COMBINED && !names(kafka).isEmpty();
+  }
+
+  /** Returns this node's address in {@code controller.quorum.voters}, if it is listed. */
+  static Optional<HostPort> ownAddress(Map<String, String> kafka) {
+    String prefix = kafka.getOrDefault("node.id", "").strip() + "@";
+    return Stream.of(kafka.getOrDefault(VOTERS, "").split(","))
+        .map(String::strip)
+        .filter(voter -> voter.startsWith(prefix))
+        .findFirst()
+        .map(voter -> HostPort.parse(VOTERS, voter.substring(prefix.length())));
+  }
+
+  /**
+   * Returns the controller listener through which a broker joins, or empty if this node has another
+   * role or other join addresses.
+   *
+   * @throws StartupException if only one of that listener and the inter-broker listener uses TLS
+   */
+  static Optional<KafkaListener> listenerToJoin(
+      Map<String, String> kafka, ListenerSettings listeners, List<HostPort> join) {
+    if (NodeRole.of(kafka) != NodeRole.BROKER
+        || join.isEmpty()
+        || !names(kafka).stream()
+            .map(name -> HostPort.parse(VOTERS, name))
+            .toList()
+            .containsAll(join)) {
+      return Optional.empty();
+    }
+    String name = ListenerSettings.firstControllerName(kafka);
+    SecurityProtocol protocol = ListenerSettings.controllerProtocol(kafka, name);
+    KafkaListener own = listeners.betweenNodes();
+    if (NodeSecurity.isEncrypted(protocol) != NodeSecurity.isEncrypted(own.protocol())) {
+      throw StartupException.wrongConfiguration(
+          "controller listener %s uses %s and inter-broker listener %s uses %s, but controllers also connect to brokers: use TLS for both or for neither in %s"
+              .formatted(name, protocol, own.name(), own.protocol(), ListenerSettings.PROTOCOLS));
+    }
+    return Optional.of(new KafkaListener(name, protocol, join.getFirst(), Optional.empty()));
   }
 
   /**
@@ -44,7 +87,7 @@ final class ControllerQuorum {
    */
   static Map<String, String> withListenerSecurity(
       Map<String, String> kafka, ListenerSettings listeners) {
-    if (names(kafka).isEmpty()) {
+    if (!isCombinedWithOthers(kafka)) {
       return kafka;
     }
     Map<String, String> all = new TreeMap<>(kafka);

@@ -1,10 +1,13 @@
 package io.milena.node.settings;
 
+import io.milena.metadata.image.NodeRole;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * advertised.listeners}, {@code listener.security.protocol.map}, and {@code
  * inter.broker.listener.name} or {@code security.inter.broker.protocol}. The listeners in {@code
  * controller.listener.names} are omitted, because the metadata quorum has its own port, unless they
- * serve as join addresses ({@link ControllerQuorum}).
+ * serve as join addresses ({@link ControllerQuorum}). A controller-only node has no other
+ * listeners.
  *
  * @param all at least one listener, in the order of {@code listeners}
  * @param betweenNodes the inter-node listener
@@ -57,12 +61,15 @@ public record ListenerSettings(
                 () -> kafka.getOrDefault(LISTENERS, "PLAINTEXT://127.0.0.1:" + DEFAULT_PORT));
     Set<String> ofControllers = controllerNames(kafka);
     Map<String, HostPort> bound = addresses(LISTENERS, listeners);
+    if (NodeRole.of(kafka) == NodeRole.CONTROLLER) {
+      return ofController(kafka, bound);
+    }
     Map<String, HostPort> controllers = new LinkedHashMap<>(bound);
     controllers.keySet().retainAll(ofControllers);
     bound.keySet().removeAll(ofControllers);
     if (bound.isEmpty()) {
       throw StartupException.wrongConfiguration(
-          "%s is %s, which contains only listeners from %s, but every node also serves clients. Add a listener for them, such as PLAINTEXT://:9092"
+          "%s is %s, which contains only listeners from %s, but this node also serves clients. Add a listener for them, such as PLAINTEXT://:9092, or set process.roles=controller"
               .formatted(LISTENERS, listeners, OF_CONTROLLERS));
     }
     rejectDuplicatePorts(bound);
@@ -77,7 +84,7 @@ public record ListenerSettings(
             new KafkaListener(
                 name, protocol(name, protocols), bind, Optional.ofNullable(advertised.get(name)))));
     KafkaListener betweenNodes = betweenNodes(kafka, all);
-    if (!ControllerQuorum.names(kafka).isEmpty()) {
+    if (ControllerQuorum.isCombinedWithOthers(kafka)) {
       controllers
           .keySet()
           .forEach(name -> checkNotWeakened(name, protocols.get(name), betweenNodes));
@@ -88,6 +95,53 @@ public record ListenerSettings(
         all,
         betweenNodes,
         kafka.containsKey(BETWEEN_NODES) || kafka.containsKey(PROTOCOL_BETWEEN_NODES));
+  }
+
+  /**
+   * Reads the listeners of a controller-only node. Other nodes connect to the first controller
+   * listener.
+   */
+  private static ListenerSettings ofController(
+      Map<String, String> kafka, Map<String, HostPort> bound) {
+    String first = firstControllerName(kafka);
+    if (!bound.containsKey(first) || !controllerNames(kafka).containsAll(bound.keySet())) {
+      throw StartupException.wrongConfiguration(
+          "%s has %s, but a node with process.roles=controller has only the listeners in %s: set %1$s=%s://HOST:9093"
+              .formatted(LISTENERS, String.join(", ", bound.keySet()), OF_CONTROLLERS, first));
+    }
+    rejectDuplicatePorts(bound);
+    Map<String, HostPort> advertised = new HashMap<>(bound);
+    ControllerQuorum.ownAddress(kafka).ifPresent(address -> advertised.put(first, address));
+    if (kafka.containsKey(ADVERTISED)) {
+      advertised.putAll(advertised(kafka.get(ADVERTISED), bound, Set.of()));
+    }
+    Map<String, KafkaListener> all = new LinkedHashMap<>();
+    bound.forEach((name, bind) ->
+        all.put(
+            name,
+            new KafkaListener(
+                name,
+                controllerProtocol(kafka, name),
+                bind,
+                Optional.ofNullable(advertised.get(name)))));
+    return new ListenerSettings(
+        List.copyOf(all.values()), Objects.requireNonNull(all.get(first)), true);
+  }
+
+  static String firstControllerName(Map<String, String> kafka) {
+    return names(kafka.getOrDefault(OF_CONTROLLERS, ""))
+        .findFirst()
+        .orElseThrow(() ->
+            StartupException.wrongConfiguration(
+                "process.roles=%s requires %s: set it to the name of the controllers' listener, such as CONTROLLER"
+                    .formatted(kafka.get(NodeRole.CONFIG), OF_CONTROLLERS)));
+  }
+
+  /** As in Kafka, a controller listener is PLAINTEXT by default if there is no protocol map. */
+  static SecurityProtocol controllerProtocol(Map<String, String> kafka, String name) {
+    return kafka.containsKey(PROTOCOLS)
+        ? protocol(name, protocols(kafka))
+        : protocols(kafka).getOrDefault(name, SecurityProtocol.PLAINTEXT);
   }
 
   /** A controller listener uses the protocol of the inter-broker listener, not its own. */

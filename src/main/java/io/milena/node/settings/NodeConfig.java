@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.security.ServerPlugins;
 import java.nio.file.Path;
 import java.util.List;
@@ -114,6 +115,21 @@ public record NodeConfig(
    */
   public boolean isSecured() {
     return akka.getBoolean(SecuredDefaults.SECURE);
+  }
+
+  /** Returns whether the node has {@code process.roles=controller}. */
+  public boolean isControllerOnly() {
+    return NodeRole.of(kafka) == NodeRole.CONTROLLER;
+  }
+
+  /**
+   * Returns the controllers' listener if this node is a broker that joins through it. Such a node
+   * never bootstraps a cluster.
+   *
+   * @throws StartupException if the node cannot use that listener
+   */
+  public Optional<KafkaListener> controllerListenerToJoin() {
+    return ControllerQuorum.listenerToJoin(kafka, listeners, cluster.join());
   }
 
   /** Returns the node's plugin path. The caller closes the plugins that it creates there. */

@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
 import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.NodeRole;
 import io.milena.tier.TierSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import java.util.TreeMap;
 record Sources(Config merged, Map<String, String> kafka) {
 
   private static final String JOIN = "milena.cluster.join";
+  private static final String VOTERS = "milena.metadata.voters";
 
   /** The token is passed in the environment, because other users can see a command line. */
   private static final String TOKEN_VARIABLE = "MILENA_TOKEN";
@@ -87,6 +89,11 @@ record Sources(Config merged, Map<String, String> kafka) {
     List<String> others = ControllerQuorum.names(kafka);
     if (!others.isEmpty() && !merged.hasPath(JOIN)) {
       merged = merged.withValue(JOIN, ConfigValueFactory.fromAnyRef(String.join(",", others)));
+    }
+    if (NodeRole.of(kafka) == NodeRole.CONTROLLER
+        && !merged.hasPath(VOTERS)
+        && others.size() > NodeConfig.DEFAULTS.getInt(VOTERS)) {
+      merged = merged.withValue(VOTERS, ConfigValueFactory.fromAnyRef(others.size()));
     }
     String token = environment.get(TOKEN_VARIABLE);
     if (token != null && !token.isBlank()) {

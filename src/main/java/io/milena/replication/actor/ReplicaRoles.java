@@ -129,7 +129,7 @@ final class ReplicaRoles {
    * records that are not committed.
    */
   boolean isOfThisIncarnation(MetadataImage image) {
-    NodeImage self = image.nodes().get(nodeId);
+    NodeImage self = image.members().get(nodeId);
     return self != null && self.incarnation().equals(incarnation);
   }
 

@@ -86,7 +86,7 @@ public class VirtualGroup {
         new MetadataImage(
             image.appliedIndex() + 1,
             image.clusterId(),
-            image.nodes(),
+            image.registrations(),
             topics,
             image.replicaSets(),
             image.configs(),

@@ -47,7 +47,8 @@ class MetadataRecordCodecTest {
                   false,
                   false,
                   Map.of(),
-                  0)),
+                  0,
+                  NodeRole.COMBINED)),
           new MetadataRecord.NodeChanged(3, false, true),
           new MetadataRecord.ReplicaSetChanged(
               new ReplicaSetImage(
@@ -165,7 +166,8 @@ class MetadataRecordCodecTest {
               false,
               true,
               Map.of("f", new ClusterFeatures.Levels((short) 0, (short) 300)),
-              0));
+              0,
+              NodeRole.COMBINED));
 
   /** A record with a heap size, which older versions cannot represent either. */
   private static final MetadataRecord HEAP =
@@ -182,7 +184,8 @@ class MetadataRecordCodecTest {
               false,
               true,
               Map.of(),
-              512L << 20));
+              512L << 20,
+              NodeRole.COMBINED));
 
   /** Records that version 5 cannot represent. */
   private static final List<MetadataRecord> SINCE_VERSION_6 =
@@ -298,7 +301,7 @@ class MetadataRecordCodecTest {
   @Test
   void nodesOfVersion4HaveNoFeatures() {
     List<MetadataRecord> node = List.of(VERSION_1.get(1));
-    byte[] bytes = encode(node);
+    byte[] bytes = MetadataRecordCodec.encode(node, MetadataRecordCodec.WITH_HEAPS);
     byte[] asBefore = Arrays.copyOf(bytes, bytes.length - 3);
     asBefore[0] = 4;
     assertThat(MetadataRecordCodec.decode(asBefore)).isEqualTo(node);
@@ -336,9 +339,9 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void omitsHeapSizesForOlderReleases() {
+  void omitsHeapSizesAndRolesForOlderReleases() {
     byte[] bytes = MetadataRecordCodec.encode(List.of(SINCE_VERSION_5), (short) 5);
-    assertThat(bytes).hasSize(encode(List.of(SINCE_VERSION_5)).length - 1);
+    assertThat(bytes).hasSize(encode(List.of(SINCE_VERSION_5)).length - 2);
     assertThat(MetadataRecordCodec.decode(bytes)).containsExactly(SINCE_VERSION_5);
   }
 

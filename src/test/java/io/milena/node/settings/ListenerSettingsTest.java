@@ -159,6 +159,9 @@ class ListenerSettingsTest {
         "listeners=PLAINTEXT://:1 advertised.listeners=PLAINTEXT://a:1,PLAINTEXT://b:1 | must have"
             + " a different name",
         "listeners=CONTROLLER://:1 controller.listener.names=CONTROLLER | Add a listener for them",
+        "process.roles=controller listeners=C://:1 | requires controller.listener.names",
+        "process.roles=controller listeners=C://:1,PLAINTEXT://:2 controller.listener.names=C | has"
+            + " only the listeners in",
         "listeners=PLAINTEXT://:1 advertised.listeners=CONTROLLER://a:1"
             + " controller.listener.names=CONTROLLER | no advertised address",
         "listeners=PLAINTEXT://:1 listener.security.protocol.map=PLAINTEXT | write it as"

@@ -132,9 +132,42 @@ class PropertiesFileTest {
         .containsExactly(tuple("PLAINTEXT", true), tuple("CONTROLLER", false));
 
     Path apart = write("apart.properties", voters + "process.roles=broker\n");
-    assertThat(NodeConfig.load(options("--config", apart)).cluster().join()).isEmpty();
+    assertThat(NodeConfig.load(options("--config", apart)).cluster().join())
+        .hasToString("[a:9093, b:9093]");
     Path alone = write("alone.properties", "controller.quorum.voters=1@localhost:9093\n");
     assertThat(NodeConfig.load(options("--config", alone)).cluster().join()).isEmpty();
+  }
+
+  @Test
+  void everyListedControllerVotesAndIsReachedAtItsListedAddress() throws IOException {
+    Path file =
+        write(
+            "controller.properties",
+            """
+            process.roles=controller
+            node.id=2
+            listeners=CONTROLLER://:9093
+            controller.listener.names=CONTROLLER
+            controller.quorum.voters=1@a:9093,12@b:9093,2@c:9093,4@d:9093,5@e:9093
+            """);
+    ClusterSettings cluster = NodeConfig.load(options("--config", file)).cluster();
+    assertThat(cluster.address()).hasToString("c:19093");
+    assertThat(cluster.voters()).isEqualTo(5);
+  }
+
+  @Test
+  void aBrokerNeverJoinsAnEncryptedControllerWithoutTls() throws IOException {
+    Path file =
+        write(
+            "broker.properties",
+            """
+            process.roles=broker
+            controller.listener.names=CONTROLLER
+            listener.security.protocol.map=CONTROLLER:SASL_SSL,PLAINTEXT:PLAINTEXT
+            controller.quorum.voters=1@a:9093
+            """);
+    assertThatThrownBy(NodeConfig.load(options("--config", file))::controllerListenerToJoin)
+        .hasMessageContaining("use TLS for both or for neither");
   }
 
   @Test

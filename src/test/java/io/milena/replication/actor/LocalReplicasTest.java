@@ -22,6 +22,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.node.Await;
@@ -230,7 +231,8 @@ class LocalReplicasTest {
             false,
             false,
             Map.of(),
-            0));
+            0,
+            NodeRole.COMBINED));
   }
 
   private static ReplicaSetImage set(

@@ -11,6 +11,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.KafkaServer;
@@ -165,7 +166,8 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
             false,
             false,
             Map.of(),
-            0));
+            0,
+            NodeRole.COMBINED));
   }
 
   /** Returns the record of a replica set whose assigned replicas are all in sync. */

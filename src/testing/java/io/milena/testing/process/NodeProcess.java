@@ -108,7 +108,10 @@ public final class NodeProcess implements AutoCloseable {
     Files.deleteIfExists(ready());
     List<String> command = new ArrayList<>(location.entry());
     command.addAll(jvm.withFlags("-Xmx" + heapMegabytes + "m").nodeCommand());
-    command.addAll(List.of("--data", data.toString(), "--kafka", bootstrap()));
+    command.addAll(List.of("--data", data.toString()));
+    if (settings.stream().noneMatch(setting -> setting.startsWith("listeners="))) {
+      command.addAll(List.of("--kafka", bootstrap()));
+    }
     if (settings.stream().noneMatch(setting -> setting.startsWith("milena.http="))) {
       command.addAll(List.of("--http", "off"));
     }

@@ -124,7 +124,7 @@ public final class NodeHealth {
 
   private boolean isActive(RaftStatus quorum, int voter) {
     RaftStatus.Peer peer = quorum.peers().get(voter);
-    return image.canLead(voter)
+    return image.isLiveMember(voter)
         && (voter == quorum.nodeId()
             || (peer != null && peer.isActive() && !peer.isInstallingSnapshot()));
   }

@@ -33,7 +33,7 @@ public final class ReadinessCheck {
     if (isIsolated) {
       return Optional.of("isolated: this node does not receive the metadata quorum's log");
     }
-    NodeImage node = image.nodes().get(nodeId);
+    NodeImage node = image.members().get(nodeId);
     return node == null || node.fenced()
         ? Optional.of("fenced: this node is catching up with the metadata")
         : Optional.empty();

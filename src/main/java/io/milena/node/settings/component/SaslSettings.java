@@ -11,8 +11,12 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.security.PrincipalPlugin;
 import io.milena.security.ServerPlugins;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the authentication settings of the listeners from the node's configuration. */
@@ -92,10 +96,17 @@ public final class SaslSettings {
    * @throws StartupException if the settings of the inter-node listener are invalid
    */
   public static @Nullable PeerAuthenticator ofJoiningNode(NodeConfig config) {
-    KafkaListener listener = config.listeners().betweenNodes();
+    Optional<KafkaListener> ofControllers = config.controllerListenerToJoin();
+    KafkaListener listener = ofControllers.orElse(config.listeners().betweenNodes());
+    Map<String, String> settings = new HashMap<>(config.kafka());
+    if (ofControllers.isPresent() || config.isControllerOnly()) {
+      settings.compute(
+          BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG,
+          (_, _) -> config.kafka().get("sasl.mechanism.controller.protocol"));
+    }
     try {
       return listener.isSasl()
-          ? SaslConfig.ofJoiningNode(listener.name(), config.kafka(), config.plugins())
+          ? SaslConfig.ofJoiningNode(listener.name(), settings, config.plugins())
           : null;
     } catch (ConfigException wrong) {
       throw invalidListener(listener, wrong);

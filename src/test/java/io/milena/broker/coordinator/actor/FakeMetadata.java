@@ -8,6 +8,8 @@ import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.metadata.image.NodeRole;
+import io.milena.metadata.image.NodesImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -50,13 +52,14 @@ public final class FakeMetadata implements MetadataService {
             false,
             false,
             Map.of(),
-            0);
+            0,
+            NodeRole.COMBINED);
     MetadataImage empty = MetadataImage.EMPTY;
     image =
         new MetadataImage(
             1,
             Optional.of(Uuid.randomUuid()),
-            HashTreePMap.singleton(NODE_ID, node),
+            NodesImage.EMPTY.plus(node),
             empty.topics(),
             HashTreePMap.singleton(0, set(NODE_ID, 0)),
             empty.configs(),
@@ -93,7 +96,7 @@ public final class FakeMetadata implements MetadataService {
         new MetadataImage(
             it.appliedIndex() + 1,
             it.clusterId(),
-            it.nodes(),
+            it.registrations(),
             it.topics().plus(topic),
             it.replicaSets(),
             it.configs(),
@@ -112,7 +115,7 @@ public final class FakeMetadata implements MetadataService {
         new MetadataImage(
             it.appliedIndex() + 1,
             it.clusterId(),
-            it.nodes(),
+            it.registrations(),
             it.topics().minus(topic),
             it.replicaSets(),
             it.configs(),

@@ -148,7 +148,7 @@ final class SimulatedCoordinator {
         new MetadataImage(
             0,
             image.clusterId(),
-            image.nodes(),
+            image.registrations(),
             topics,
             image.replicaSets(),
             image.configs(),
