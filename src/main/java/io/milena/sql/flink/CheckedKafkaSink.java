@@ -13,7 +13,6 @@ import org.apache.flink.api.connector.sink2.Committer.CommitRequest;
 import org.apache.flink.api.connector.sink2.CommitterInitContext;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
 import org.apache.flink.connector.kafka.sink.KafkaCommittable;
-import org.apache.flink.connector.kafka.sink.KafkaSink;
 import org.apache.flink.connector.kafka.sink.KafkaWriterState;
 import org.apache.flink.connector.kafka.sink.TwoPhaseCommittingStatefulSink;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
@@ -22,6 +21,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param directory the path of the {@link RunDirectory}
  */
-record CheckedKafkaSink(String jobId, String directory, KafkaSink<RowData> sink)
+record CheckedKafkaSink(String jobId, String directory, QuietlyClosingSink sink)
     implements TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> {
 
   @Override
@@ -51,8 +51,7 @@ record CheckedKafkaSink(String jobId, String directory, KafkaSink<RowData> sink)
     // A new writer aborts the open transactions, which could be those of a later run.
     new RunDirectory(Path.of(directory)).requireLease();
     var _ = JobContext.open(jobId, context.getUserCodeClassLoader());
-    TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> writers = sink;
-    return writers.restoreWriter(context, state);
+    return sink.restoreWriter(context, state);
   }
 
   @Override
@@ -74,7 +73,6 @@ record CheckedKafkaSink(String jobId, String directory, KafkaSink<RowData> sink)
         sink.createCommitter(context), run, log, JobContext.of(jobId).cluster().admin());
   }
 
-  @SuppressWarnings("try") // Flink declares that close() throws Exception.
   private record CheckedCommitter(
       Committer<KafkaCommittable> committer, RunDirectory run, CommitLog log, Admin admin)
       implements Committer<KafkaCommittable> {
@@ -173,8 +171,8 @@ record CheckedKafkaSink(String jobId, String directory, KafkaSink<RowData> sink)
     }
 
     @Override
-    public void close() throws Exception {
-      committer.close();
+    public void close() {
+      Utils.closeQuietly(committer, "the committer of a query"); // See QuietlyClosingSink.
     }
   }
 

@@ -52,9 +52,10 @@ final class TopicSink {
             .setRecordSerializer(new Encoder(job.id(), definition, changeTime));
     RunSettings.Transactions transactions = runSettings.transactions();
     if (transactions == null) {
-      return sink.setKafkaProducerConfig(producer)
-          .setDeliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
-          .build();
+      return new QuietlyClosingSink(
+          sink.setKafkaProducerConfig(producer)
+              .setDeliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
+              .build());
     }
     producer.put(
         ProducerConfig.TRANSACTION_TIMEOUT_CONFIG,
@@ -62,12 +63,13 @@ final class TopicSink {
     return new CheckedKafkaSink(
         job.id(),
         runSettings.run().path().toAbsolutePath().toString(),
-        sink.setKafkaProducerConfig(producer)
-            .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
-            .setTransactionalIdPrefix(transactions.idPrefix())
-            // The default would leave a transactional ID on the nodes for every checkpoint.
-            .setTransactionNamingStrategy(TransactionNamingStrategy.POOLING)
-            .build());
+        new QuietlyClosingSink(
+            sink.setKafkaProducerConfig(producer)
+                .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
+                .setTransactionalIdPrefix(transactions.idPrefix())
+                // The default would leave a transactional ID on the nodes for every checkpoint.
+                .setTransactionNamingStrategy(TransactionNamingStrategy.POOLING)
+                .build()));
   }
 
   private static final class Encoder
