@@ -126,9 +126,9 @@ final class ReplicaCheckpoints {
   }
 
   /**
-   * Schedules a checkpoint of the recovery points and log start offsets, so that the next crash
-   * neither repeats a completed recovery nor restores deleted records. Calls that are made while a
-   * write is scheduled share that write.
+   * Schedules a checkpoint of all offsets, so that the next crash neither repeats a completed
+   * recovery nor restores deleted records. Calls that are made while a write is scheduled share
+   * that write.
    *
    * @return completes after the write, with false if it failed
    */
@@ -141,7 +141,9 @@ final class ReplicaCheckpoints {
     return written.completeAsync(
         () -> {
           nextWrite.set(null);
-          return writeRecoveryPoints();
+          // After a truncation, the old high watermark would look like a loss of records.
+          boolean hasHighWatermarks = writeHighWatermarks();
+          return writeRecoveryPoints() && hasHighWatermarks;
         },
         clock.delayed(pauseMs(), io));
   }
