@@ -77,7 +77,7 @@
     <skipNodeTests>${skipUnitTests}</skipNodeTests>
     <skipITs>${skipTests}</skipITs>
     <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, the others in the profile of their name. -->
-    <excludedTags>extended,whole-list,connect,sql,kubernetes,tier</excludedTags>
+    <excludedTags>extended,whole-list,connect,sql,kubernetes,tier,link</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
@@ -1202,7 +1202,7 @@
       <id>extended</id>
       <properties>
         <groups>extended</groups>
-        <excludedTags>whole-list,connect,sql,kubernetes,tier</excludedTags>
+        <excludedTags>whole-list,connect,sql,kubernetes,tier,link</excludedTags>
         <testReports>${project.build.directory}/extended</testReports>
       </properties>
     </profile>
@@ -1213,7 +1213,7 @@
       <properties>
         <unitTestPhase/>
         <skipNodeTests>true</skipNodeTests>
-        <excludedTags>whole-list,connect,sql,kubernetes,tier</excludedTags>
+        <excludedTags>whole-list,connect,sql,kubernetes,tier,link</excludedTags>
       </properties>
     </profile>
     <profile>
@@ -1479,6 +1479,15 @@
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/connect/*IT.java,**/PipelinesConsoleIT.java</integrationTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Plink: runs only the tests of cluster links with Apache Kafka and with node processes. They download Kafka 2.8 and 4.4. -->
+      <id>link</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
+        <integrationTests>io/milena/link/*IT.java</integrationTests>
       </properties>
     </profile>
     <profile>

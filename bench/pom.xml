@@ -6,6 +6,8 @@
     mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that generate load for both systems
     mvn -f bench/pom.xml -P rabbitmq prepare-package -Djars=DIRECTORY  the client of RabbitLoad.java
     mvn -f bench/pom.xml -P streams prepare-package -Djars=DIRECTORY   Kafka Streams, for SqlLoad.java
+    mvn -f bench/pom.xml -P mirror-maker prepare-package -Djars=DIRECTORY   MirrorMaker 2, the baseline of the cluster link
+    mvn -f bench/pom.xml -P broker-2.8 prepare-package -Djars=DIRECTORY     the oldest source of a link, for mvn verify -Plink
 
   Two versions are needed. The tools' artifacts were not published for 4.4.0, and those of 4.3.1 do not link against newer clients
   (internal classes moved), so the tools run with the clients of their own version. Both systems get the same tools.
@@ -100,6 +102,26 @@
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-tools</artifactId>
           <version>${kafka.tools.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>mirror-maker</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>connect-mirror</artifactId>
+          <version>${kafka.tools.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>broker-2.8</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka_2.13</artifactId>
+          <version>2.8.2</version>
         </dependency>
       </dependencies>
     </profile>

@@ -134,6 +134,18 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaHttpErrors", alertstate="firing"})', eval_time: 10m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_link_lag_seconds{instance="n1", link="a", topic="t"}', values: 90x10}
+      - {series: 'milena_link_lag_seconds{instance="n1", link="b", topic="t"}', values: 0x10}
+    alert_rule_test: [{alertname: MilenaLinkLagging, eval_time: 0m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaLinkLagging", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_link_stopped{instance="n1", link="a", topic="t"}', values: 1x10}
+      - {series: 'milena_link_stopped{instance="n1", link="b", topic="t"}', values: 0x10}
+    alert_rule_test: [{alertname: MilenaLinkStopped, eval_time: 0m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaLinkStopped", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'milena_corruptions_unrepaired{instance="n1"}', values: 1x15}
       - {series: 'milena_scrub_skipped{instance="n2"}', values: 1x15}
       - {series: 'milena_corruptions_unrepaired{instance="n3"}', values: 1x3 0x12}

@@ -195,6 +195,22 @@ groups:
           summary: "The HTTP port of {{ $labels.instance }} returns {{ $value }} server errors (5xx) per second"
           description: "Group milena_http_requests_seconds_count by resource and status to find the failing requests."
           runbook_url: docs/operations/runbook.md#milenahttperrors
+      - alert: MilenaLinkLagging
+        expr: max by (namespace, milena_cluster, link) (milena_link_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The link {{ $labels.link }} lags by {{ $value }} seconds"
+          description: "A failover would lose the records of that time. bin/milena link status shows the cause."
+          runbook_url: docs/operations/runbook.md#milenalinklagging
+      - alert: MilenaLinkStopped
+        expr: max by (namespace, milena_cluster, link, topic) (milena_link_stopped) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The link {{ $labels.link }} has stopped copying {{ $labels.topic }}"
+          description: "bin/milena link status shows the reason."
+          runbook_url: docs/operations/runbook.md#milenalinkstopped
       - alert: MilenaCorruptionUnrepaired
         expr: milena_corruptions_unrepaired > 0 or milena_scrub_skipped > 0
         for: 10m

@@ -17,6 +17,7 @@ void main(String[] arguments) {
   settings.put("application.id", "word-count-" + run);
   settings.put("processing.guarantee", "exactly_once_v2");
   settings.put("group.instance.id", "the-only-one"); // Lets a restarted process resume at once.
+  settings.put("session.timeout.ms", Integer.getInteger("session.timeout.ms", 45_000));
   settings.put("default.key.serde", Serdes.StringSerde.class);
   settings.put("default.value.serde", Serdes.StringSerde.class);
 

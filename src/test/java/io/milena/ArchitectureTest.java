@@ -53,6 +53,7 @@ class ArchitectureTest {
           "feature",
           "tier",
           "share",
+          "link",
           "connect",
           "sql",
           "node");
@@ -65,6 +66,7 @@ class ArchitectureTest {
     "io.milena.broker.[coordinator|transaction]",
     "io.milena.broker.group(|.assignor|.classic|.consumer|.heartbeat|.share|.streams)",
     "io.milena.share(|.partition|.state)",
+    "io.milena.link",
     "io.milena.schema"
   };
 
@@ -90,6 +92,7 @@ class ArchitectureTest {
           "broker",
           "tier",
           "share",
+          "link",
           "node",
           "connect",
           "sql");
@@ -168,7 +171,7 @@ class ArchitectureTest {
   static final ArchRule recordsOfClientsAreReadWithinLimits =
       noClasses()
           .that()
-          .resideInAnyPackage("io.milena.(storage|replication|broker|schema|http|share)..")
+          .resideInAnyPackage("io.milena.(storage|replication|broker|schema|http|share|link)..")
           // These read only transaction markers, or records that a node has written.
           .and()
           .haveNameNotMatching(

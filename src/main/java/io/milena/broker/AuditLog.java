@@ -28,6 +28,11 @@ public final class AuditLog {
         change);
   }
 
+  /** Logs a change that a cluster link has copied from its source. */
+  public static void copied(String link, String change) {
+    LOG.info("The link {} copied {}", link, change);
+  }
+
   /**
    * Logs a node's attempt to join the cluster.
    *

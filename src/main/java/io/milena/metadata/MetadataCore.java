@@ -62,6 +62,11 @@ public final class MetadataCore {
       case MetadataCommand.ChangeTier tier -> TierRules.decide(image, tier.change(), context);
       case MetadataCommand.DeleteTopics delete -> TopicRules.delete(image, delete, context);
       case MetadataCommand.AlterConfigs alter -> ConfigRules.alter(image, alter, context);
+      case MetadataCommand.PutLink put -> LinkRules.put(image, put, context);
+      case MetadataCommand.DeleteLink delete -> LinkRules.delete(image, delete, context);
+      case MetadataCommand.CreateMirror create -> LinkRules.createMirror(image, create, context);
+      case MetadataCommand.ChangeMirrors change -> LinkRules.change(image, change);
+      case MetadataCommand.RaiseLeaderEpoch raise -> LinkRules.raiseEpoch(image, raise);
       case MetadataCommand.CreateAcls create -> SecurityRules.createAcls(image, create);
       case MetadataCommand.DeleteAcls delete -> SecurityRules.deleteAcls(image, delete);
       case MetadataCommand.AlterScramCredentials alter -> SecurityRules.alterUsers(image, alter);

@@ -72,7 +72,7 @@ final class TierRules {
     }
   }
 
-  private static void clear(Draft draft, Uuid topicId, Predicate<TierPointer> filter) {
+  static void clear(Draft draft, Uuid topicId, Predicate<TierPointer> filter) {
     new TreeMap<>(draft.image().tier().ofTopic(topicId))
         .forEach((partition, pointer) -> {
           if (filter.test(pointer)) {

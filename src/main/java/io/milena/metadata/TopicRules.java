@@ -12,6 +12,7 @@ import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.LoadBalance;
@@ -80,6 +81,10 @@ final class TopicRules {
       try {
         if (twice.contains(more.topic())) {
           throw duplicateName();
+        }
+        Mirror mirror = image.topics().mirror(more.topic());
+        if (mirror != null && !mirror.state().acceptsWrites()) {
+          throw new Rejection(Errors.POLICY_VIOLATION, mirror.whyReadOnly(more.topic()));
         }
         creation.addPartitions(more);
         results.add(new MetadataReply.ItemResult<>(more.topic(), Errors.NONE, ""));
@@ -160,6 +165,17 @@ final class TopicRules {
       count = Math.min(topic.partitionCount(), count + NEW_PARTITIONS_MAX);
       new Creation(draft, context)
           .addPartitions(new MorePartitions(topic.name(), count, List.of()));
+    }
+    ReplicaSets.reviewEligibility(draft, context.nodeConfig());
+  }
+
+  /** Creates a topic, or adds the partitions that it lacks. */
+  static void createOrGrow(Draft draft, NewTopic topic, DecisionContext context) {
+    Creation creation = new Creation(draft, context);
+    if (draft.image().topic(topic.name()) == null) {
+      creation.create(topic);
+    } else {
+      creation.addPartitions(new MorePartitions(topic.name(), topic.partitionCount(), List.of()));
     }
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
   }

@@ -4,6 +4,7 @@ import io.milena.connect.ConnectFeature;
 import io.milena.feature.BalanceFeature;
 import io.milena.feature.Feature;
 import io.milena.feature.ScrubFeature;
+import io.milena.link.service.LinkFeature;
 import io.milena.share.service.ShareFeature;
 import io.milena.sql.SqlFeature;
 import io.milena.tier.TierFeature;
@@ -19,6 +20,7 @@ public final class Features {
           new ShareFeature(),
           new ConnectFeature(),
           new SqlFeature(),
+          new LinkFeature(),
           new BalanceFeature(),
           new ScrubFeature());
 

@@ -4,11 +4,6 @@ import static io.milena.storage.segment.CompactionState.NO_SOURCE;
 
 import io.milena.storage.ReplicatedLog;
 import io.milena.storage.segment.CompactionState;
-import java.nio.ByteBuffer;
-import org.apache.kafka.common.record.TimestampType;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.RecordBatch;
 
 /**
  * The rules for copying a compacted log, which ensure that a consumer derives the same state from
@@ -85,20 +80,6 @@ final class CompactedCopy {
     long offset = log.logEndOffset();
     // The log remains partial until the append, so a crash between the steps repeats both.
     log.updateCompaction(CompactionState.of(offset + 1, offset + 1, 0));
-    ByteBuffer batch = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-    DefaultRecordBatch.writeEmptyHeader(
-        batch,
-        RecordBatch.CURRENT_MAGIC_VALUE,
-        RecordBatch.NO_PRODUCER_ID,
-        RecordBatch.NO_PRODUCER_EPOCH,
-        RecordBatch.NO_SEQUENCE,
-        offset,
-        offset,
-        leaderEpoch,
-        TimestampType.CREATE_TIME,
-        RecordBatch.NO_TIMESTAMP,
-        false,
-        false);
-    log.appendAsFollower(MemoryRecords.readableRecords(batch.flip()), 0);
+    log.appendAsFollower(MirrorLog.fillers(offset, offset + 1, leaderEpoch).getFirst(), 0);
   }
 }

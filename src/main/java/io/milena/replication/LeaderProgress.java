@@ -69,6 +69,10 @@ public final class LeaderProgress {
     return highWatermark;
   }
 
+  long epochStartOffset() {
+    return epochStartOffset;
+  }
+
   /** Returns the size of the committed ISR, including the leader. */
   public int inSyncCount() {
     return inSyncCount;

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
@@ -95,6 +96,17 @@ public interface Replica {
    *     OFFSET_OUT_OF_RANGE and POLICY_VIOLATION
    */
   CompletionStage<Long> deleteRecords(long offset);
+
+  /**
+   * Appends batches from the source of a cluster link as the leader of a mirror.
+   *
+   * @return a stage that completes once they are written locally, after which their buffer may be
+   *     reused. It fails with Kafka's exceptions, such as that for NOT_LEADER_OR_FOLLOWER if the
+   *     leader epoch, the log end offset or the state of the mirror has changed.
+   */
+  default CompletionStage<Void> appendMirrored(MirrorAppend append) {
+    return CompletableFuture.failedStage(Errors.NOT_LEADER_OR_FOLLOWER.exception());
+  }
 
   /**
    * Applies a follower's position, which may advance the high watermark and acknowledge appends.

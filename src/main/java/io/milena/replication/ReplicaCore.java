@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.storage.ReplicatedLog;
 import io.milena.storage.batch.AppendOutcome;
@@ -11,6 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,7 +112,9 @@ public final class ReplicaCore {
         highWatermark,
         lastStableOffset(),
         // A partial copy acknowledges nothing, so that it cannot join the ISR of a shorter log.
-        isPartialCopy() ? 0 : durableEndOffset());
+        isPartialCopy() ? 0 : durableEndOffset(),
+        progress == null ? Long.MAX_VALUE : progress.epochStartOffset(),
+        config.mirror() != null && config.mirror().state().followsSource());
   }
 
   /** An open transaction whose first records were deleted blocks readers from the log start on. */
@@ -146,6 +150,7 @@ public final class ReplicaCore {
     }
     LeaderProgress current = progress;
     if (current == null || epoch > leaderEpoch) {
+      truncateFormerSource();
       if (isPartialCopy()) {
         CompactedCopy.makeAuthoritative(log, epoch);
       }
@@ -191,6 +196,29 @@ public final class ReplicaCore {
     boolean led = progress != null;
     if (become(ReplicaRole.FOLLOWER, epoch, leader)) {
       isDeposed = led;
+      truncateFormerSource();
+    }
+  }
+
+  /**
+   * Quarantines and truncates the records that a failover has left behind. Every replica does this
+   * itself, because both clusters may have used the same leader epochs since the failover.
+   */
+  private void truncateFormerSource() {
+    Mirror mirror = config.mirror();
+    long offset =
+        mirror != null && mirror.state() == Mirror.State.TRUNCATING
+            ? mirror.switchOffset(partition.partition())
+            : Long.MAX_VALUE;
+    if (offset < log.logEndOffset()) {
+      waiting.fail(Errors.NOT_LEADER_OR_FOLLOWER, partition + " is becoming a mirror");
+      log.quarantineFrom(offset);
+      if (offset <= log.logStartOffset()) {
+        log.truncateFullyAndStartAt(offset);
+      } else {
+        log.truncateTo(offset);
+      }
+      setHighWatermark(Math.clamp(highWatermark, log.logStartOffset(), log.logEndOffset()));
     }
   }
 
@@ -308,6 +336,34 @@ public final class ReplicaCore {
   /** Returns the leader epoch for appends, or -1. */
   public int leaderEpoch() {
     return leaderEpoch;
+  }
+
+  /**
+   * Appends batches from the source of a link unmodified, and follows its log start offset.
+   *
+   * @return the rejection, before which some batches may have been appended, or null
+   */
+  public AppendOutcome.@Nullable Rejected appendMirrored(MirrorAppend append, long nowMs) {
+    Mirror mirror = config.mirror();
+    if (progress == null
+        || mirror == null
+        || !mirror.state().fetches()
+        || append.leaderEpoch() != leaderEpoch
+        || append.logEndOffset() != log.logEndOffset()) {
+      return new AppendOutcome.Rejected(
+          Errors.NOT_LEADER_OR_FOLLOWER, partition + " has changed during the fetch");
+    }
+    try {
+      for (MemoryRecords run : append.runs()) {
+        if (log.appendAsFollower(run, nowMs) instanceof AppendOutcome.Rejected rejected) {
+          return rejected;
+        }
+      }
+    } finally {
+      onLogEnd();
+    }
+    log.advanceLogStartOffset(Math.min(append.logStartOffset(), highWatermark));
+    return null;
   }
 
   /** Updates the high watermark after an append or a flush. */
@@ -447,6 +503,12 @@ public final class ReplicaCore {
     if (current == null) {
       reply.completeExceptionally(
           Errors.NOT_LEADER_OR_FOLLOWER.exception("this node does not lead " + partition));
+      return false;
+    }
+    Mirror mirror = config.mirror();
+    if (mirror != null && !mirror.state().acceptsWrites()) {
+      reply.completeExceptionally(
+          new PolicyViolationException(mirror.whyReadOnly(partition.topic())));
       return false;
     }
     if (!config.log().delete()) {
@@ -607,8 +669,12 @@ public final class ReplicaCore {
       log.updateCompaction(
           CompactedCopy.beforeAppend(
               log.view().compaction(), end, fromNothing, response.compaction(), leaderEpoch));
+      MemoryRecords records =
+          config.mirror() == null
+              ? response.records()
+              : MirrorLog.continuing(response.records(), log.logEndOffset());
       rejection =
-          log.appendAsFollower(response.records(), nowMs) instanceof AppendOutcome.Rejected rejected
+          log.appendAsFollower(records, nowMs) instanceof AppendOutcome.Rejected rejected
               ? rejected
               : null;
     }

@@ -18,6 +18,10 @@ import io.milena.storage.segment.LogView;
  * @param durableEndOffset the exclusive end of the records that are durable on this node, which a
  *     follower acknowledges. This is the log end offset, or the flushed offset with {@code fsync}
  *     durability.
+ * @param epochStartOffset the log end offset at which this replica became the leader, or {@code
+ *     Long.MAX_VALUE}. The batches of a mirror do not reveal it, because they have the source's
+ *     epochs.
+ * @param isCopyOfSource whether the log is a mirror that can only grow by the batches of its source
  */
 public record ReplicaView(
     ReplicaRole role,
@@ -26,10 +30,33 @@ public record ReplicaView(
     LogView log,
     long highWatermark,
     long lastStableOffset,
-    long durableEndOffset) {
+    long durableEndOffset,
+    long epochStartOffset,
+    boolean isCopyOfSource) {
 
   /** The leader ID if this replica knows of no leader. */
   public static final int NO_LEADER = -1;
+
+  /** Creates a view in which only the log's epoch history gives the start of the epoch. */
+  public ReplicaView(
+      ReplicaRole role,
+      int leaderEpoch,
+      int leaderId,
+      LogView log,
+      long highWatermark,
+      long lastStableOffset,
+      long durableEndOffset) {
+    this(
+        role,
+        leaderEpoch,
+        leaderId,
+        log,
+        highWatermark,
+        lastStableOffset,
+        durableEndOffset,
+        Long.MAX_VALUE,
+        false);
+  }
 
   /**
    * Returns the largest known epoch that is at most the given one, and its exclusive end offset in
@@ -48,6 +75,7 @@ public record ReplicaView(
    * offset.
    */
   public boolean isHighWatermarkCurrent() {
-    return highWatermark >= endOfEpoch(leaderEpoch - 1).endOffset();
+    return highWatermark >= epochStartOffset
+        || highWatermark >= endOfEpoch(leaderEpoch - 1).endOffset();
   }
 }

@@ -12,11 +12,11 @@ import java.util.Deque;
  * The shell commands of a Markdown page, in order. A command is a line of an indented code block,
  * with its continuation lines. Fenced code blocks contain output or source code, and are ignored.
  */
-final class PageCommands {
+public final class PageCommands {
   private final String page;
   private final Deque<String> remaining = new ArrayDeque<>();
 
-  PageCommands(String page) throws IOException {
+  public PageCommands(String page) throws IOException {
     this.page = page;
     Files.readString(Path.of(page))
         .replaceAll("(?ms)^ *```.*?^ *```", "")
@@ -32,7 +32,7 @@ final class PageCommands {
    *
    * @param fragment text that the command must contain, which keeps the test and the page in step
    */
-  String next(String fragment) {
+  public String next(String fragment) {
     assertThat(remaining.peek()).as("the next command of %s", page).contains(fragment);
     return remaining.remove();
   }
@@ -42,7 +42,7 @@ final class PageCommands {
     next(fragment);
   }
 
-  void assertNoneRemaining() {
+  public void assertNoneRemaining() {
     assertThat(remaining).as("the commands of %s that the test does not run", page).isEmpty();
   }
 }

@@ -4,6 +4,7 @@ import static io.milena.docs.Markdown.code;
 import static io.milena.docs.Markdown.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.cli.Commands;
 import io.milena.network.TestCertificates;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
@@ -66,7 +67,7 @@ final class MetricsPage {
   static Markdown generate(Path directory) throws Exception {
     Set<String> missing = declaredNames();
     SortedMap<String, List<String>> rows = new TreeMap<>();
-    rows.putAll(replicationMetrics(directory));
+
     Map<String, String> settings =
         new HashMap<>(new TestCertificates(directory, "metrics").pem("CN=localhost"));
     settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");
@@ -86,6 +87,7 @@ final class MetricsPage {
                 new StringDeserializer());
         HttpClient http = HttpClient.newHttpClient()) {
       createResources(admin);
+      rows.putAll(clusterMetrics(directory, node));
       worker.subscribe(List.of("orders"));
       HttpRequest scrape = HttpRequest.newBuilder(URI.create(node.http() + "/metrics")).build();
       try {
@@ -109,8 +111,9 @@ final class MetricsPage {
         .table(List.copyOf(rows.values()), "Metric", "Type", "Labels", "Description");
   }
 
-  /** Scrapes a cluster, because a single node has no samples of these metrics. */
-  private static Map<String, List<String>> replicationMetrics(Path directory) throws Exception {
+  /** Scrapes a cluster with a link, because a single node has no samples of these metrics. */
+  private static Map<String, List<String>> clusterMetrics(Path directory, TestNode source)
+      throws Exception {
     try (TestNode first =
             TestNode.start(directory.resolve("first"), Map.of("milena.http", "127.0.0.1:0"));
         TestNode second =
@@ -120,16 +123,30 @@ final class MetricsPage {
         HttpClient http = HttpClient.newHttpClient()) {
       TestNode.createTopics(
           admin, List.of(first, second), List.of(new NewTopic("orders", 1, (short) 2)));
+      Commands.run(
+          0,
+          "link",
+          "create",
+          "old",
+          "--topics=mirrored",
+          "--from=" + source.bootstrap(),
+          "--bootstrap=" + first.bootstrap());
       HttpRequest scrape = HttpRequest.newBuilder(URI.create(first.http() + "/metrics")).build();
-      return Await.await("the round-trip time is known")
+      return Await.await("the round-trip time and the lag are known")
           .until(
               () -> parse(http.send(scrape, BodyHandlers.ofString()).body()),
-              rows -> rows.containsKey("milena_replication_round_trip_seconds"));
+              rows ->
+                  rows.containsKey("milena_replication_round_trip_seconds")
+                      && rows.containsKey("milena_link_lag_offsets"));
     }
   }
 
   private static void createResources(Admin admin) throws Exception {
-    admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
+    admin
+        .createTopics(
+            List.of(new NewTopic("orders", 1, (short) 1), new NewTopic("mirrored", 2, (short) 1)))
+        .all()
+        .get();
     admin
         .alterConsumerGroupOffsets(
             "billing", Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0)))

@@ -104,11 +104,12 @@ public final class TestNode implements AutoCloseable {
           new MetadataCommand.ScramChange(
               user, mechanism, Optional.of(ScramPasswords.credential(mechanism, password))));
     }
-    node.metadata()
-        .service()
-        .submit(new MetadataCommand.AlterScramCredentials(changes))
-        .toCompletableFuture()
-        .get(30, TimeUnit.SECONDS);
+    submit(new MetadataCommand.AlterScramCredentials(changes));
+  }
+
+  /** Submits a metadata command, and waits until this node has applied it. */
+  public void submit(MetadataCommand<?> command) throws Exception {
+    node.metadata().service().submit(command).toCompletableFuture().get(30, TimeUnit.SECONDS);
   }
 
   /** Returns whether this node's metadata contains the topic. */

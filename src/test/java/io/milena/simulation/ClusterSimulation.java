@@ -67,6 +67,8 @@ final class ClusterSimulation {
   @Nullable SimulatedTier tier;
 
   private final Clients clients;
+  private final SimulatedMirror mirror;
+  private final boolean isMirror;
   private int operatorActions;
   private int pipelinedResponses;
 
@@ -79,6 +81,8 @@ final class ClusterSimulation {
     quorum = new SimulatedQuorum(this);
     faults = new Faults(this);
     clients = new Clients(this);
+    mirror = new SimulatedMirror(this);
+    isMirror = bug == PlantedBug.NONE && seed % 5 == 0;
     for (int id = 1; id <= settings.nodes(); id++) {
       nodes.add(new SimulatedBroker(id, this));
     }
@@ -162,12 +166,13 @@ final class ClusterSimulation {
     for (TopicPartition partition : settings.allPartitions()) {
       assignments.put(partition.partition(), replicas.subList(0, settings.replicationFactor()));
     }
-    quorum.decide(
-        new MetadataCommand.CreateTopics(
-            List.of(
-                new MetadataCommand.NewTopic(
-                    RunSettings.TOPIC, -1, -1, assignments, Map.of(), false)),
-            false));
+    var topic =
+        new MetadataCommand.NewTopic(RunSettings.TOPIC, -1, -1, assignments, Map.of(), false);
+    if (isMirror) {
+      mirror.create(topic);
+    } else {
+      quorum.decide(new MetadataCommand.CreateTopics(List.of(topic), false));
+    }
     time.run(1_000);
   }
 
@@ -244,7 +249,10 @@ final class ClusterSimulation {
         }
       }
       if (problem == null
-          && (ends.size() != 1 || set.isReassigning() || !set.isr().containsAll(set.replicas()))) {
+          && (ends.size() != 1
+              || mirror.lags(partition, ends.iterator().next())
+              || set.isReassigning()
+              || !set.isr().containsAll(set.replicas()))) {
         problem = "the replicas of %s end at %s in %s".formatted(partition, ends, set);
       }
     }

@@ -93,7 +93,8 @@ record RunSettings(
             overrides(image)
                 .getOrDefault(
                     TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, Integer.toString(minInSyncReplicas))),
-        allowsUncleanElection(image));
+        allowsUncleanElection(image),
+        image.topics().mirror(topic));
   }
 
   static boolean allowsUncleanElection(MetadataImage image) {

@@ -1,7 +1,9 @@
 package io.milena.metadata.command;
 
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.Link;
 import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -47,6 +49,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
           ChangeDelegationToken _ ->
           MetadataRecordCodec.WITH_SECURITY;
       case ChangeTier _ -> MetadataRecordCodec.RELEASE_0_3;
+      case PutLink _, DeleteLink _, CreateMirror _, ChangeMirrors _, RaiseLeaderEpoch _ ->
+          MetadataRecordCodec.RELEASE_0_3;
       case ChangeNodeMode _, StartRebalance _, PauseRebalance _, EndRebalance _, MoveReplicas _ ->
           MetadataRecordCodec.RELEASE_0_2;
       case ElectComparedLeaders _, DisputeLeader _, DetachPartitions _, ReportVerified _ ->
@@ -434,6 +438,36 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   /** Allocates a block of producer IDs for the exclusive use of one node. */
   record AllocateProducerIds(int nodeId, long nodeEpoch)
       implements MetadataCommand<MetadataReply.ProducerIdBlock> {}
+
+  /** Creates a cluster link, or replaces one that has the same source cluster. */
+  record PutLink(Link link) implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Deletes a cluster link. Its promoted topics remain, and any other topic causes a rejection.
+   *
+   * @param mirrors the IDs of read-only topics that may be deleted with the link
+   */
+  record DeleteLink(String name, List<Uuid> mirrors)
+      implements MetadataCommand<MetadataReply.Done> {}
+
+  /** Creates a topic that is a mirror from the start, or adds partitions to that mirror. */
+  record CreateMirror(NewTopic topic, Mirror mirror)
+      implements MetadataCommand<MetadataReply.Done> {}
+
+  /**
+   * Atomically changes the mirror states of topics, unless one of them is not as expected.
+   *
+   * @param highestProducerId the highest producer ID in their logs, or -1; later IDs will exceed it
+   */
+  record ChangeMirrors(List<MirrorChange> changes, long highestProducerId)
+      implements MetadataCommand<MetadataReply.Done> {}
+
+  /** The expected and the next mirror state of one topic. */
+  record MirrorChange(Uuid topicId, Optional<Mirror> expected, Mirror next) {}
+
+  /** Raises the leader epoch of a replica set above an epoch of a link's source. */
+  record RaiseLeaderEpoch(int setId, int sourceEpoch)
+      implements MetadataCommand<MetadataReply.Done> {}
 
   /** Adds ACLs. Each succeeds or fails independently, and adding an existing ACL has no effect. */
   record CreateAcls(List<Acl> acls) implements MetadataCommand<MetadataReply.ItemResults<String>> {}

@@ -11,7 +11,7 @@ import org.apache.kafka.common.config.ConfigResource;
  *     moved
  * @param replicaSets the IDs of replica sets that were created, changed or removed
  * @param nodes the IDs of nodes whose registration changed
- * @param configs the resources whose overrides changed
+ * @param configs the resources whose overrides changed, and the topics whose {@link Mirror} changed
  */
 public record MetadataDelta(
     Set<Uuid> topics, Set<Integer> replicaSets, Set<Integer> nodes, Set<ConfigResource> configs) {}

@@ -101,6 +101,9 @@ public sealed interface MetadataRecord {
    */
   record ProducerIdsAllocated(long nextProducerId) implements MetadataRecord {}
 
+  /** Changes a cluster link or one of its topics. */
+  record LinkChanged(LinkRecord change) implements MetadataRecord {}
+
   /** Changes an ACL, credential, quota or delegation token. */
   record SecurityChanged(SecurityRecord change) implements MetadataRecord {}
 

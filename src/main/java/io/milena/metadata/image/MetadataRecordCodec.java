@@ -80,6 +80,7 @@ public final class MetadataRecordCodec {
   private static final int BALANCE_CHANGED = 15;
   private static final int TIER_STATE_CHANGED = 16;
   private static final int TIER_POINTER_CHANGED = 18;
+  private static final int LINK_CHANGED = 17;
 
   private MetadataRecordCodec() {}
 
@@ -170,6 +171,9 @@ public final class MetadataRecordCodec {
                 .forEach((partition, pointer) ->
                     records.add(
                         new MetadataRecord.TierPointerChanged(topicId, partition, pointer))));
+    image.topics().links().toRecords().stream()
+        .map(MetadataRecord.LinkChanged::new)
+        .forEach(records::add);
     new TreeMap<>(image.features())
         .forEach((name, level) -> records.add(new MetadataRecord.FeatureChanged(name, level)));
     image.configs().entrySet().stream()
@@ -302,6 +306,10 @@ public final class MetadataRecordCodec {
         out.u8(PRODUCER_IDS_ALLOCATED);
         out.number(nextProducerId);
       }
+      case MetadataRecord.LinkChanged(LinkRecord change) -> {
+        out.u8(LINK_CHANGED);
+        LinkRecordCodec.write(out, change);
+      }
       case MetadataRecord.SecurityChanged(SecurityRecord change) -> {
         out.u8(SECURITY_CHANGED);
         SecurityRecordCodec.write(out, change);
@@ -333,6 +341,7 @@ public final class MetadataRecordCodec {
       case TOPIC_DELETED -> new MetadataRecord.TopicDeleted(in.uuid());
       case CONFIGS_CHANGED -> readConfigs(in);
       case PRODUCER_IDS_ALLOCATED -> new MetadataRecord.ProducerIdsAllocated(in.number());
+      case LINK_CHANGED -> new MetadataRecord.LinkChanged(LinkRecordCodec.read(in));
       case SECURITY_CHANGED -> new MetadataRecord.SecurityChanged(SecurityRecordCodec.read(in));
       case BALANCE_CHANGED -> new MetadataRecord.BalanceChanged(BalanceRecordCodec.read(in));
       default -> throw new UnreadableBytesException("unknown metadata record type " + type);

@@ -75,6 +75,11 @@ public final class MetadataReplay {
           }
         }
         case MetadataRecord.ConfigsChanged changed -> configs.add(changed.resource());
+        case MetadataRecord.LinkChanged(LinkRecord change) -> {
+          if (change instanceof LinkRecord.MirrorSet set) {
+            configs.add(topicResource(existing(next, set.topicId()).name()));
+          }
+        }
       }
       next = replay(next, record);
     }
@@ -86,11 +91,15 @@ public final class MetadataReplay {
 
   /** Returns the delta from {@link MetadataImage#EMPTY} to the given image. */
   public static MetadataDelta everything(MetadataImage image) {
+    Set<ConfigResource> configs = new HashSet<>(image.configs().keySet());
+    for (Uuid topicId : image.topics().links().mirrors().keySet()) {
+      configs.add(topicResource(existing(image, topicId).name()));
+    }
     return new MetadataDelta(
         Set.copyOf(image.topicsById().keySet()),
         Set.copyOf(image.replicaSets().keySet()),
         Set.copyOf(image.members().keySet()),
-        Set.copyOf(image.configs().keySet()));
+        Set.copyOf(configs));
   }
 
   /**
@@ -150,6 +159,8 @@ public final class MetadataReplay {
         Next next = image.next();
         yield image.withNext(new Next(producerId, next.replicaSetId(), next.nodeEpoch()));
       }
+      case MetadataRecord.LinkChanged(LinkRecord change) ->
+          image.withTopics(image.topics().with(change));
       case MetadataRecord.SecurityChanged(SecurityRecord change) ->
           image.withSecurity(image.security().with(change));
       case MetadataRecord.BalanceChanged(BalanceRecord change) ->

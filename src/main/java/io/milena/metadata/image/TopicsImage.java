@@ -17,13 +17,15 @@ import org.pcollections.PMap;
  * @param partitionsBySet the number of partitions by replica set ID; empty sets have no entry
  * @param removed the most recent topic deletions and replica moves
  * @param tier the parts of the topics that are in the bucket
+ * @param links the cluster links, and the topics that they copy
  */
 public record TopicsImage(
     PMap<String, TopicImage> byName,
     PMap<Uuid, TopicImage> byId,
     PMap<Integer, Integer> partitionsBySet,
     RemovedReplicas removed,
-    TierImage tier) {
+    TierImage tier,
+    LinksImage links) {
 
   /** The image without any topics. */
   public static final TopicsImage EMPTY =
@@ -32,7 +34,8 @@ public record TopicsImage(
           HashTreePMap.empty(),
           HashTreePMap.empty(),
           RemovedReplicas.EMPTY,
-          TierImage.EMPTY);
+          TierImage.EMPTY,
+          LinksImage.EMPTY);
 
   /** Adds a topic, replacing any topic with the same ID. */
   public TopicsImage plus(TopicImage topic) {
@@ -41,7 +44,8 @@ public record TopicsImage(
         byId.plus(topic.id(), topic),
         counted(byId.get(topic.id()), topic),
         removed,
-        tier);
+        tier,
+        links);
   }
 
   /**
@@ -56,7 +60,8 @@ public record TopicsImage(
         byId.plus(topic.id(), topic),
         counted(changes),
         newRemoved,
-        tier);
+        tier,
+        links);
   }
 
   /** Removes a topic and records its deletion. */
@@ -66,15 +71,26 @@ public record TopicsImage(
         byId.minus(topic.id()),
         counted(topic, null),
         removed.withDeleted(topic.id()),
-        tier.withoutTopic(topic.id()));
+        tier.withoutTopic(topic.id()),
+        links.withoutTopic(topic.id()));
   }
 
   TopicsImage withTier(TierImage newTier) {
-    return new TopicsImage(byName, byId, partitionsBySet, removed, newTier);
+    return new TopicsImage(byName, byId, partitionsBySet, removed, newTier, links);
+  }
+
+  /** Returns the mirror state of a topic, or null if no link has ever copied it. */
+  public @Nullable Mirror mirror(String name) {
+    TopicImage topic = byName.get(name);
+    return topic == null ? null : links.mirrors().get(topic.id());
+  }
+
+  TopicsImage with(LinkRecord change) {
+    return new TopicsImage(byName, byId, partitionsBySet, removed, tier, links.with(change));
   }
 
   TopicsImage withRemoved(RemovedReplicas newRemoved) {
-    return new TopicsImage(byName, byId, partitionsBySet, newRemoved, tier);
+    return new TopicsImage(byName, byId, partitionsBySet, newRemoved, tier, links);
   }
 
   private PMap<Integer, Integer> counted(@Nullable TopicImage before, @Nullable TopicImage after) {

@@ -105,6 +105,15 @@ public final class PrivateApiKeys {
   /** Returns the local and remote sizes of a topic's partitions, for the CLI. */
   public static final short TOPIC_STORAGE = 0x4D5A;
 
+  /** Creates, observes and changes cluster links, for the CLI. */
+  public static final short LINK = 0x4D68;
+
+  /** Forwards a {@link #LINK} request that has been authorized to the node that controls links. */
+  public static final short LINK_FORWARD = 0x4D69;
+
+  /** Returns the state of the node's replicas of a link's topics. */
+  public static final short LINK_REPLICAS = 0x4D6A;
+
   /** Lists, configures and deletes the subjects of the schema registry, for the CLI. */
   public static final short SUBJECTS = 0x4D70;
 

@@ -94,6 +94,15 @@ public final class LeaderStream {
         || divergence(view, reported.end()) != Divergence.None.NONE) {
       return null;
     }
+    if (isAheadInSource(view, reported.end())) {
+      // The rest of the position counts as the leader catches up, unless the logs diverge.
+      LogEnd end = LogEnd.of(view.log());
+      return new Position(
+          reported.leaderEpoch(),
+          reported.logStartOffset(),
+          end,
+          Math.min(reported.durableEndOffset(), end.offset()));
+    }
     isCounted = true;
     return reported;
   }
@@ -207,6 +216,19 @@ public final class LeaderStream {
   }
 
   private static Divergence divergence(ReplicaView view, LogEnd end) {
-    return Divergence.of(view.log(), end.offset(), end.epoch());
+    return isAheadInSource(view, end)
+        ? Divergence.None.NONE
+        : Divergence.of(view.log(), end.offset(), end.epoch());
+  }
+
+  /**
+   * Returns whether the follower of a mirror has batches that the leader has yet to fetch. It must
+   * not truncate them: the leader's copies will have the same epochs, so the position from before
+   * the truncation would then count as an acknowledgement.
+   */
+  private static boolean isAheadInSource(ReplicaView view, LogEnd end) {
+    return view.isCopyOfSource()
+        && end.offset() > view.log().logEndOffset()
+        && end.epoch() >= view.log().latestLeaderEpoch();
   }
 }

@@ -5,6 +5,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.Caller;
 import io.milena.schema.Change;
@@ -340,6 +341,10 @@ public final class SchemaStore {
   private void create() {
     MetadataImage image = metadata.image();
     String name = SchemaLog.PARTITION.topic();
+    Mirror mirror = image.topics().mirror(name);
+    if (mirror != null && !mirror.state().acceptsWrites()) {
+      throw new RegistryException(RegistryException.NOT_PERMITTED, mirror.whyReadOnly(name));
+    }
     if (image.topic(name) != null) {
       String policy =
           image

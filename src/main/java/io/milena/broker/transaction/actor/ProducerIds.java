@@ -3,6 +3,7 @@ package io.milena.broker.transaction.actor;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.Link;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.Set;
@@ -119,6 +120,10 @@ public final class ProducerIds {
   }
 
   private long takeFromBlocks() {
+    // A cluster link moves the cluster to another range of IDs, because the source uses this one.
+    long usableFrom = metadata.image().next().producerId() - Link.PRODUCER_ID_DISTANCE;
+    current = current.next() < usableFrom ? Block.EMPTY : current;
+    nextBlock = nextBlock.next() < usableFrom ? Block.EMPTY : nextBlock;
     if (current.isEmpty()) {
       current = nextBlock;
       nextBlock = Block.EMPTY;

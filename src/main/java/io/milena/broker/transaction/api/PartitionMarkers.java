@@ -64,7 +64,10 @@ public final class PartitionMarkers {
           if (failure != null) {
             return Errors.forException(failure);
           }
+          // A mirror has rejected the transaction's records too, so there is nothing to end. An
+          // error would keep the coordinator from ever completing the transaction.
           return outcome instanceof AppendOutcome.Rejected rejected
+                  && rejected.error() != Errors.POLICY_VIOLATION
               ? rejected.error()
               : Errors.NONE;
         });

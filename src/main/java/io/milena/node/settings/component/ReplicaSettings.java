@@ -72,6 +72,7 @@ public final class ReplicaSettings {
     return new ReplicaConfig(
         LogConfig.of(ofLog),
         Integer.parseInt(values.getOrDefault(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1").trim()),
-        Boolean.parseBoolean(values.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)));
+        Boolean.parseBoolean(values.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)),
+        image.topics().mirror(topic));
   }
 }

@@ -8,10 +8,12 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.replication.FollowerAppendResult;
 import io.milena.replication.IsrListener;
 import io.milena.replication.LeaderResponse;
+import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import io.milena.storage.PartitionLog;
@@ -173,6 +175,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     try {
       switch (command) {
         case ReplicaCommand.Append append -> onAppend(append);
+        case ReplicaCommand.AppendMirrored append -> onAppendMirrored(append);
         case ReplicaCommand.FollowerFetched fetched -> onFollowerFetched(fetched);
         case ReplicaCommand.LeaderResponded response -> onLeaderResponded(response);
         case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
@@ -312,6 +315,16 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private AppendOutcome append(ReplicaCommand.Append append) {
     AppendOutcome.Rejected rejection =
         core.checkAppend(append.expectedLeaderEpoch(), append.acks());
+    Mirror mirror = config.mirror();
+    if (rejection == null && mirror != null) {
+      rejection =
+          MirrorLog.checkAppend(
+              mirror,
+              handle.partition().topic(),
+              append.records(),
+              append.origin(),
+              append.expectedLeaderEpoch());
+    }
     if (rejection != null) {
       return rejection;
     }
@@ -355,6 +368,29 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         endOffset, append.acks(), append.timeoutMs(), outcome, append.reply(), now);
     scheduleExpiry(now);
     flushIfAwaited();
+  }
+
+  private void onAppendMirrored(ReplicaCommand.AppendMirrored command) {
+    long logStartOffset = log.logStartOffset();
+    AppendOutcome.Rejected rejection;
+    try {
+      rejection = core.appendMirrored(command.append(), environment.clock().wallClockMs());
+      onFollowed();
+    } catch (LogFailedException failure) {
+      onNoSpace(failure);
+      publish();
+      rejection =
+          new AppendOutcome.Rejected(
+              Errors.KAFKA_STORAGE_ERROR, String.valueOf(failure.getMessage()));
+    }
+    if (log.logStartOffset() != logStartOffset) {
+      environment.checkpoints().writeSoon();
+    }
+    if (rejection == null) {
+      command.done().complete(null);
+    } else {
+      command.done().completeExceptionally(rejection.error().exception(rejection.message()));
+    }
   }
 
   private void onLead(ReplicaCommand.Lead lead) {
@@ -783,7 +819,12 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * flush.
    */
   private void onChange() {
+    boolean isTruncated = log.logEndOffset() < handle.view().log().logEndOffset();
     publish();
+    if (isTruncated) {
+      // Otherwise the next startup would conclude that the log has lost records.
+      environment.checkpoints().writeSoon();
+    }
     core.acknowledge();
     appendEarly();
     flushIfAwaited();

@@ -3,6 +3,7 @@ package io.milena.replication.actor.replica;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
+import io.milena.replication.MirrorAppend;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import io.milena.storage.PartitionLog;
@@ -29,6 +30,10 @@ public sealed interface ReplicaCommand {
       int timeoutMs,
       Runnable onWritten,
       CompletableFuture<AppendOutcome> reply)
+      implements ReplicaCommand {}
+
+  /** See {@link io.milena.replication.Replica#appendMirrored}. */
+  record AppendMirrored(MirrorAppend append, CompletableFuture<Void> done)
       implements ReplicaCommand {}
 
   /** See {@link io.milena.replication.Replica#deleteRecords}. */

@@ -6,6 +6,7 @@ import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
+import io.milena.replication.MirrorAppend;
 import io.milena.replication.RemoteLogs;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
@@ -369,6 +370,23 @@ public final class ReplicaHandle implements Replica {
   }
 
   @Override
+  public CompletionStage<Void> appendMirrored(MirrorAppend append) {
+    ReplicaTier present = tier;
+    return present == null
+        ? appendLocally(append)
+        : present.followSourceStart(this, append).thenCompose(_ -> appendLocally(append));
+  }
+
+  private CompletionStage<Void> appendLocally(MirrorAppend append) {
+    ReplicaCommand.AppendMirrored command =
+        new ReplicaCommand.AppendMirrored(append, new CompletableFuture<>());
+    if (!tell(command)) {
+      reject(command, partition);
+    }
+    return command.done();
+  }
+
+  @Override
   public void onFollowerPosition(FollowerPosition position) {
     // Queue the position if necessary: a view is visible before attach() returns, and the follower
     // of an idle partition reports only once. After detach(), this node is not the leader.
@@ -541,6 +559,7 @@ public final class ReplicaHandle implements Replica {
   /** Returns whether the sender of a command waits for a reply. */
   private static boolean expectsReply(ReplicaCommand command) {
     return command instanceof ReplicaCommand.Append
+        || command instanceof ReplicaCommand.AppendMirrored
         || command instanceof ReplicaCommand.DeleteRecords
         || command instanceof ReplicaCommand.GetProducers
         || command instanceof ReplicaCommand.GetWaitsFor
@@ -633,6 +652,8 @@ public final class ReplicaHandle implements Replica {
     switch (command) {
       case ReplicaCommand.Append append ->
           append.reply().complete(new AppendOutcome.Rejected(Errors.KAFKA_STORAGE_ERROR, message));
+      case ReplicaCommand.AppendMirrored append ->
+          append.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.DeleteRecords delete ->
           delete.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.ChangeLog change ->

@@ -2,6 +2,7 @@ package io.milena.replication.actor.replica;
 
 import io.milena.metadata.image.tier.TierImage;
 import io.milena.metadata.image.tier.TierPointer;
+import io.milena.replication.MirrorAppend;
 import io.milena.replication.RemoteLogs;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
@@ -49,7 +50,9 @@ public final class ReplicaTier {
         logs.extend(replica, local.log(), pointer),
         Math.max(local.highWatermark(), pointer.startOffset()),
         Math.max(local.lastStableOffset(), pointer.startOffset()),
-        local.durableEndOffset());
+        local.durableEndOffset(),
+        local.epochStartOffset(),
+        local.isCopyOfSource());
   }
 
   /** Deletes records from the bucket first, so that a failure leaves no gap in the log. */
@@ -63,6 +66,7 @@ public final class ReplicaTier {
         || view.role() != ReplicaRole.LEADER
         || config == null
         || !config.log().delete()
+        || (config.mirror() != null && !config.mirror().state().acceptsWrites())
         || target < 0
         || target > view.highWatermark()) {
       return deleteLocally
@@ -73,6 +77,15 @@ public final class ReplicaTier {
     return logs.deleteRecords(replica, view.leaderEpoch(), target)
         .thenCompose(_ -> deleteLocally.apply(target))
         .thenCompose(lowWatermark -> afterDeletion(replica, target, lowWatermark));
+  }
+
+  /** Deletes the records of a mirror that its source has deleted from the bucket. */
+  CompletionStage<?> followSourceStart(Replica replica, MirrorAppend append) {
+    RemoteLogs logs = remote;
+    TierPointer pointer = pointerOf(replica);
+    return logs != null && pointer.tiered() && pointer.startOffset() < append.logStartOffset()
+        ? logs.deleteRecords(replica, append.leaderEpoch(), append.logStartOffset())
+        : CompletableFuture.completedStage(null);
   }
 
   /** The topic may have become tiered, or the replica its leader, while the request was queued. */

@@ -1,0 +1,34 @@
+package io.milena.link.api;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The response to a {@link LinkRequest}.
+ *
+ * @param waitingFor why the operation is incomplete, so that the request must be repeated, or null
+ * @param notes what the operator should know about the operation
+ * @param links the status of the selected topics afterwards
+ */
+public record LinkResponse(
+    @Nullable String waitingFor,
+    List<String> notes,
+    List<LinkStatus> links,
+    @Nullable Assessment assessment,
+    @Nullable Verified verified) {
+
+  /**
+   * The result of comparing a part of a topic.
+   *
+   * @param offsets the number of offsets that were compared
+   * @param compacted how many of them only one cluster still has, because of compaction
+   * @param notCopied the number of offsets at the ends that only one cluster has so far
+   * @param next where to continue, or null at the end of the topic
+   */
+  public record Verified(
+      long offsets,
+      long compacted,
+      long notCopied,
+      List<String> differences,
+      LinkRequest.@Nullable Cursor next) {}
+}

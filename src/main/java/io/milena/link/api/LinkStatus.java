@@ -1,0 +1,38 @@
+package io.milena.link.api;
+
+import io.milena.metadata.image.Mirror;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * The state of a link.
+ *
+ * @param source the bootstrap addresses of the source
+ * @param pattern the regular expression that selects its topics
+ * @param warnings what the last synchronization of topics, groups, ACLs and quotas could not copy
+ */
+public record LinkStatus(
+    String name,
+    String source,
+    String sourceClusterId,
+    String pattern,
+    long bytesPerSecond,
+    List<TopicStatus> topics,
+    List<String> warnings) {
+
+  /**
+   * The state of a topic.
+   *
+   * @param lagOffsets the number of offsets that were missing at the last contact, or -1 if unknown
+   * @param lagSeconds the time since the copy was last complete, or -1 if unknown
+   * @param problem why the copy has stopped or makes no progress, or empty
+   */
+  public record TopicStatus(
+      String name,
+      Uuid id,
+      int partitions,
+      Mirror mirror,
+      long lagOffsets,
+      long lagSeconds,
+      String problem) {}
+}

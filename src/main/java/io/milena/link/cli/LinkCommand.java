@@ -1,0 +1,222 @@
+package io.milena.link.cli;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Output;
+import io.milena.link.api.LinkRequest;
+import io.milena.link.api.LinkRequest.Action;
+import io.milena.link.api.LinkResponse;
+import io.milena.link.api.LinkStatus;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The parent of the {@code link} subcommands, and those that only send a request. */
+@Command(
+    name = "link",
+    mixinStandardHelpOptions = true,
+    description = "Copy topics from Kafka or another Milena cluster, with the same offsets.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      CreateLinkCommand.class,
+      LinkCommand.Status.class,
+      VerifyLinkCommand.class,
+      LinkCommand.Pause.class,
+      LinkCommand.Resume.class,
+      LinkCommand.Promote.class,
+      LinkCommand.Failover.class,
+      LinkCommand.Reverse.class,
+      LinkCommand.Delete.class
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  bin/milena link create old --from kafka:9092 --topics 'shop.*' --dry-run",
+      "  bin/milena link status",
+      "  bin/milena link promote old --topics shop.orders"
+    })
+public final class LinkCommand {
+
+  @Command(
+      name = "status",
+      description = {
+        "Show the state and the lag of each topic.",
+        "LAG counts offsets, and SECONDS is the time since the copy was last complete. The exit"
+            + " code is 1 if the copy of a topic has stopped."
+      },
+      footer = {"  bin/milena link status"})
+  static final class Status extends AbstractLinkCommand {
+    @Parameters(
+        paramLabel = "LINK",
+        arity = "0..1",
+        description = "Only this link. Default: all links.")
+    private String link = "";
+
+    @Override
+    public Integer call() throws InterruptedException {
+      List<LinkStatus> links = send(LinkRequest.of(Action.STATUS, link, ".*")).links();
+      print(links, true);
+      links.forEach(
+          each -> each.warnings().forEach(warning -> output.warning(each.name() + ": " + warning)));
+      return links.stream()
+              .flatMap(each -> each.topics().stream())
+              .allMatch(topic -> topic.mirror().reason().isEmpty())
+          ? ExitCode.OK
+          : ExitCode.FAILURE;
+    }
+  }
+
+  @Command(
+      name = "pause",
+      description = {
+        "Suspend the copy of topics.",
+        "'resume' continues a mirror, and 'reverse' continues a topic that was returning."
+      },
+      footer = {"  bin/milena link pause old"})
+  static final class Pause extends AbstractLinkCommand {
+    @Mixin private LinkSelection selection = new LinkSelection();
+
+    @Override
+    public Integer call() throws InterruptedException {
+      return run(selection.request(Action.PAUSE));
+    }
+  }
+
+  @Command(
+      name = "resume",
+      description = {
+        "Continue paused or stopped mirrors.",
+        "This also cancels an incomplete 'promote' or 'reverse --finish', so that writes are"
+            + " accepted again."
+      },
+      footer = {"  bin/milena link resume old"})
+  static final class Resume extends AbstractLinkCommand {
+    @Mixin private LinkSelection selection = new LinkSelection();
+
+    @Override
+    public Integer call() throws InterruptedException {
+      return run(selection.request(Action.RESUME));
+    }
+  }
+
+  @Command(
+      name = "promote",
+      description = {
+        "Make mirrors writable without losing a record.",
+        "Stop the consumers first. The command waits for open transactions, blocks writes to the"
+            + " source with an ACL, and copies the last records and group offsets. Repeat it if it"
+            + " is interrupted."
+      },
+      footer = {"  bin/milena link promote old --topics shop.orders"})
+  static final class Promote extends AbstractLinkCommand {
+    @Mixin private LinkSelection selection = new LinkSelection();
+
+    @Option(
+        names = "--producers-stopped",
+        description = "Confirm that all producers have stopped, instead of blocking their writes.")
+    private boolean areProducersStopped;
+
+    @Override
+    public Integer call() throws InterruptedException {
+      return run(
+          selection.request(
+              areProducersStopped ? Action.PROMOTE_WITHOUT_BLOCKING : Action.PROMOTE));
+    }
+  }
+
+  @Command(
+      name = "failover",
+      description = {
+        "Make mirrors writable without contacting the source.",
+        "Records that have not been copied are missing, and open transactions are aborted. The"
+            + " command reports both."
+      },
+      footer = {"  bin/milena link failover dr"})
+  static final class Failover extends AbstractLinkCommand {
+    @Mixin private LinkSelection selection = new LinkSelection();
+
+    @Override
+    public Integer call() throws InterruptedException {
+      return run(selection.request(Action.FAIL_OVER));
+    }
+  }
+
+  @Command(
+      name = "reverse",
+      description = {
+        "Copy promoted topics in the opposite direction.",
+        "Without --from, this cluster writes its new records back to Kafka at the same offsets."
+            + " With --from, run it on a former Milena source: its topics become mirrors of the"
+            + " promoted ones, and the records that only it has are quarantined."
+      },
+      footer = {
+        "  bin/milena link reverse old",
+        "  bin/milena link reverse old --finish",
+        "  bin/milena link reverse dr -b primary:9092 --from standby:9092"
+      })
+  static final class Reverse extends AbstractLinkCommand {
+    @Mixin private LinkSelection selection = new LinkSelection();
+
+    @Option(
+        names = "--finish",
+        description = "Reject writes here, and copy the last records and group offsets to Kafka.")
+    private boolean finishes;
+
+    @CommandLine.ArgGroup(exclusive = false)
+    private @Nullable SourceOptions source;
+
+    @Override
+    public Integer call() throws InterruptedException {
+      if (source == null) {
+        return run(selection.request(finishes ? Action.FINISH_RETURN : Action.RETURN));
+      }
+      if (finishes) {
+        throw CliException.usage(
+            "--finish cannot be combined with --from: use 'link promote' to move back to this"
+                + " cluster");
+      }
+      LinkRequest.Definition definition = source.definition();
+      LinkResponse other =
+          send(
+              Connection.privateClient(definition.clientSettings()),
+              Connection.parseAll(source.from),
+              selection.request(Action.STATUS));
+      return run(
+          new LinkRequest(
+              Action.BECOME_MIRROR,
+              selection.link,
+              selection.topics,
+              definition,
+              other.links().getFirst(),
+              null));
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = {
+        "Delete a link and its credentials.",
+        "Promoted topics remain, and the source is not changed."
+      },
+      footer = {"  bin/milena link delete old --delete-mirrors"})
+  static final class Delete extends AbstractLinkCommand {
+    @Parameters(paramLabel = "LINK", description = "The name of the link.")
+    private String link = "";
+
+    @Option(
+        names = "--delete-mirrors",
+        description = "Also delete the link's read-only topics in this cluster.")
+    private boolean deletesMirrors;
+
+    @Override
+    public Integer call() throws InterruptedException {
+      send(LinkRequest.of(deletesMirrors ? Action.DELETE_WITH_MIRRORS : Action.DELETE, link, ".*"));
+      output.either("deleted: " + link, Output.object().put("deleted", link));
+      return ExitCode.OK;
+    }
+  }
+}

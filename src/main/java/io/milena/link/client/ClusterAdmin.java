@@ -1,0 +1,180 @@
+package io.milena.link.client;
+
+import io.milena.link.LinkAcls;
+import io.milena.metadata.image.security.Acl;
+import io.milena.metadata.image.security.QuotaEntity;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.CreateAclsRequest;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
+import org.apache.kafka.common.requests.DescribeAclsResponse;
+
+/**
+ * Reads the settings, ACLs, quotas and users of a cluster, and changes its ACLs. The ACLs of this
+ * node's own cluster are not available in this way, because nodes bypass the authorizer.
+ */
+public record ClusterAdmin(Brokers cluster) {
+
+  /** Returns the result for each resource by name, which may be an error. */
+  public Map<String, DescribeConfigsResponseData.DescribeConfigsResult> settings(
+      ConfigResource.Type type, List<String> names) {
+    DescribeConfigsRequestData request = new DescribeConfigsRequestData();
+    names.forEach(name ->
+        request
+            .resources()
+            .add(
+                new DescribeConfigsResource()
+                    .setResourceType(type.id())
+                    .setResourceName(name)
+                    .setConfigurationKeys(null)));
+    return cluster
+        .call(anyBroker(), request, 4, DescribeConfigsResponseData.class)
+        .results()
+        .stream()
+        .collect(Collectors.toMap(result -> result.resourceName(), result -> result));
+  }
+
+  /** Returns all ACLs, or empty if the cluster has no authorizer. */
+  public Optional<Set<Acl>> acls() {
+    return acls(anyBroker());
+  }
+
+  /** Returns the ACLs that one broker enforces, or empty if it has no authorizer. */
+  public Optional<Set<Acl>> acls(int broker) {
+    DescribeAclsResponseData response =
+        cluster.call(
+            broker,
+            new DescribeAclsRequest.Builder(AclBindingFilter.ANY).build().data(),
+            2,
+            DescribeAclsResponseData.class);
+    if (response.errorCode() == Errors.SECURITY_DISABLED.code()) {
+      return Optional.empty();
+    }
+    Brokers.check(response.errorCode(), "list the ACLs");
+    return Optional.of(
+        DescribeAclsResponse.aclBindings(response.resources()).stream()
+            .map(Acl::of)
+            .collect(Collectors.toSet()));
+  }
+
+  public void createAcls(List<Acl> acls) {
+    if (!acls.isEmpty()) {
+      CreateAclsRequestData request =
+          new CreateAclsRequestData()
+              .setCreations(
+                  acls.stream().map(Acl::toBinding).map(CreateAclsRequest::aclCreation).toList());
+      cluster
+          .call(anyBroker(), request, 2, 3, CreateAclsResponseData.class)
+          .results()
+          .forEach(result -> Brokers.check(result.errorCode(), "create ACLs"));
+    }
+  }
+
+  /**
+   * Removes the ACLs with which a promotion has blocked writes to some topics, if there are any.
+   */
+  public void unblock(List<String> topics) {
+    Set<Acl> acls;
+    try {
+      acls = acls().orElse(Set.of());
+    } catch (ClusterAuthorizationException denied) {
+      return; // A caller that may not even list ACLs has not created any.
+    }
+    DeleteAclsRequestData request = new DeleteAclsRequestData();
+    LinkAcls.blocks(acls, topics)
+        .forEach(acl ->
+            request.filters().add(DeleteAclsRequest.deleteAclsFilter(acl.toBinding().toFilter())));
+    if (!request.filters().isEmpty()) {
+      cluster
+          .call(anyBroker(), request, 2, DeleteAclsResponseData.class)
+          .filterResults()
+          .forEach(
+              result -> Brokers.check(result.errorCode(), "delete the ACLs that block writes"));
+    }
+  }
+
+  /** Returns the quota values by entity and name. */
+  public Map<QuotaEntity, Map<String, Double>> quotas() {
+    DescribeClientQuotasResponseData response =
+        cluster.call(
+            anyBroker(),
+            new DescribeClientQuotasRequestData(),
+            1,
+            DescribeClientQuotasResponseData.class);
+    Brokers.check(response.errorCode(), "list the quotas");
+    Map<QuotaEntity, Map<String, Double>> quotas = new HashMap<>();
+    for (var entry : response.entries()) {
+      Map<String, Optional<String>> names = new HashMap<>();
+      entry
+          .entity()
+          .forEach(part -> names.put(part.entityType(), Optional.ofNullable(part.entityName())));
+      Map<String, Double> values = new TreeMap<>();
+      entry.values().forEach(value -> values.put(value.key(), value.value()));
+      quotas.put(new QuotaEntity(names), values);
+    }
+    return quotas;
+  }
+
+  /** Returns the sorted names of the users that have SCRAM credentials. */
+  public List<String> users() {
+    var response =
+        cluster.call(
+            anyBroker(),
+            new DescribeUserScramCredentialsRequestData().setUsers(null),
+            0,
+            DescribeUserScramCredentialsResponseData.class);
+    Brokers.check(response.errorCode(), "list the users");
+    return response.results().stream().map(result -> result.user()).sorted().toList();
+  }
+
+  /** Returns the log directories of all brokers. */
+  public List<DescribeLogDirsResponseData.DescribeLogDirsResult> logDirectories() {
+    List<DescribeLogDirsResponseData.DescribeLogDirsResult> all = new ArrayList<>();
+    for (int broker : cluster.ids()) {
+      var response =
+          cluster.call(
+              broker,
+              new DescribeLogDirsRequestData().setTopics(null),
+              2,
+              4,
+              DescribeLogDirsResponseData.class);
+      // Version 2 reports a denial as an empty list.
+      Brokers.check(
+          response.results().isEmpty()
+              ? Errors.CLUSTER_AUTHORIZATION_FAILED.code()
+              : response.errorCode(),
+          "read the sizes of the logs");
+      all.addAll(response.results());
+    }
+    return all;
+  }
+
+  private int anyBroker() {
+    return cluster.ids().getFirst();
+  }
+}

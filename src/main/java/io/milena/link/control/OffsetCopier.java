@@ -1,0 +1,113 @@
+package io.milena.link.control;
+
+import io.milena.link.NotReadyException;
+import io.milena.link.client.Brokers;
+import io.milena.link.client.GroupPositions;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Copies committed offsets in one direction. It moves an offset backwards only if it wrote that
+ * offset itself, so a group that has already moved keeps its progress.
+ *
+ * <p>Copies run one at a time, so that a periodic one cannot overwrite the last one of a move.
+ */
+final class OffsetCopier {
+
+  private record Key(String group, TopicPartition partition) {}
+
+  private final Map<Key, Long> written = new HashMap<>();
+
+  /**
+   * Copies the offsets of all groups.
+   *
+   * @param ends the partitions with their end offsets in the destination, which no copy exceeds
+   * @param isLast whether the applications are about to move. If so, any offset that may still
+   *     change or that cannot be written causes an exception.
+   * @param notes receives the groups whose offsets differ afterwards
+   */
+  synchronized void copy(
+      Brokers from,
+      Brokers to,
+      Map<TopicPartition, Long> ends,
+      boolean isLast,
+      Collection<String> notes) {
+    if (ends.isEmpty()) {
+      return;
+    }
+    Set<String> topics =
+        ends.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
+    Map<String, GroupPositions> originals = GroupPositions.read(from, topics::contains, isLast);
+    Map<String, GroupPositions> copies = GroupPositions.read(to, topics::contains, false);
+    written.keySet().removeIf(key -> !originals.containsKey(key.group()));
+    for (GroupPositions original : originals.values()) {
+      if (isLast && original.isActive() && !original.offsets().isEmpty()) {
+        throw new NotReadyException(
+            "the group %s still has members in the cluster that it leaves: stop them"
+                .formatted(original.id()));
+      }
+      try {
+        copyGroup(
+            original,
+            copies.getOrDefault(
+                original.id(), new GroupPositions(original.id(), "", false, Map.of())),
+            to,
+            ends,
+            notes);
+      } catch (KafkaException failure) {
+        if (isLast) {
+          throw failure;
+        }
+        notes.add(String.valueOf(failure.getMessage()));
+      }
+    }
+  }
+
+  private void copyGroup(
+      GroupPositions original,
+      GroupPositions copy,
+      Brokers to,
+      Map<TopicPartition, Long> ends,
+      Collection<String> notes) {
+    String group = original.id();
+    Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
+    original
+        .offsets()
+        .forEach((partition, position) -> {
+          Long end = ends.get(partition);
+          if (end == null) {
+            return;
+          }
+          OffsetAndMetadata next =
+              new OffsetAndMetadata(Math.min(position.offset(), end), position.metadata());
+          OffsetAndMetadata present = copy.offsets().get(partition);
+          if (present == null || present.offset() < next.offset()) {
+            changes.put(partition, next);
+          } else if (present.offset() > position.offset()
+              && present.offset() != written.getOrDefault(new Key(group, partition), -1L)) {
+            notes.add(
+                "the group %s keeps its own offsets of %s, which are ahead of those that would be copied"
+                    .formatted(group, partition.topic()));
+          } else if (position.offset() <= end && !present.equals(next) && !copy.isActive()) {
+            changes.put(partition, next);
+          }
+        });
+    if (changes.isEmpty()) {
+      return;
+    }
+    if (copy.isActive()) {
+      throw new NotReadyException(
+          "the offsets of the group %s cannot be copied while it has members in the cluster that it moves to"
+              .formatted(group));
+    }
+    GroupPositions.commit(to, group, changes);
+    changes.forEach(
+        (partition, position) -> written.put(new Key(group, partition), position.offset()));
+  }
+}

@@ -1,0 +1,78 @@
+package io.milena.link.http;
+
+import io.milena.broker.monitor.Finding;
+import io.milena.link.api.LinkResponse;
+import io.milena.link.api.LinkStatus;
+import io.milena.link.api.LinkStatus.TopicStatus;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Describes each link for the console's diagnostics. This class is thread-safe. */
+public final class LinkFindings {
+
+  private static final long WARNING_LAG_SECONDS = 60;
+  private static final long WAIT_MS = 500;
+
+  private final Supplier<CompletionStage<LinkResponse>> status;
+  private CompletableFuture<Boolean> refresh = CompletableFuture.completedFuture(true);
+  private volatile List<Finding> latest = List.of();
+
+  public LinkFindings(Supplier<CompletionStage<LinkResponse>> status) {
+    this.status = status;
+  }
+
+  /** Returns the current findings, or the previous ones if a node is slow to respond. */
+  public synchronized List<Finding> latest() {
+    if (refresh.isDone()) {
+      refresh =
+          status
+              .get()
+              .handle((response, _) -> {
+                latest =
+                    response == null
+                        ? List.of()
+                        : response.links().stream().flatMap(link -> of(link).stream()).toList();
+                return true;
+              })
+              .toCompletableFuture();
+      refresh.copy().completeOnTimeout(false, WAIT_MS, TimeUnit.MILLISECONDS).join();
+    }
+    return latest;
+  }
+
+  private static List<Finding> of(LinkStatus link) {
+    Map<Boolean, List<TopicStatus>> byStopped =
+        link.topics().stream()
+            .filter(topic -> topic.lagSeconds() >= 0 || !topic.mirror().reason().isEmpty())
+            .collect(Collectors.groupingBy(topic -> !topic.mirror().reason().isEmpty()));
+    List<Finding> findings = new ArrayList<>();
+    byStopped.forEach((isStopped, topics) -> {
+      TopicStatus worst =
+          Collections.max(topics, Comparator.comparingLong(TopicStatus::lagSeconds));
+      boolean isLagging = worst.lagSeconds() > WARNING_LAG_SECONDS;
+      String activity = isLagging ? "is lagging" : "is copying topics";
+      String cause =
+          "The copy of %s %s"
+              .formatted(
+                  worst.name(), isStopped ? "has stopped" : "lags by " + worst.lagSeconds() + " s");
+      findings.add(
+          new Finding(
+              isStopped || isLagging ? Finding.Severity.WARNING : Finding.Severity.NOTE,
+              Finding.Subject.TOPIC,
+              topics.stream().map(TopicStatus::name).toList(),
+              "The link %s %s".formatted(link.name(), isStopped ? "has stopped topics" : activity),
+              cause + (worst.problem().isEmpty() ? "." : ": " + worst.problem() + "."),
+              "`bin/milena link status %s` shows each topic.".formatted(link.name()),
+              null));
+    });
+    return findings;
+  }
+}

@@ -1,0 +1,21 @@
+package io.milena.link.service;
+
+import io.milena.feature.Feature;
+import io.milena.feature.NodeServices;
+import io.milena.link.cli.LinkCommand;
+import io.milena.link.client.LocalBrokers;
+import picocli.CommandLine;
+
+/** Cluster links. See docs/internals/cluster-link.md. */
+public final class LinkFeature implements Feature {
+
+  @Override
+  public void addCommands(CommandLine milena) {
+    milena.addSubcommand(LinkCommand.class);
+  }
+
+  @Override
+  public Feature.Service create(NodeServices node) {
+    return new LinkService(new LocalBrokers(node));
+  }
+}

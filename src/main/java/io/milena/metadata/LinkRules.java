@@ -1,0 +1,215 @@
+package io.milena.metadata;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.image.Link;
+import io.milena.metadata.image.LinkRecord;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.Mirror.State;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Decides the commands of cluster links. See docs/internals/cluster-link.md. */
+final class LinkRules {
+
+  /** Each link has threads and buffers on every node. */
+  private static final int LINKS_MAX = 16;
+
+  /** The source can elect this many leaders before the epoch of a set must be raised again. */
+  private static final int EPOCH_HEADROOM = 100;
+
+  /** A higher epoch of a source is corrupt, and would leave the set too few elections. */
+  private static final int SOURCE_EPOCH_MAX = 1 << 30;
+
+  /** Producer IDs stay below 2^53, so that JavaScript represents them exactly. */
+  private static final int PRODUCER_ID_RANGES = 4_096;
+
+  /**
+   * The states that end some kind of append. They begin with a new leader epoch, so a replica that
+   * reports that epoch has applied them.
+   */
+  private static final Set<State> FENCED =
+      Set.of(State.FAILING_OVER, State.FINISHING, State.TRUNCATING);
+
+  private LinkRules() {}
+
+  static Decision<MetadataReply.Done> put(
+      MetadataImage image, MetadataCommand.PutLink command, DecisionContext context) {
+    return atomically(
+        image,
+        draft -> {
+          Link link = command.link();
+          Link old = image.topics().links().byName().get(link.name());
+          if (old != null && !old.sourceClusterId().equals(link.sourceClusterId())) {
+            throw rejection(
+                "the source of the link is the cluster %s, not %s"
+                    .formatted(old.sourceClusterId(), link.sourceClusterId()));
+          }
+          if (old == null && image.topics().links().byName().size() >= LINKS_MAX) {
+            throw rejection("a cluster can have at most " + LINKS_MAX + " links: delete one first");
+          }
+          add(draft, new LinkRecord.LinkSet(link));
+          if (image.next().producerId() < Link.PRODUCER_ID_DISTANCE) {
+            // The range is random, because the source may be a linked cluster too.
+            long range =
+                2L + Math.floorMod(context.topicIds().get().hashCode(), PRODUCER_ID_RANGES);
+            draft.add(new MetadataRecord.ProducerIdsAllocated(range * Link.PRODUCER_ID_DISTANCE));
+          }
+        });
+  }
+
+  static Decision<MetadataReply.Done> delete(
+      MetadataImage image, MetadataCommand.DeleteLink command, DecisionContext context) {
+    return atomically(
+        image,
+        draft -> {
+          requireLink(image, command.name());
+          new TreeMap<>(image.topics().links().mirrors())
+              .forEach((id, mirror) -> {
+                if (!mirror.link().equals(command.name())) {
+                  return;
+                }
+                if (mirror.state() == State.PROMOTED) {
+                  add(draft, new LinkRecord.MirrorSet(id, mirror.unlinked()));
+                } else if (command.mirrors().contains(id) && !mirror.state().acceptsWrites()) {
+                  deleteTopic(draft, id, context);
+                } else {
+                  throw rejection(
+                      "the topic %s is %s: finish its move, or delete read-only topics with --delete-mirrors"
+                          .formatted(
+                              requireNonNull(image.topic(id)).name(), mirror.state().label()));
+                }
+              });
+          add(draft, new LinkRecord.LinkRemoved(command.name()));
+        });
+  }
+
+  private static void deleteTopic(Draft draft, Uuid id, DecisionContext context) {
+    var reference = new MetadataCommand.TopicReference(Optional.empty(), Optional.of(id));
+    var deletion =
+        TopicRules.delete(
+            draft.image(), new MetadataCommand.DeleteTopics(List.of(reference)), context);
+    MetadataReply.TopicDeleted result = deletion.reply().topics().getFirst();
+    if (result.error() != Errors.NONE) {
+      throw new Rejection(result.error(), result.message());
+    }
+    deletion.records().forEach(draft::add);
+  }
+
+  static Decision<MetadataReply.Done> createMirror(
+      MetadataImage image, MetadataCommand.CreateMirror command, DecisionContext context) {
+    return atomically(
+        image,
+        draft -> {
+          String name = command.topic().name();
+          requireLink(image, command.mirror().link());
+          if (image.topic(name) != null && !command.mirror().equals(image.topics().mirror(name))) {
+            throw new Rejection(
+                Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
+          }
+          TopicRules.createOrGrow(draft, command.topic(), context);
+          add(
+              draft,
+              new LinkRecord.MirrorSet(
+                  requireNonNull(draft.image().topic(name)).id(), command.mirror()));
+        });
+  }
+
+  static Decision<MetadataReply.Done> change(
+      MetadataImage image, MetadataCommand.ChangeMirrors command) {
+    return atomically(
+        image,
+        draft -> {
+          Map<Integer, ReplicaSetImage> fenced = new TreeMap<>();
+          for (MetadataCommand.MirrorChange change : command.changes()) {
+            requireLink(image, change.next().link());
+            TopicImage topic = image.topic(change.topicId());
+            if (topic == null
+                || !change
+                    .expected()
+                    .equals(Optional.ofNullable(image.topics().mirror(topic.name())))) {
+              throw rejection(
+                  "a topic was changed concurrently: check the status of the link, and try again");
+            }
+            add(draft, new LinkRecord.MirrorSet(topic.id(), change.next()));
+            if (change.next().state() == State.TRUNCATING) {
+              // A backup may contain the truncated records, under leader epochs that will be used
+              // again.
+              TierRules.clear(draft, topic.id(), pointer -> !pointer.tiered());
+            }
+            // A new epoch also voids the divergence responses that precede the start of a copy.
+            if (FENCED.contains(change.next().state())
+                || change.expected().filter(old -> old.state() == State.TRUNCATING).isPresent()) {
+              topic
+                  .partitions()
+                  .forEach(each -> fenced.put(each.replicaSetId(), image.replicaSetOf(each)));
+            }
+          }
+          fenced.values().forEach(set -> setEpoch(draft, set, set.leaderEpoch() + 1));
+          if (command.highestProducerId() >= image.next().producerId()) {
+            draft.add(
+                new MetadataRecord.ProducerIdsAllocated(
+                    command.highestProducerId() + Link.PRODUCER_ID_DISTANCE));
+          }
+        });
+  }
+
+  static Decision<MetadataReply.Done> raiseEpoch(
+      MetadataImage image, MetadataCommand.RaiseLeaderEpoch command) {
+    return atomically(
+        image,
+        draft -> {
+          if (command.sourceEpoch() > SOURCE_EPOCH_MAX) {
+            throw rejection(
+                "the leader epoch %d of the source is too high".formatted(command.sourceEpoch()));
+          }
+          ReplicaSetImage set = image.replicaSets().get(command.setId());
+          if (set != null && set.leaderEpoch() <= command.sourceEpoch()) {
+            setEpoch(draft, set, command.sourceEpoch() + EPOCH_HEADROOM);
+          }
+        });
+  }
+
+  /** A set without a leader is unchanged, because its election starts a new epoch anyway. */
+  private static void setEpoch(Draft draft, ReplicaSetImage set, int epoch) {
+    if (set.leader() != ReplicaSetImage.NO_LEADER) {
+      draft.change(set, set.next().leaderEpoch(epoch).build());
+    }
+  }
+
+  private static void requireLink(MetadataImage image, String name) {
+    if (!image.topics().links().byName().containsKey(name)) {
+      throw new Rejection(Errors.RESOURCE_NOT_FOUND, "the link '" + name + "' does not exist");
+    }
+  }
+
+  private static void add(Draft draft, LinkRecord record) {
+    draft.add(new MetadataRecord.LinkChanged(record));
+  }
+
+  private static Rejection rejection(String reason) {
+    return new Rejection(Errors.INVALID_REQUEST, reason);
+  }
+
+  private static Decision<MetadataReply.Done> atomically(
+      MetadataImage image, Consumer<Draft> rule) {
+    Draft draft = new Draft(image);
+    try {
+      rule.accept(draft);
+      return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
+    } catch (Rejection e) {
+      return new Draft(image).decided(new MetadataReply.Done(e.error(), e.reason()));
+    }
+  }
+}

@@ -1,0 +1,347 @@
+package io.milena.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.Link;
+import io.milena.metadata.image.security.Acl;
+import io.milena.node.Await;
+import io.milena.node.TestNode;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Links two nodes. The tests with Apache Kafka run in {@code mvn verify -Plink}. */
+@Timeout(300)
+class LinkTest {
+
+  @TempDir static Path directory;
+  private static TestNode sourceNode;
+  private static TestNode node;
+  private static LinkedCluster source;
+  private static LinkedCluster mirror;
+
+  /** A producer that got its ID before any link existed, like the first one of the source. */
+  private static KafkaProducer<String, String> earlyProducer;
+
+  @BeforeAll
+  static void start() throws Exception {
+    sourceNode = TestNode.start(directory.resolve("source"));
+    node = TestNode.start(directory.resolve("mirror"), Map.of("milena.http", "127.0.0.1:0"));
+    source = new LinkedCluster(sourceNode.bootstrap());
+    mirror = new LinkedCluster(node.bootstrap());
+    source.create("ids", 1, Map.of());
+    source.produce("ids", "old");
+    mirror.create("own", 1, Map.of());
+    earlyProducer = mirror.producer(Map.of());
+    earlyProducer.send(new ProducerRecord<>("own", "value")).get();
+  }
+
+  @AfterAll
+  static void stop() {
+    earlyProducer.close();
+    source.close();
+    mirror.close();
+    TestNode.closeAll(List.of(node, sourceNode));
+  }
+
+  @AfterEach
+  void deleteLinks() throws Exception {
+    for (String link : node.image().topics().links().byName().keySet()) {
+      mirror.link(0, "delete --delete-mirrors " + link);
+    }
+  }
+
+  private static void link(String topic) throws Exception {
+    if (!sourceNode.knows(topic)) {
+      source.create(topic, 1, Map.of());
+      source.produce(topic, "a", "b", "c");
+    }
+    mirror.link(0, "create %s --from %s --topics %s.*".formatted(topic, source.bootstrap, topic));
+    mirror.awaitSameEnds(source, topic);
+  }
+
+  private static void awaitStop(String topic, String reason) {
+    Await.until(() -> !node.image().topics().mirror(topic).reason().isEmpty(), "the copy stops");
+    assertThat(mirror.link(1, "status " + topic)).contains(reason);
+  }
+
+  private static String http(String path, String body) throws Exception {
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(node.http() + path));
+    if (body != null) {
+      request
+          .header(
+              "Content-Type",
+              path.startsWith("/topics")
+                  ? "application/vnd.kafka.json.v2+json"
+                  : "application/json")
+          .POST(HttpRequest.BodyPublishers.ofString(body));
+    }
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      return client.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
+    }
+  }
+
+  @Test
+  void aTopicMovesAndReturnsWithTheSameOffsets() throws Exception {
+    mirror.assertRoundTrip(source, "orders", "", "--producers-stopped");
+  }
+
+  @Test
+  void noRecordIsMistakenForADuplicateOfTheSource() throws Exception {
+    link("ids");
+    assertThat(mirror.link(1, "promote ids")).contains("--producers-stopped");
+    source.create("ids-new", 1, Map.of());
+    assertThat(mirror.link(0, "promote ids --producers-stopped"))
+        .containsPattern("ids-new +1 +promoted");
+    mirror.link(0, "delete ids");
+    assertThatThrownBy(() -> earlyProducer.send(new ProducerRecord<>("ids", "lost")).get())
+        .hasMessageContaining("restart this producer");
+    mirror.produce("ids", "new");
+    assertThat(mirror.records("ids"))
+        .extracting(ConsumerRecord::value)
+        .containsExactly("old", "new");
+    TopicPartition partition = new TopicPartition("ids", 0);
+    assertThat(
+            mirror
+                .admin
+                .describeProducers(List.of(partition))
+                .partitionResult(partition)
+                .get()
+                .activeProducers())
+        .anyMatch(producer -> producer.producerId() > Link.PRODUCER_ID_DISTANCE);
+  }
+
+  @Test
+  void nothingButTheLinkChangesAMirror() throws Exception {
+    link("fixed");
+    assertThatThrownBy(() -> mirror.deleteRecords("fixed", 1))
+        .hasCauseInstanceOf(PolicyViolationException.class);
+    assertThatThrownBy(() ->
+            mirror.admin.createPartitions(Map.of("fixed", NewPartitions.increaseTo(2))).all().get())
+        .hasMessageContaining("read-only mirror");
+    assertThat(http("/topics/fixed", "{\"records\":[{\"value\":1}]}")).contains("read-only mirror");
+    try (var producer = mirror.transactional("rejected")) {
+      producer.beginTransaction();
+      assertThatThrownBy(() -> producer.send(new ProducerRecord<>("fixed", "x")).get())
+          .hasMessageContaining("read-only mirror");
+      producer.abortTransaction();
+    }
+    mirror
+        .admin
+        .abortTransaction(new AbortTransactionSpec(new TopicPartition("fixed", 0), 5, (short) 0, 0))
+        .all()
+        .get();
+    assertThat(mirror.ends("fixed")).isEqualTo(source.ends("fixed"));
+    assertThat(mirror.link(1, "delete fixed")).contains("--delete-mirrors");
+    Await.await("the console")
+        .untilAsserted(() ->
+            assertThat(http("/live/findings?follow=false", null))
+                .contains("The copy of fixed lags by"));
+  }
+
+  @Test
+  void aMirrorStopsIfUnreadRecordsAreDeleted() throws Exception {
+    link("unread");
+    mirror.link(0, "pause unread");
+    source.produce("unread", "d", "e");
+    source.deleteRecords("unread", 5);
+    // A new definition ends the fetch that was in flight during the pause.
+    mirror.link(0, "create unread --replace --topics unread --from " + source.bootstrap);
+    mirror.link(0, "resume unread");
+    awaitStop("unread", "deleted offsets 3 to 4");
+    assertThat(mirror.link(1, "promote unread --producers-stopped")).contains("is stopped");
+
+    mirror.admin.deleteTopics(List.of("unread")).all().get();
+    mirror.link(0, "resume unread");
+    mirror.awaitSameEnds(source, "unread");
+    source.produce("unread", "f");
+    mirror.awaitSameEnds(source, "unread");
+    assertThat(mirror.read("unread")).hasSize(1).isEqualTo(source.read("unread"));
+  }
+
+  @Test
+  void aMirrorStopsIfItsSourceIsCreatedAgain() throws Exception {
+    link("again");
+    source.admin.deleteTopics(List.of("again")).all().get();
+    source.create("again", 1, Map.of());
+    source.produce("again", "1", "2", "3");
+    source.produce("again", "4");
+    awaitStop("again", "created again");
+    assertThat(mirror.read("again")).hasSize(3);
+  }
+
+  @Test
+  void eachCommandNeedsItsPermissions() throws Exception {
+    try (TestNode secured =
+            TestNode.start(
+                directory.resolve("secured"),
+                Map.of(
+                    "authorizer.class.name",
+                    "org.apache.kafka.metadata.authorizer.StandardAuthorizer"));
+        LinkedCluster cluster = new LinkedCluster(secured.bootstrap())) {
+      source.create("guarded", 1, Map.of());
+      String create = "create guarded --topics guarded --from " + source.bootstrap;
+      assertThat(cluster.link(1, "status")).contains("not authorized to DESCRIBE");
+      for (AclOperation operation : List.of(AclOperation.ALTER, AclOperation.ALTER_CONFIGS)) {
+        for (String command : List.of(create, create + " --dry-run", "failover guarded")) {
+          assertThat(cluster.link(1, command)).contains("not authorized to " + operation + " ");
+        }
+        secured.submit(
+            new MetadataCommand.CreateAcls(
+                List.of(
+                    new Acl(
+                        ResourceType.CLUSTER,
+                        "kafka-cluster",
+                        PatternType.LITERAL,
+                        "User:ANONYMOUS",
+                        "*",
+                        operation,
+                        AclPermissionType.ALLOW))));
+      }
+      assertThat(cluster.link(0, create)).contains("mirroring");
+      assertThat(cluster.link(1, "delete guarded --delete-mirrors"))
+          .contains("not authorized to DELETE");
+    }
+  }
+
+  @Test
+  void invalidLinksAreRejectedWithARemedy() throws Exception {
+    String from = " --from " + source.bootstrap;
+    assertThat(mirror.link(2, "create x --topics *" + from)).contains("regular expression");
+    assertThat(mirror.link(2, "create x --topics x --from " + mirror.bootstrap))
+        .contains("this cluster");
+    assertThat(mirror.link(4, "create x --topics x --from 127.0.0.1:1"))
+        .contains("does not respond");
+    assertThat(mirror.link(3, "promote x")).contains("does not exist");
+    source.create("own", 1, Map.of());
+    assertThat(mirror.link(1, "create x --topics own --dry-run -O json" + from))
+        .contains("another topic of that name");
+    assertThat(mirror.link(0, "create x --topics own" + from)).contains("not mirrored");
+    assertThat(mirror.link(5, "create x --topics y" + from)).contains("--replace");
+  }
+
+  @Test
+  @Tag("extended")
+  void topicsPartitionsSettingsOffsetsAndSchemasFollow() throws Exception {
+    link("follow");
+    source.create("follow-later", 1, Map.of());
+    source.admin.createPartitions(Map.of("follow", NewPartitions.increaseTo(3))).all().get();
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "follow");
+    source
+        .admin
+        .incrementalAlterConfigs(
+            Map.of(
+                topic,
+                List.of(
+                    new AlterConfigOp(
+                        new ConfigEntry("retention.ms", "-1"), AlterConfigOp.OpType.SET))))
+        .all()
+        .get();
+    source.create("_schemas", 1, Map.of("cleanup.policy", "compact"));
+    try (var producer = source.producer(Map.of())) {
+      producer
+          .send(
+              new ProducerRecord<>(
+                  "_schemas",
+                  "{'keytype':'SCHEMA','subject':'s','version':1,'magic':1}".replace('\'', '"'),
+                  "{'subject':'s','version':1,'id':42,'schema':'\\'long\\'','deleted':false}"
+                      .replace('\'', '"')))
+          .get();
+    }
+    mirror.commit("moved", "follow", 3);
+    source.commit("moved", "follow", 1);
+    for (long offset : List.of(2L, 1L)) {
+      source.commit("follower", "follow", offset);
+      Await.until(
+          () -> mirror.offsets("follower").equals(source.offsets("follower")),
+          "the offsets follow");
+    }
+    assertThat(mirror.offsets("moved").values())
+        .extracting(OffsetAndMetadata::offset)
+        .containsExactly(3L);
+    List.of("follow", "follow-later", "_schemas")
+        .forEach(name -> mirror.awaitSameEnds(source, name));
+    assertThat(node.image().overrides(topic)).containsEntry("retention.ms", "-1");
+    assertThat(http("/schemas/ids/42", null)).contains("long");
+    assertThat(http("/subjects/new/versions", "{\"schema\":\"\\\"int\\\"\"}"))
+        .contains("read-only mirror");
+    source.admin.deleteTopics(List.of("_schemas")).all().get();
+  }
+
+  @Test
+  @Tag("extended")
+  void aPromotionWaitsForTransactionsAndConsumers() throws Exception {
+    link("busy");
+    String promote = "promote busy --producers-stopped --wait ";
+    try (var producer = source.transactional("busy");
+        var consumer = sourceNode.consumer(Map.of("group.id", "busy"))) {
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("busy", "open")).get();
+      assertThat(mirror.link(4, promote + "1s")).contains("a transaction is open in busy-0");
+      producer.commitTransaction();
+      consumer.subscribe(List.of("busy"));
+      Await.until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty(), "the first records");
+      consumer.commitSync();
+      assertThat(mirror.link(4, promote + "1s")).contains("the group busy still has members");
+    }
+    mirror.link(0, promote + "1m");
+    assertThat(mirror.read("busy")).hasSize(4);
+  }
+
+  @Test
+  @Tag("extended")
+  void aForeignWriteToTheSourceIsFoundAndEndsTheReturn() throws Exception {
+    link("split");
+    mirror.link(0, "promote split --producers-stopped");
+    mirror.produce("split", "here", "too");
+    source.produce("split", "there");
+    assertThat(mirror.link(1, "verify split")).contains("split-0 differs at offset 3");
+    assertThat(mirror.link(1, "reverse split")).contains("other records than this cluster");
+    assertThat(source.read("split")).hasSize(4);
+    mirror.produce("split", "still writable");
+  }
+
+  @Test
+  @Tag("extended")
+  void theThrottleLimitsTheCopy() throws Exception {
+    source.create("large", 1, Map.of());
+    for (int i = 0; i < 20; i++) {
+      source.produce("large", "x".repeat(200_000));
+    }
+    long startNanos = System.nanoTime();
+    mirror.link(0, "create large --topics large --throttle 1000000 --from " + source.bootstrap);
+    mirror.awaitSameEnds(source, "large");
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+        .isGreaterThan(Duration.ofSeconds(5));
+    assertThat(mirror.link(0, "verify large")).containsPattern(" 20 +0 +0 +identical");
+  }
+}
