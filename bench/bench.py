@@ -19,6 +19,7 @@ sys.dont_write_bytecode = True
 import failover
 import groups
 import lifecycle
+import link
 import machine
 import operations
 import report
@@ -45,10 +46,10 @@ def numbers(text):
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "operations", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "link", "operations", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
-    parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires --nodes 3 and root')
+    parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires root, and --nodes 3 or --only link')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
@@ -74,7 +75,11 @@ def arguments():
     options.passes_max = with_default(options.passes, report.WARM_PASS, PASSES_MAX)
     options.passes = options.passes or report.WARM_PASS
     options.sides = options.sides.split(',')
-    if options.rtt:
+    if options.only == 'link':
+        if options.nodes > 1 or options.secure or options.previous or options.monitored:
+            parser.error('the link workloads cannot be combined with --nodes 3, --secure, --previous or --monitored')
+        options.sides = ['milena', 'kafka']
+    elif options.rtt:
         options.only = options.only or 'zones'
         if options.nodes != 3 or options.secure or not any(re.search(options.only, name) for name in zones.NAMES):
             parser.error('--rtt requires --nodes 3, and runs only the zones workloads, without --secure')
@@ -166,6 +171,9 @@ class Bench:
             if self.options.fill_gib > 0:
                 progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
                 machine.fill_page_cache(self.directory, self.options.fill_gib)
+            if self.options.only == 'link':
+                self._link()
+                return 0
             if self.options.rtt:
                 self._zones()
                 return 0
@@ -266,6 +274,12 @@ class Bench:
                 break
         for side in sides:
             side.stop()
+
+    def _link(self):
+        with self._locked():
+            for line in link.measure(*self.sides, self.directory, self.options.rtt, self.options.scale):
+                self._write({'kind': 'link', **line})
+                progress('bench: ' + ', '.join('%s %s' % pair for pair in line.items()))
 
     def _zones(self):
         network = zones.Network(self.directory, self.options.nodes)
@@ -475,7 +489,7 @@ def main():
     if options.list:
         known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
         print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *operations.NAMES, *sql.NAMES, *tier.NAMES, *zones.NAMES]))
+                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *link.NAMES, *operations.NAMES, *sql.NAMES, *tier.NAMES, *zones.NAMES]))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)

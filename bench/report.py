@@ -5,6 +5,7 @@ import statistics
 from dataclasses import dataclass
 
 import groups
+import link
 import operations
 import sql
 import tier
@@ -123,7 +124,7 @@ class Results:
         self.figures, self.failures, self.header = {}, [], {}
         self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups, operations, SQL, tier and zones workloads
+        self.lines = []  # the lines of the groups, link, operations, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -158,7 +159,7 @@ class Results:
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
             case 'failover':
                 self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
-            case 'groups' | 'operations' | 'sql' | 'tier' | 'zones':
+            case 'groups' | 'link' | 'operations' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -384,7 +385,7 @@ def summarise(paths):
         print('| workload | figure | cold: Milena | {0} | ratio | warm: Milena | {0} | ratio | target | | other CPU s, Milena / {0}: cold; warm |'
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
-    print('\n'.join(rows + _zones_rows(results) + _http_rows(results) + _secured_start_rows(results)
+    print('\n'.join(rows + _zones_rows(results) + link.rows(results.lines) + _http_rows(results) + _secured_start_rows(results)
                     + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
     for side in sorted(results.improving()):
         print('\nThe CPU cost of %s had not stopped falling, so its warm figures may be too high.' % side)

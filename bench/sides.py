@@ -197,8 +197,9 @@ class Milena(Side):
         start = [self._command, 'start', '--daemon']
         if not self.network:
             return [start + self._start_options(nodes)]
+        cluster = ['--join', self.bootstrap_servers, '-o', 'default.replication.factor=3', '-o', 'min.insync.replicas=2']
         return [[*self.network.enter(node), *start, '--data', self._node_directory(node), '--kafka', str(self._endpoint(node)), '--http', 'off',
-                 '--join', self.bootstrap_servers, '-o', 'node.id=%d' % node, '-o', 'default.replication.factor=3', '-o', 'min.insync.replicas=2']
+                 '-o', 'node.id=%d' % node, *(cluster if self.is_cluster else [])]
                 for node in nodes]
 
     def _launch(self, nodes):
