@@ -39,6 +39,7 @@ final class NodeRules {
     try {
       checkRegistration(command);
       checkIdentity(image, command);
+      SupersededIncarnations.check(image, command);
       checkRole(image, command);
       // The first registration raises the levels, which a controller-only node depends on.
       if (image.clusterId().isPresent() || role(command) != NodeRole.CONTROLLER) {
@@ -70,7 +71,11 @@ final class NodeRules {
     }
     RecoveryRules.onRegistration(draft, command, known);
     // The rules above need the settings with which the previous incarnation wrote its records.
-    RegisteredSettings.replace(image, command.nodeId(), settings(command)).ifPresent(draft::add);
+    RegisteredSettings.replace(
+            image,
+            command.nodeId(),
+            SupersededIncarnations.addTo(settings(command), image, command))
+        .ifPresent(draft::add);
     if (known == null && isBroker) {
       BalanceRules.onNewNode(draft, command.nodeId(), context.nodeConfig());
     }

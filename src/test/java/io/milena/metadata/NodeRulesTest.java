@@ -22,6 +22,41 @@ import org.junit.jupiter.api.Test;
 class NodeRulesTest {
 
   @Test
+  void delayedRegistrationOfADeadProcessIsRejected() {
+    MetadataFixture group = new MetadataFixture();
+    var first = withHistory(1, -1);
+    long firstEpoch = group.submit(first).nodeEpoch();
+    var undelivered = withHistory(2, firstEpoch);
+    long thirdEpoch =
+        group.submit(withHistory(3, firstEpoch, undelivered.incarnation())).nodeEpoch();
+    var current = withHistory(4, thirdEpoch);
+    long currentEpoch = group.submit(current).nodeEpoch();
+
+    assertThat(group.submit(undelivered).error()).isEqualTo(Errors.STALE_BROKER_EPOCH);
+    assertThat(group.submit(first).error()).isEqualTo(Errors.STALE_BROKER_EPOCH);
+    assertThat(group.submit(current).nodeEpoch()).isEqualTo(currentEpoch);
+  }
+
+  private static MetadataCommand.RegisterNode withHistory(
+      int incarnation, long nodeEpoch, Uuid... attempts) {
+    var usual = MetadataFixture.registration(0, new Uuid(1, incarnation), Optional.empty());
+    return new MetadataCommand.RegisterNode(
+        0,
+        usual.incarnation(),
+        usual.clusterId(),
+        usual.endpoints(),
+        usual.clusterAddress(),
+        usual.rack(),
+        usual.logDirs(),
+        false,
+        false,
+        usual.features(),
+        0,
+        null,
+        new MetadataCommand.RegistrationHistory(nodeEpoch, List.of(attempts)));
+  }
+
+  @Test
   void firstRegistrationSetsClusterIdAndIsFenced() {
     MetadataFixture group = new MetadataFixture();
     long epoch = group.register(0, Optional.of("rack-a"));
