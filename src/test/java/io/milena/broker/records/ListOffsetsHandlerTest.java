@@ -117,7 +117,7 @@ class ListOffsetsHandlerTest {
         Replica.class,
         (_, method, arguments) ->
             switch (method.getName()) {
-              case "view" -> new ReplicaView(role.get(), 7, 1, log, 9, 9, 9);
+              case "view", "clientView" -> new ReplicaView(role.get(), 7, 1, log, 9, 9, 9);
               case "addListener" -> listeners.add((Runnable) arguments[0]) ? null : null;
               case "removeListener" -> listeners.remove((Runnable) arguments[0]) ? null : null;
               default -> throw new UnsupportedOperationException(method.getName());
@@ -156,7 +156,9 @@ class ListOffsetsHandlerTest {
     return proxy(
         Replica.class,
         (_, method, _) ->
-            method.getName().equals("view") ? view : CompletableFuture.completedFuture(null));
+            method.getReturnType() == ReplicaView.class
+                ? view
+                : CompletableFuture.completedFuture(null));
   }
 
   private static <T> T proxy(Class<T> type, InvocationHandler behaviour) {
