@@ -1,5 +1,7 @@
 package io.milena.replication;
 
+import java.time.Duration;
+
 /**
  * A token bucket that limits throttled replication to a rate in bytes per second (KIP-73). A
  * transfer of any size may start while the balance is positive, so a batch larger than the limit
@@ -18,10 +20,21 @@ public final class ReplicationQuota {
 
   private volatile long bytesPerSecond = UNLIMITED;
 
-  /** The bytes that may be sent, capped at one second's worth. A negative value is a debt. */
+  private final double burstSeconds;
+
+  /** The bytes that may be sent, capped at the burst. A negative value is a debt. */
   private double allowance;
 
   private long paidAtNanos;
+
+  /**
+   * Creates a quota without a limit.
+   *
+   * @param burst for how long unused capacity accumulates
+   */
+  public ReplicationQuota(Duration burst) {
+    burstSeconds = (double) burst.toNanos() / NANOS_PER_SECOND;
+  }
 
   /**
    * Sets the limit. Changing it clears any debt.
@@ -35,7 +48,7 @@ public final class ReplicationQuota {
     }
     if (newBytesPerSecond != bytesPerSecond) {
       bytesPerSecond = newBytesPerSecond;
-      allowance = newBytesPerSecond;
+      allowance = (double) newBytesPerSecond * burstSeconds;
       paidAtNanos = nowNanos;
     }
   }
@@ -73,7 +86,7 @@ public final class ReplicationQuota {
   private void pay(long nowNanos) {
     double seconds = (double) Math.max(0, nowNanos - paidAtNanos) / NANOS_PER_SECOND;
     double rate = bytesPerSecond;
-    allowance = Math.min(rate, allowance + seconds * rate);
+    allowance = Math.min(rate * burstSeconds, allowance + seconds * rate);
     paidAtNanos = nowNanos;
   }
 }

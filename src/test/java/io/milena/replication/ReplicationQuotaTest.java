@@ -3,6 +3,7 @@ package io.milena.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,7 @@ class ReplicationQuotaTest {
 
   private static final long START_NANOS = -12_345;
 
-  private final ReplicationQuota quota = new ReplicationQuota();
+  private final ReplicationQuota quota = new ReplicationQuota(Duration.ofSeconds(1));
 
   private static long at(long ms) {
     return START_NANOS + TimeUnit.MILLISECONDS.toNanos(ms);
@@ -55,6 +56,15 @@ class ReplicationQuotaTest {
   }
 
   @Test
+  void shortBurstSpacesTheFirstTransfersToo() {
+    ReplicationQuota smooth = new ReplicationQuota(Duration.ofMillis(10));
+    smooth.limit(1_000, at(0));
+    smooth.record(509, at(60_000));
+
+    assertThat(smooth.delayMs(at(60_000))).isEqualTo(500);
+  }
+
+  @Test
   void zeroIsAValidLimit() {
     quota.limit(0, at(0));
     assertThat(quota.delayMs(at(0))).isEqualTo(ReplicationQuota.DELAY_MS_MAX);
@@ -67,7 +77,7 @@ class ReplicationQuotaTest {
   void theRateHoldsInTheLongRun() {
     for (int seed = 0; seed < 20; seed++) {
       Random random = new Random(seed);
-      ReplicationQuota limited = new ReplicationQuota();
+      ReplicationQuota limited = new ReplicationQuota(Duration.ofSeconds(1));
       long rate = 1 + random.nextInt(1_000_000);
       int sizeMax = 1 + random.nextInt(2_000_000);
       limited.limit(rate, at(0));

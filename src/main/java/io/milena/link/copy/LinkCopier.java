@@ -18,6 +18,7 @@ import io.milena.replication.ReplicationQuota;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -58,7 +59,7 @@ public final class LinkCopier extends LinkThread {
   /** Identifies one copy of a replica. A promotion or a reversal starts another. */
   private record Copy(Replica replica, long sinceMs) {}
 
-  final ReplicationQuota throttle = new ReplicationQuota();
+  final ReplicationQuota throttle = new ReplicationQuota(Duration.ofSeconds(1));
   private final Map<Route, BrokerTransfer> transfers = new HashMap<>();
   private final Map<Copy, CopyProgress> progress = new ConcurrentHashMap<>();
   private long nextStepNanos;
@@ -186,8 +187,7 @@ public final class LinkCopier extends LinkThread {
     });
     transfers.keySet().retainAll(routes.keySet());
     // All links together buffer at most a sixteenth of the heap size, and one round of all
-    // transfers
-    // takes at most half a second of the throttle.
+    // transfers takes at most half a second of the throttle.
     long heapBytes =
         RecordLimits.HEAP_BYTES / 16 / Math.max(1, local.image().topics().links().byName().size());
     long bufferBytes =

@@ -160,8 +160,7 @@ final class ReturnWriter extends BrokerTransfer {
 
   /** Finds the end of the broker's log, and verifies that a link has written its last batch. */
   private Position locate(LedPartition partition) {
-    // In this order, a batch that arrives in between makes the sequence number stale, not the
-    // offset.
+    // A batch that arrives between these requests must not make the offset stale.
     int sequence = nextSequence(partition.id());
     long end = LogBound.END.read(source(), broker.id(), partition.id());
     long switchOffset = partition.topic().mirror().switchOffset(partition.id().partition());

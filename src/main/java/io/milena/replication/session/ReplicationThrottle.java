@@ -8,6 +8,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicationQuota;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -31,9 +32,15 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   static final String FOLLOWING = "follower.replication.throttled.replicas";
   private static final String ALL = "*";
 
+  /** A leader spaces its responses evenly, because a burst would delay the in-sync replicas. */
+  private static final Duration LEADING_BURST = Duration.ofMillis(10);
+
+  /** A follower's quota is unused for a round trip after it has reopened its windows. */
+  private static final Duration FOLLOWING_BURST = Duration.ofMillis(200);
+
   private final int nodeId;
-  private final Side leading = new Side();
-  private final Side following = new Side();
+  private final Side leading = new Side(LEADING_BURST);
+  private final Side following = new Side(FOLLOWING_BURST);
   private volatile MetadataImage image = MetadataImage.EMPTY;
 
   /** Whether any reassignment adds a replica. If none does, a fetch needs no lookup. */
@@ -41,11 +48,16 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
 
   /** The throttle state of either the leader side or the follower side. */
   private static final class Side {
-    final ReplicationQuota quota = new ReplicationQuota();
-    final ReplicationQuota rebalanceQuota = new ReplicationQuota();
+    final ReplicationQuota quota;
+    final ReplicationQuota rebalanceQuota;
 
     /** The throttled partitions, by topic. */
     final Map<String, Throttled> topics = new ConcurrentHashMap<>();
+
+    Side(Duration burst) {
+      quota = new ReplicationQuota(burst);
+      rebalanceQuota = new ReplicationQuota(burst);
+    }
 
     boolean isListed(TopicPartition partition) {
       Throttled throttled = quota.isLimited() ? topics.get(partition.topic()) : null;

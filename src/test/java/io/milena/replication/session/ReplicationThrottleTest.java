@@ -37,7 +37,7 @@ class ReplicationThrottleTest {
     assertThat(delayAfterReceiving()).isPositive();
     assertThat(delayAfterSending(1)).as("a replica in sync").isZero();
 
-    throttle.limitRebalancing(100 * RATE, 0);
+    throttle.limitRebalancing(1_000 * RATE, 0);
     assertThat(delayAfterSending(2)).isZero();
     assertThat(delayAfterReceiving()).isZero();
   }
