@@ -92,6 +92,7 @@ public final class Uploads {
   private final UploadSettings settings;
   private final Executor executor;
   private final Clock clock;
+  private final LargeUploads largeUploads = new LargeUploads();
 
   // Guarded by this.
   private final Map<Replica, Led> partitions = new LinkedHashMap<>();
@@ -335,7 +336,7 @@ public final class Uploads {
       TierPointer after = chosen.align(before);
       try {
         after = checks ? latest.expire(after) : after;
-        after = uploads ? chosen.upload(after) : after;
+        after = uploads ? upload(chosen, after) : after;
         if (cut != null && after.equals(before)) {
           cut.result().complete(new Captured(policy.coverage(), chosen.snapshot(before)));
         }
@@ -349,6 +350,13 @@ public final class Uploads {
         }
       }
       return after;
+    }
+
+    private TierPointer upload(PartitionUpload upload, TierPointer pointer) throws IOException {
+      ReplicaView source = upload.view();
+      return largeUploads.run(
+          source.log().availableBytes(pointer.endOffset(), source.lastStableOffset()),
+          () -> upload.upload(pointer));
     }
 
     private void onCommitted(TierPointer before, TierPointer after) {
