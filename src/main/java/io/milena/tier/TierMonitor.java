@@ -116,7 +116,7 @@ final class TierMonitor {
   synchronized void update() {
     long nowMs = node.clock().wallClockMs();
     MetadataImage image = node.metadata().image();
-    if (image.topicsById().isEmpty()) {
+    if (image.topicsById().isEmpty() || image.tier().state().isRestoring()) {
       emptyMs = nowMs;
     }
     List<Uploads.Lag> lags = uploads.lags();
