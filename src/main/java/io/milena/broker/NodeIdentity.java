@@ -3,6 +3,7 @@ package io.milena.broker;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.NodeRole;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -56,5 +57,10 @@ public record NodeIdentity(int nodeId, Map<String, String> staticConfig) {
       }
     }
     return -1;
+  }
+
+  /** Returns whether the node has {@code process.roles=controller}. */
+  public boolean isControllerOnly() {
+    return NodeRole.of(staticConfig) == NodeRole.CONTROLLER;
   }
 }

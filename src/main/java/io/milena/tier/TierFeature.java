@@ -4,7 +4,6 @@ import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.NodeRole;
 import io.milena.network.handler.PrivateApi;
 import java.io.IOException;
 import java.util.List;
@@ -28,7 +27,7 @@ public final class TierFeature implements Feature {
 
   @Override
   public Service create(NodeServices node) {
-    if (NodeRole.of(node.identity().staticConfig()) == NodeRole.CONTROLLER) {
+    if (node.identity().isControllerOnly()) {
       return new Service() {}; // A controller has no replicas, so it needs no access to the bucket.
     }
     Optional<TierSettings> settings = TierSettings.of(node.settings());

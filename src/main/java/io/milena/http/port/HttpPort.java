@@ -62,7 +62,6 @@ import io.milena.http.transport.HttpLoop;
 import io.milena.http.transport.HttpSocket;
 import io.milena.http.transport.ListeningSocket;
 import io.milena.http.transport.SocketStage;
-import io.milena.metadata.image.NodeRole;
 import io.milena.network.PeerLog;
 import io.milena.schema.store.SchemaStore;
 import java.io.IOException;
@@ -187,7 +186,7 @@ public final class HttpPort {
     whenReady.addAll(new SchemaEndpoints(schemas, bodies, node.clusterId()).endpoints());
     BooleanSupplier ready = onceReady(node);
     // A controller lacks the security settings for clients, so it must not forward their requests.
-    if (NodeRole.of(node.identity().staticConfig()) != NodeRole.CONTROLLER) {
+    if (!node.identity().isControllerOnly()) {
       endpoints.addAll(OpenApi.endpoints());
       endpoints.addAll(new ConsoleEndpoints(node, settings.isConsoleReadOnly()).endpoints());
       whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));

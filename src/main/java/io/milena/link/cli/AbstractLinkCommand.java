@@ -103,7 +103,7 @@ abstract class AbstractLinkCommand implements Callable<Integer> {
       }
     }
     throw new CliException(
-        ExitCode.UNREACHABLE, "no node of Milena 0.3 or later responds at  " + reason);
+        ExitCode.UNREACHABLE, "no node of Milena 0.3 or later responds at " + reason);
   }
 
   /** Prints the topics of links. The lag is meaningless right after a change, so it is optional. */

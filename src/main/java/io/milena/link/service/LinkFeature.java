@@ -16,6 +16,8 @@ public final class LinkFeature implements Feature {
 
   @Override
   public Feature.Service create(NodeServices node) {
-    return new LinkService(new LocalBrokers(node));
+    return node.identity().isControllerOnly()
+        ? new Service() {}
+        : new LinkService(new LocalBrokers(node));
   }
 }
