@@ -74,6 +74,18 @@ class ActiveSegmentCorruptionTest {
   }
 
   @Test
+  void clientReceivesNoCorruptBatchFromBeforeTheLastRetentionCheck() throws IOException {
+    replica.log.settle();
+    flipInSecondBatch(BATCH_BYTES - 1, 1);
+
+    LogView log = replica.log.view();
+    assertThat(log.readVerified(0, 1 << 20, 16, true, new CheckBudget()).sizeInBytes())
+        .isEqualTo(BATCH_BYTES);
+    assertThatThrownBy(() -> log.readVerified(2, 1 << 20, 16, true, new CheckBudget()))
+        .isInstanceOf(CorruptSegmentException.class);
+  }
+
+  @Test
   void readEndsWithATruncatedFile() throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.truncate(3L * BATCH_BYTES);
