@@ -181,6 +181,9 @@ final class PublishedView implements LogView {
         break;
       }
       int wanted = wholeFirstBatch ? Math.max(maxBytes, first.header().sizeBytes()) : maxBytes;
+      if (budget != null && wanted < first.header().sizeBytes()) {
+        break; // The Java consumer fails if a partition has bytes, but no complete batch.
+      }
       int size = Math.min(available, wanted);
       if (size == available) {
         // The next read will most likely continue from here.

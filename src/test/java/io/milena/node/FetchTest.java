@@ -131,6 +131,24 @@ class FetchTest {
     assertThat(response.get(1).records().sizeInBytes()).isZero();
   }
 
+  /** The Java consumer throws an exception if a partition has bytes, but no complete batch. */
+  @Test
+  void laterPartitionIsEmptyIfItsFirstBatchExceedsEitherLimit() throws Exception {
+    int half = BATCH_BYTES_MIN / 2;
+    request
+        .setMaxBytes(BATCH_BYTES_MIN + half + half / 2)
+        .setTopics(
+            topic(
+                partition(0, BATCHES - 1),
+                partition(1, 0).setPartitionMaxBytes(half),
+                partition(2, 0)));
+
+    List<PartitionData> response = partitions(roundTrip(VERSION, request));
+
+    assertThat(batches(response.getFirst())).isOne();
+    assertThat(response.subList(1, 3)).allMatch(each -> each.records().sizeInBytes() == 0);
+  }
+
   @Test
   void minBytesIsCappedByMaxBytes() throws Exception {
     request

@@ -72,7 +72,8 @@ public interface LogView {
    * Like {@link #read}, but verifies the checksums of sealed segments and of everything that was
    * written before the log was opened, and ends the region before a corrupt batch. Clients are
    * served this way because old data may have been corrupted on disk, and many clients either
-   * ignore checksums or never refetch a batch whose checksum was wrong.
+   * ignore checksums or never refetch a batch whose checksum was wrong. The region is empty unless
+   * it has the whole first batch (KIP-74).
    *
    * @param budget the verification budget of the request
    * @throws CorruptSegmentException if the first batch is corrupt, or the offset is in a lost
