@@ -175,7 +175,10 @@ final class Handlers {
     handlers.add(new DescribeLogDirsHandler(services.replicas(), services.directories()));
     handlers.add(new AlterReplicaLogDirsHandler(services.directories()));
     handlers.add(
-        new FindCoordinatorHandler(groups.offsetsTopic(), transactions.coordinator().topic()));
+        new FindCoordinatorHandler(
+            groups.offsetsTopic(),
+            transactions.coordinator().topic(),
+            lookup::mayHaveBeenReplaced));
     handlers.addAll(GroupHandlers.all(groups, metadata));
     handlers.addAll(GroupHandlers.streams(groups, metadata, createTopics));
     handlers.addAll(transactions.handlers());

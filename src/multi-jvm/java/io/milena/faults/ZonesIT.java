@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -90,6 +91,35 @@ class ZonesIT {
       cluster.awaitHealed(faults.topic());
       faults.finish();
     }
+  }
+
+  @Test
+  void transactionsLeaveACoordinatorThatOnlyClientsCanReach() throws Exception {
+
+    try (var producer = producer(Map.of("transactional.id", "moving"))) {
+      producer.initTransactions();
+      int isolated;
+      try (Admin admin = Admin.create(cluster.access().with(Map.of()))) {
+        isolated =
+            admin
+                .describeTransactions(List.of("moving"))
+                .description("moving")
+                .get()
+                .coordinatorId();
+      }
+      // The producer then needs no connection to any other node.
+      cluster.createTopic("beside", 1, isolated, Map.of());
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("beside", "value")).get();
+      for (int other : cluster.others(isolated)) {
+        cluster.network().cutBothWays(isolated, other);
+      }
+
+      producer.commitTransaction();
+    } finally {
+      cluster.network().heal();
+    }
+    cluster.awaitHealed("beside");
   }
 
   @Test

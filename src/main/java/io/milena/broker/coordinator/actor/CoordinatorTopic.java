@@ -50,6 +50,11 @@ public final class CoordinatorTopic {
         : Utils.abs(key.hashCode()) % topic.partitions().size();
   }
 
+  /** Returns the name of the topic. */
+  public String name() {
+    return settings.topic();
+  }
+
   /** Returns the leader of a partition, or {@link ReplicaSetImage#NO_LEADER}. */
   public int leaderOf(int partition) {
     MetadataImage image = metadata.image();

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -36,7 +37,19 @@ public final class FindCoordinatorHandler implements ApiHandler {
   /** The coordinator topics, by key type. */
   private final Map<Byte, CoordinatorTopic> topics;
 
-  public FindCoordinatorHandler(CoordinatorTopic groups, CoordinatorTopic transactions) {
+  private final BiPredicate<String, Integer> isLeaderOutdated;
+
+  /**
+   * Creates the handler.
+   *
+   * @param isLeaderOutdated whether this node may not know the current leader of a topic's
+   *     partition
+   */
+  public FindCoordinatorHandler(
+      CoordinatorTopic groups,
+      CoordinatorTopic transactions,
+      BiPredicate<String, Integer> isLeaderOutdated) {
+    this.isLeaderOutdated = isLeaderOutdated;
     this.topics = Map.of(GROUP, groups, TRANSACTION, transactions);
   }
 
@@ -98,6 +111,12 @@ public final class FindCoordinatorHandler implements ApiHandler {
     Optional<Endpoint> endpoint =
         node.flatMap(it -> Optional.ofNullable(it.endpoint(context.listenerName())));
     if (node.isEmpty() || endpoint.isEmpty()) {
+      return errorResult(key, Errors.COORDINATOR_NOT_AVAILABLE);
+    }
+    if (isLeaderOutdated.test(topic.name(), topic.partitionOf(key))) {
+      // After an error response, the client would send its next request to this node again.
+      context.closeConnection(
+          "this node is isolated from the cluster, and another node may be the coordinator");
       return errorResult(key, Errors.COORDINATOR_NOT_AVAILABLE);
     }
     return new Coordinator()

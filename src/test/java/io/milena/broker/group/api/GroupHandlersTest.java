@@ -83,7 +83,9 @@ class GroupHandlersTest {
     handlers.put(
         ApiKeys.FIND_COORDINATOR,
         new FindCoordinatorHandler(
-            fixture.coordinator.offsetsTopic(), fixture.coordinator.offsetsTopic()));
+            fixture.coordinator.offsetsTopic(),
+            fixture.coordinator.offsetsTopic(),
+            (_, _) -> false));
     handlers.put(
         ApiKeys.STREAMS_GROUP_DESCRIBE,
         new StreamsGroupDescribeHandler(fixture.coordinator, fixture.metadata));
