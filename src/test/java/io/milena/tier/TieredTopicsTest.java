@@ -106,14 +106,42 @@ class TieredTopicsTest {
         1,
         "cleanup.policy=compact",
         "internal.segment.bytes=500",
+        "min.compaction.lag.ms=" + Long.MAX_VALUE / 2,
         "min.cleanable.dirty.ratio=0.01");
     tier.alter(ConfigResource.Type.BROKER, "", "log.cleaner.backoff.ms=50");
     tier.produce("gaps", 0, 200);
+    tier.backUp();
+    tier.alter(ConfigResource.Type.TOPIC, "gaps", "min.compaction.lag.ms=0");
     Await.until(() -> tier.consume("gaps", 0).size() < 50, "the topic is compacted");
-    tier.alter(ConfigResource.Type.TOPIC, "gaps", "cleanup.policy=delete", "retention.ms=-1");
-    tier.alter(ConfigResource.Type.TOPIC, "gaps", REMOTE_ONLY);
+    tier.alter(
+        ConfigResource.Type.TOPIC,
+        "gaps",
+        "cleanup.policy=delete",
+        "retention.ms=-1",
+        "remote.storage.enable=true",
+        "local.retention.bytes=0");
     tier.awaitRemoteOnly("gaps");
-    assertThat(tier.consume("gaps", 0)).doesNotHaveDuplicates().containsSequence(numbers(190, 200));
+    assertThat(tier.consume("gaps", 0))
+        .hasSizeLessThan(50)
+        .doesNotHaveDuplicates()
+        .containsSequence(numbers(190, 200));
+  }
+
+  @Test
+  void consumerReachesTheEndOfARestoredTopicWhoseUploadsWereDisabled() throws Exception {
+    createRemote("frozen", 30);
+    tier.alter(
+        ConfigResource.Type.TOPIC,
+        "frozen",
+        "remote.log.copy.disable=true",
+        "local.retention.bytes=-2");
+    tier.produce("frozen", 30, 40);
+    tier.backUp();
+
+    tier.command(0, "topics restore frozen --as thawed");
+
+    assertThat(tier.consume("thawed", 0)).isEqualTo(numbers(0, 30));
+    assertThat(tier.offset("thawed", OffsetSpec.latest())).isEqualTo(40);
   }
 
   @Test

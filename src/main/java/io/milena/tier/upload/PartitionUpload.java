@@ -3,6 +3,7 @@ package io.milena.tier.upload;
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
+import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.segment.LogView;
@@ -54,7 +55,13 @@ record PartitionUpload(
     boolean hasMissedPurge = pointer.endOffset() < log.compaction().purgedOffset();
     boolean isMostlySuperseded =
         policy.log().compact() && pointer.sizeBytes() > 2 * log.sizeBytes() + settings.chunkBytes();
-    if (hasMissedPurge || isMostlySuperseded || !pointer.isContinuedBy(log)) {
+    // Clients are about to read the copy, which may have records that compaction has removed since.
+    boolean wouldUndoCompaction =
+        policy.isTiered() && log.compaction().compactedOffset() > log.logStartOffset();
+    if (hasMissedPurge
+        || isMostlySuperseded
+        || wouldUndoCompaction
+        || !pointer.isContinuedBy(log)) {
       pointer =
           pointer.emptyAt(
               pointer.startOffset() <= view.highWatermark() ? pointer.startOffset() : 0);
@@ -166,10 +173,8 @@ record PartitionUpload(
     }
     if (!policy.copies() || pointer.endOffset() >= end) {
       TierPointer ended =
-          pointer.manifest() == null
-              ? pointer.emptyAt(end)
-              : pointer.endingAt(end, view.log().epochAt(end - 1), pointer.manifest());
-      return seeded(ended, end, pointer.manifest());
+          pointer.manifest() == null ? pointer.emptyAt(end) : filledUpTo(end, pointer);
+      return seeded(ended, end, ended.manifest());
     }
     Manifest manifest = manifestOf(pointer);
     List<Extent> entries = manifest.from(bucket::manifest, pointer.startOffset());
@@ -204,6 +209,29 @@ record PartitionUpload(
       entries.addAll(object.store(bucket));
     }
     return seeded(pointer, end, store(manifest, entries));
+  }
+
+  /** Adds empty batches for offsets that were never uploaded, so that consumers reach the end. */
+  private TierPointer filledUpTo(long endOffset, TierPointer pointer) throws IOException {
+    int epoch = view.log().epochAt(endOffset - 1);
+    if (pointer.endOffset() >= endOffset) {
+      return pointer.endingAt(endOffset, epoch, pointer.manifest());
+    }
+    ObjectBuilder object =
+        new ObjectBuilder(
+            bucket.newId(state),
+            view.log(),
+            pointer.endOffset(),
+            settings,
+            pointer.maxTimestampMs(),
+            _ -> {});
+    for (MemoryRecords filler : MirrorLog.fillers(pointer.endOffset(), endOffset, epoch)) {
+      object.add(filler);
+    }
+    Manifest manifest = manifestOf(pointer);
+    List<Extent> entries = manifest.from(bucket::manifest, pointer.startOffset());
+    entries.addAll(object.store(bucket));
+    return pointer.endingAt(endOffset, epoch, store(manifest, entries));
   }
 
   /** A restored topic that cannot be tiered needs all of its records in the seed. */
