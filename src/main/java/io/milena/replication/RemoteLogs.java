@@ -21,6 +21,9 @@ public interface RemoteLogs {
    */
   CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log);
 
+  /** Like {@link #download}, but appends to a log that ends at the start of the records. */
+  CompletionStage<Void> append(TierPointer.Seed records, ReplicatedLog log);
+
   /** Returns the uploaded batches from an offset on, for a repair. This blocks on the store. */
   VerifiedBatches read(TierPointer pointer, long offset) throws IOException;
 

@@ -17,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -114,7 +115,45 @@ public final class LogMove {
     return true;
   }
 
-  private PartitionLog begin() {
+  /**
+   * Appends the source's later records to a copy that was filled from a backup, quarantines the
+   * source, and gives the copy its name. The source must not be in service. Both logs are closed
+   * afterwards.
+   *
+   * @return false if the source does not continue the copy with valid records; it is then unchanged
+   * @throws LogFailedException if the copy cannot be written or renamed
+   */
+  public boolean replaceSource() {
+    PartitionLog to = Objects.requireNonNull(copy);
+    LogView from = source.view();
+    try {
+      while (to.logEndOffset() < from.logEndOffset()) {
+        copyChunk(from, to);
+      }
+    } catch (IOException _) {
+      return false;
+    }
+    to.updateCompaction(to.view().compaction().cleanedTo(0));
+    to.close();
+    source.discard();
+    try {
+      if (LogIdentity.hasRecords(target)) {
+        rename(
+            target,
+            target.resolveSibling(
+                LogFiles.uniqueName(source.partition(), LogFiles.STRAY_DIRECTORY)));
+      } else {
+        LogFiles.deleteRecursively(target);
+      }
+      rename(future, target);
+      return true;
+    } catch (IOException e) {
+      throw LogFailedException.of(target, "replacing it with its backup", e);
+    }
+  }
+
+  /** Creates the empty copy. Only a caller of {@link #replaceSource} needs this. */
+  public PartitionLog begin() {
     PartitionLog opened =
         PartitionLog.open(
                 future,

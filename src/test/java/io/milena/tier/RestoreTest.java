@@ -21,12 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -199,9 +201,66 @@ class RestoreTest {
         .hasMessageContaining("copy all objects first");
   }
 
+  @Test
+  void singleReplicaThatIsOnlyBackedUpIsRepairedWithoutLosingLaterRecords() throws Exception {
+    String[] settings = {
+      "log.cleaner.enable=false", "milena.tier.all-topics=true", "milena.tier.interval=1h"
+    };
+    Map<String, Integer> ends = new TreeMap<>();
+    try (TieredNode node = start("data", settings)) {
+      for (String policy : List.of("delete", "compact")) {
+        for (String lost : List.of("head", "middle", "tail", "all")) {
+          String topic = policy + "-" + lost;
+          node.create(
+              topic,
+              1,
+              "retention.ms=-1",
+              "internal.segment.bytes=500",
+              "cleanup.policy=" + policy);
+          node.produce(topic, 0, 100);
+          ends.put(topic, lost.matches("head|middle") ? 110 : 100);
+        }
+      }
+      node.backUp();
+      node.admin()
+          .deleteRecords(
+              Map.of(new TopicPartition("delete-middle", 0), RecordsToDelete.beforeOffset(5)))
+          .all()
+          .get();
+      for (var topic : ends.entrySet()) {
+        node.produce(topic.getKey(), 100, topic.getValue());
+      }
+    }
+    for (String policy : List.of("delete", "compact")) {
+      Files.delete(segment(policy + "-head", 0));
+      Files.delete(segment(policy + "-middle", 1));
+      Files.delete(segment(policy + "-tail", -1));
+      Utils.delete(segment(policy + "-all", 0).getParent().toFile());
+    }
+    Path objects;
+    try (Stream<Path> found = Files.find(bucket(), 2, (path, _) -> path.endsWith("objects"))) {
+      objects = found.findFirst().orElseThrow();
+    }
+    Path away = Files.move(objects, directory.resolve("away"));
+
+    try (TieredNode node = start("data", settings)) {
+      Files.move(away, objects); // The first attempts have failed.
+      for (var topic : ends.entrySet()) {
+        int start = topic.getKey().equals("delete-middle") ? 5 : 0;
+        node.produce(topic.getKey(), topic.getValue(), 120);
+        assertThat(node.offset(topic.getKey(), OffsetSpec.earliest())).isEqualTo(start);
+        assertThat(node.consume(topic.getKey(), start))
+            .as(topic.getKey())
+            .isEqualTo(numbers(start, 120));
+      }
+    }
+  }
+
   private Path segment(String topic, int index) throws IOException {
     try (Stream<Path> files = Files.list(directory.resolve("data/partitions/" + topic + "-0"))) {
-      return files.filter(file -> file.toString().endsWith(".log")).sorted().toList().get(index);
+      List<Path> segments =
+          files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+      return segments.get(Math.floorMod(index, segments.size()));
     }
   }
 

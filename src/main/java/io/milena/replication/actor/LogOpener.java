@@ -9,6 +9,7 @@ import io.milena.replication.RemoteLogs;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.replication.actor.scrub.BackupRepair;
 import io.milena.replication.actor.scrub.CorruptionRepairs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
@@ -16,6 +17,7 @@ import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogFailedException;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -57,6 +59,9 @@ final class LogOpener {
 
   private final Set<Long> unallocatedProducerIds = ConcurrentHashMap.newKeySet();
   private volatile long nextProducerId = Long.MAX_VALUE;
+
+  /** The replicas whose next attempt to open their log follows a {@link BackupRepair}. */
+  private final Set<ReplicaHandle> afterBackupRepair = ConcurrentHashMap.newKeySet();
 
   private final RecoverySummary recovery = new RecoverySummary();
   private @Nullable ActorRef<ReplicaSupervisor.Command> supervisor;
@@ -186,6 +191,9 @@ final class LogOpener {
             clock,
             ownDirectory ? repairs.openState(handle, checkpoints) : OpenState.UNKNOWN);
     recovery.add(opened.report());
+    if (repairFromBackup(directory, handle, config, opened)) {
+      return;
+    }
     if (opened.report().truncatedBytes() > 0 || !opened.report().faults().isEmpty()) {
       LOG.warn("{}", opened.report().summary());
     }
@@ -213,6 +221,62 @@ final class LogOpener {
                     ? ReplicaRepairs.highWatermark(opened.log().view(), handle.offsets())
                     : 0,
                 ReplicaRepairs.rangesBefore(opened.log().logEndOffset(), opened)));
+  }
+
+  /** Returns true if the log is being repaired, and will be opened again afterwards. */
+  private boolean repairFromBackup(
+      LogDirectory directory,
+      ReplicaHandle handle,
+      ReplicaConfig config,
+      PartitionLog.Opened opened) {
+    RemoteLogs remote = handle.remote();
+    if (remote == null || afterBackupRepair.remove(handle) || handle.hasOthers()) {
+      return false;
+    }
+    BackupRepair repair =
+        BackupRepair.of(opened, handle.tierPointer(), handle.offsets().logStartOffset());
+    if (repair == null) {
+      return false;
+    }
+    if (handle.view().role() != ReplicaRole.OFFLINE) {
+      LOG.warn(
+          "The log of {} has lost records; check the disk. Offsets {} to {} are downloaded from the"
+              + " bucket, but any later ones that are missing are lost",
+          handle.partition(),
+          repair.records().startOffset(),
+          repair.records().endOffset() - 1);
+    }
+    var _ =
+        repair
+            .run(remote, directory, handle.topicId(), clock)
+            .whenCompleteAsync(
+                (isRepaired, failure) -> {
+                  String reason =
+                      failure == null
+                          ? "its later records are unreadable"
+                          : Errors.maybeUnwrapException(failure).getMessage();
+                  if (failure != null && !config.allowsUncleanElection()) {
+                    openLater(
+                        handle,
+                        config,
+                        new IOException(
+                            reason
+                                + ". To accept the loss of records instead, set"
+                                + " unclean.leader.election.enable=true for the topic"));
+                    return;
+                  }
+                  if (failure != null || !isRepaired) {
+                    LOG.error(
+                        "Cannot repair {} from the bucket: {}. The earlier restore points have its"
+                            + " records until they expire: see 'bin/milena topics restore --help'",
+                        handle.partition(),
+                        reason);
+                  }
+                  afterBackupRepair.add(handle);
+                  openNow(handle, config);
+                },
+                openers);
+    return true;
   }
 
   /** Fills the log of a restored partition from the bucket, and then starts its actor. */

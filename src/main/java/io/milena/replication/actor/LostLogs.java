@@ -81,9 +81,10 @@ final class LostLogs {
     required.remove(handle);
     if (losesRecords) {
       LOG.warn(
-          "Partition {} has lost its records and starts again with an empty log, because"
+          "Partition {} has lost its records and starts again with {}, because"
               + " unclean.leader.election.enable is true",
-          handle.partition());
+          handle.partition(),
+          handle.tierPointer().manifest() == null ? "an empty log" : "those in the bucket");
     }
     return true;
   }

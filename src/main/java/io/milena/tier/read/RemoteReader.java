@@ -14,7 +14,6 @@ import io.milena.storage.ReplicatedLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.scrub.VerifiedBatches;
-import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RemoteReadException;
@@ -162,10 +161,16 @@ public final class RemoteReader implements RemoteLogs {
 
   @Override
   public CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log) {
-    return StoreFailures.async(restores, () -> fill(log, seed)).thenRun(() -> {});
+    return StoreFailures.async(restores, () -> fill(log, seed, true)).thenRun(() -> {});
   }
 
-  private ReplicatedLog fill(ReplicatedLog log, TierPointer.Seed seed) throws IOException {
+  @Override
+  public CompletionStage<Void> append(TierPointer.Seed records, ReplicatedLog log) {
+    return StoreFailures.async(restores, () -> fill(log, records, false)).thenRun(() -> {});
+  }
+
+  private ReplicatedLog fill(ReplicatedLog log, TierPointer.Seed seed, boolean replaces)
+      throws IOException {
     Map<ObjectId, Manifest> pages = new HashMap<>();
     Manifest.Loader loader =
         id -> {
@@ -179,20 +184,22 @@ public final class RemoteReader implements RemoteLogs {
     for (long offset = seed.startOffset(); offset < seed.endOffset(); offset = log.logEndOffset()) {
       Extent chunk = manifest.chunkAt(loader, offset);
       if (chunk == null) {
-        throw new IOException("the restore point lacks the records from offset " + offset + " on");
+        throw new IOException("the bucket lacks the records from offset " + offset + " on");
       }
       ByteBuffer batches = bucket.batches(chunk, offset);
-      if (offset == seed.startOffset()) {
+      if (replaces && offset == seed.startOffset()) {
         log.truncateFullyAndStartAt(Math.min(offset, BatchLayout.baseOffset(batches, 0)));
       }
       if (manifest.compactedOffset() > seed.startOffset() || hasGap(batches, log.logEndOffset())) {
-        log.updateCompaction(CompactionState.NONE.withGapsUpTo(seed.endOffset()));
+        log.updateCompaction(log.view().compaction().withGapsUpTo(seed.endOffset()));
       }
       if (log.appendAsFollower(MemoryRecords.readableRecords(batches), clock.wallClockMs())
           instanceof AppendOutcome.Rejected rejected) {
         throw new IOException(rejected.message());
       }
-      log.advanceLogStartOffset(seed.startOffset());
+      if (replaces) {
+        log.advanceLogStartOffset(seed.startOffset());
+      }
     }
     return log;
   }

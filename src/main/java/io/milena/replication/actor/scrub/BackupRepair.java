@@ -1,0 +1,83 @@
+package io.milena.replication.actor.scrub;
+
+import io.milena.common.Clock;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.replication.RemoteLogs;
+import io.milena.storage.LogDirectory;
+import io.milena.storage.LogMove;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.segment.LogView;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recovers the records that the only replica of a partition has lost from its backup in the bucket.
+ * Otherwise the backup, which follows the log, would lose them too. A tiered log needs no such
+ * repair.
+ *
+ * <p>A lost end is appended in place. After any other loss, a new log is built from the backup and
+ * the later local records, and the old one is quarantined. A compacted log always needs all of the
+ * backup, because a part of it could have values whose tombstones the log has purged.
+ *
+ * @param log a log that has just been opened, and is not in service
+ * @param records the part of the backup to download
+ */
+public record BackupRepair(PartitionLog log, TierPointer.Seed records, boolean isInPlace) {
+
+  /**
+   * Returns the repair of a log, or null if its backup has nothing that it has lost.
+   *
+   * @param deletedTo the checkpointed log start offset
+   */
+  public static @Nullable BackupRepair of(
+      PartitionLog.Opened opened, TierPointer backup, long deletedTo) {
+    LogView log = opened.log().view();
+    long start = Math.max(backup.startOffset(), deletedTo);
+    long firstLost =
+        Math.min(log.logEndOffset(), opened.report().firstMissingOffset().orElse(Long.MAX_VALUE));
+    boolean hasSameHistory =
+        log.logEndOffset() < backup.endOffset()
+            ? log.latestLeaderEpoch() <= backup.lastEpoch()
+            : backup.isContinuedBy(log);
+    if (backup.tiered()
+        || backup.manifest() == null
+        || backup.seed() != null
+        || Math.max(start, firstLost) >= backup.endOffset()
+        || log.compaction().purgedOffset() > backup.endOffset()
+        || !hasSameHistory) {
+      return null;
+    }
+    boolean isInPlace =
+        firstLost == log.logEndOffset()
+            && firstLost > Math.max(start, log.logStartOffset())
+            && opened.report().corruptRanges().isEmpty()
+            && !opened.log().config().compact();
+    return new BackupRepair(
+        opened.log(),
+        new TierPointer.Seed(isInPlace ? firstLost : start, backup.endOffset(), backup.manifest()),
+        isInPlace);
+  }
+
+  /**
+   * Runs the repair and closes the log, which the caller must open again.
+   *
+   * @return completes with false if the later local records are unreadable, so that the log is
+   *     unchanged, and fails if the repair should be retried
+   */
+  public CompletionStage<Boolean> run(
+      RemoteLogs remote, LogDirectory directory, Uuid topicId, Clock clock) {
+    if (isInPlace) {
+      log.acceptLoss();
+      return remote.append(records, log).whenComplete((_, _) -> log.close()).thenApply(_ -> true);
+    }
+    LogMove copy = new LogMove(log, topicId, directory, clock);
+    return remote
+        .download(records, copy.begin())
+        .thenApply(_ -> copy.replaceSource())
+        .whenComplete((_, _) -> {
+          copy.abandon();
+          log.discard();
+        });
+  }
+}
