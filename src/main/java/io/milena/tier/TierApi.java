@@ -144,7 +144,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
           .orTimeout(BACKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .exceptionally(_ -> {
             throw Errors.REQUEST_TIMED_OUT.exception(
-                "no restore point has been written yet: "
+                "the restore point has not been written: "
                     + Objects.requireNonNullElse(
                         leader.problem(), "the uploads are still in progress"));
           });
@@ -160,7 +160,8 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
             "topic '%s' exists: choose another name with --as, and a time before its deletion with --at"
                 .formatted(request.target()));
       }
-      if (InternalTopicReplicas.replicationFactorSetting(request.target()).isPresent()) {
+      if (Topic.isInternal(request.topic())
+          || InternalTopicReplicas.replicationFactorSetting(request.target()).isPresent()) {
         throw Errors.INVALID_TOPIC_EXCEPTION.exception(
             "an internal topic can be restored only with the whole cluster");
       }
@@ -239,7 +240,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
           new InetSocketAddress(node.host(), node.port()),
           request,
           (int) timeout.toMillis());
-        } catch (ApiException rejected) {
+    } catch (ApiException rejected) {
       throw new CliException(Failures.exitCode(rejected), String.valueOf(rejected.getMessage()));
     } catch (IOException failure) {
       throw new CliException(

@@ -135,7 +135,7 @@ final class TierMonitor {
     }
     if (image.tier().state().isRestoring()) {
       add(findings, "The restore is not complete", leader.problem());
-    } else if (restorePointAgeMs() > overdueMs) {
+    } else if (restorePointAgeMs() > overdueMs || leader.keepsFailing()) {
       add(findings, "No restore point can be written", leader.problem());
     }
     add(findings, "Node %d cannot read from the bucket".formatted(node.nodeId()), reader.problem());

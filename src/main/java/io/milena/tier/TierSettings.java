@@ -33,7 +33,9 @@ public record TierSettings(
     long cacheBytes,
     @Nullable String secret,
     @Nullable RestoreRequest restore) {
-  /** The prefix of the settings. A string with this name stands for {@link TierConfigs#URL}. */
+  /**
+   * The prefix of the settings. A string with this name is a synonym of {@link TierConfigs#URL}.
+   */
   public static final String ROOT = "milena.tier";
 
   public static final String ENDPOINT = ROOT + ".endpoint";

@@ -43,6 +43,9 @@ final class TierStatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (backsUp) {
+      output.note("waiting for the uploads of a restore point");
+    }
     TierApi.Response response =
         TierApi.call(
             connection,

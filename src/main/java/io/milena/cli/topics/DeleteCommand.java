@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
     name = "delete",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Delete topics and all their records. This cannot be undone.",
+    description = "Delete topics and all their records. Only a backup can restore them.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena topics delete orders", "  bin/milena topics delete a b c --if-exists"})
 final class DeleteCommand implements Callable<Integer> {

@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class BackupLeader {
   private static final Logger LOG = LoggerFactory.getLogger(BackupLeader.class);
   private static final long RETRY_MS_MIN = 1_000;
+  private static final long REPORTED_BACKOFF_MS = 30_000;
   private static final int SWEEPS_PER_GRACE_PERIOD = 8;
 
   /**
@@ -68,6 +69,11 @@ public final class BackupLeader {
   /** Returns why the last restore point, or the restore, has failed on this node, or null. */
   public synchronized @Nullable String problem() {
     return isLeader() ? problem : null;
+  }
+
+  /** Returns whether the attempts have failed for longer than a failover would explain. */
+  public synchronized boolean keepsFailing() {
+    return backoffMs >= REPORTED_BACKOFF_MS;
   }
 
   /** Returns why the last sweep has failed on this node, or null. */

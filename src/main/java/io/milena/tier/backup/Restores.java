@@ -165,8 +165,7 @@ public final class Restores {
 
   private CompletableFuture<Void> create(
       ObjectId source, RestorePoint point, RestorePoint.SavedTopic topic, String name, Uuid id) {
-    // A log that is downloaded completely is backed up anew, so that it does not depend on the
-    // original.
+    // A downloaded log is backed up anew, so that it does not depend on the original.
     List<TierPointer> pointers =
         topic.partitions().stream()
             .map(each -> each.tiered() ? each : TierPointer.NONE.withSeed(each.seed()))

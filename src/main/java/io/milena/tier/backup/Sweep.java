@@ -77,8 +77,7 @@ final class Sweep {
       return;
     }
     mark(manifest);
-    // A manifest of another cluster, which may have deleted it, cannot refer to objects of this
-    // one.
+    // Another cluster's manifest may have been deleted, and cannot refer to our objects.
     for (Extent entry :
         manifest.namespace() == namespace
             ? bucket.manifest(manifest).entries()

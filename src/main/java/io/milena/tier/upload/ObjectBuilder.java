@@ -65,7 +65,9 @@ final class ObjectBuilder {
     final long offset;
 
     CorruptLogException(long offset, String fault) {
-      super("the local log is corrupt at offset " + offset + ": " + fault);
+      super(
+          "the local log is corrupt at offset %d (%s); if no replica can repair it, delete the records up to there, or the topic"
+              .formatted(offset, fault));
       this.offset = offset;
     }
   }
