@@ -61,7 +61,8 @@ class ClosestReplicaTest {
             Replica.class,
             (_, method, _) ->
                 switch (method.getName()) {
-                  case "view" -> new ReplicaView(role, 0, LEADER, log, LOG_END, LOG_END, LOG_END);
+                  case "view", "clientView" ->
+                      new ReplicaView(role, 0, LEADER, log, LOG_END, LOG_END, LOG_END);
                   case "partition" -> new TopicPartition("t", 0);
                   default -> null;
                 });

@@ -171,7 +171,7 @@ class FetchReadTest {
         Replica.class,
         (_, method, arguments) -> {
           switch (method.getName()) {
-            case "view" -> {
+            case "view", "clientView" -> {
               if (viewIsBroken) {
                 throw new IllegalStateException("as the test wants it");
               }
