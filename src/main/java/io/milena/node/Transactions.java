@@ -86,7 +86,8 @@ record Transactions(
             metadata,
             clock,
             producerIds,
-            pause);
+            pause,
+            lookup::mayHaveBeenReplaced);
     CoordinatorGate gate = new CoordinatorGate(nodeId, coordinator, peers);
     OffsetCommits commits = new OffsetCommits(metadata);
     TransactionalClients clients = new TransactionalClients();

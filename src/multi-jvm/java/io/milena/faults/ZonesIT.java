@@ -27,6 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests three nodes in zones that are 60 ms apart, with the default timeouts. */
 @Timeout(900)
@@ -93,9 +95,11 @@ class ZonesIT {
     }
   }
 
-  @Test
-  void transactionsLeaveACoordinatorThatOnlyClientsCanReach() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void transactionsLeaveACoordinatorThatOnlyClientsCanReach(boolean isOpen) throws Exception {
 
+    String topic = "open-" + isOpen;
     try (var producer = producer(Map.of("transactional.id", "moving"))) {
       producer.initTransactions();
       int isolated;
@@ -108,18 +112,21 @@ class ZonesIT {
                 .coordinatorId();
       }
       // The producer then needs no connection to any other node.
-      cluster.createTopic("beside", 1, isolated, Map.of());
+      cluster.createTopic(topic, 1, isolated, Map.of());
       producer.beginTransaction();
-      producer.send(new ProducerRecord<>("beside", "value")).get();
+      if (isOpen) {
+        producer.send(new ProducerRecord<>(topic, "before")).get();
+      }
       for (int other : cluster.others(isolated)) {
         cluster.network().cutBothWays(isolated, other);
       }
 
+      producer.send(new ProducerRecord<>(topic, "after")).get();
       producer.commitTransaction();
     } finally {
       cluster.network().heal();
     }
-    cluster.awaitHealed("beside");
+    cluster.awaitHealed(topic);
   }
 
   @Test

@@ -183,11 +183,14 @@ final class TransactionRules {
       return respondWith(
           request, isEndedAs(it, committed) ? Errors.NONE : Errors.INVALID_TXN_STATE);
     }
-    if (committed) {
-      return respondWith(request, Errors.INVALID_TXN_STATE);
-    }
     if (it.state().isPrepared()) {
       return Verdict.Wait.INSTANCE;
+    }
+    if (committed) {
+      // The partitions may have been added at a successor of this coordinator. The error is fatal,
+      // so
+      // a write of the unchanged state must first prove that there is none.
+      return new Verdict.Store(it, request.errorResponse(Errors.INVALID_TXN_STATE));
     }
     // The transaction is empty, so there are no markers to write, but the epoch is still bumped.
     TransactionMetadata next = decided(request, it, nowMs).completed(nowMs);

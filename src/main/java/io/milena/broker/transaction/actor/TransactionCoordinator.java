@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
 import java.util.function.LongFunction;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
@@ -34,6 +35,9 @@ public final class TransactionCoordinator {
   private final ProducerIds producerIds;
   private final CommitPause pause;
 
+  /** Whether another node may lead a topic's partition without this one knowing it. */
+  private final BiPredicate<String, Integer> isLeaderOutdated;
+
   public TransactionCoordinator(
       int nodeId,
       TransactionKind kind,
@@ -41,7 +45,9 @@ public final class TransactionCoordinator {
       MetadataService metadata,
       Clock clock,
       ProducerIds producerIds,
-      CommitPause pause) {
+      CommitPause pause,
+      BiPredicate<String, Integer> isLeaderOutdated) {
+    this.isLeaderOutdated = isLeaderOutdated;
     this.pause = pause;
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
     this.producerIds = producerIds;
@@ -65,6 +71,11 @@ public final class TransactionCoordinator {
    * ID is rejected with INVALID_REQUEST.
    */
   public <A extends Message> CompletionStage<A> submit(TransactionRequest<A> request) {
+    if (isLeaderOutdated.test(topic().name(), topic().partitionOf(request.transactionalId()))) {
+      // An isolated node cannot complete a transaction, and would make its producer retry here
+      // forever.
+      return CompletableFuture.completedFuture(request.errorResponse(Errors.NOT_COORDINATOR));
+    }
     return request.transactionalId().isEmpty()
         ? CompletableFuture.completedFuture(request.errorResponse(Errors.INVALID_REQUEST))
         : coordinator.submit(request);
