@@ -632,6 +632,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   /** Stops the background work after a failed startup, and leaves the logs as a crash would. */
   public void abandon() {
+    assigned.all().forEach(ReplicaHandle::abandon);
     stopBackgroundWork();
     checkpoints.stop();
   }

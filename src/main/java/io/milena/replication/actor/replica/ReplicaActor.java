@@ -234,7 +234,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       onSpace();
       core.end(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
       appendEarly();
-      if (!closed && !offline) {
+      if (!closed && !offline && !handle.isAbandoned()) {
         LOG.error(
             "Replica {} is going offline because its actor stopped unexpectedly; restart the node",
             handle.partition());

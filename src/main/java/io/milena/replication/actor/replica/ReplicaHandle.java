@@ -95,6 +95,7 @@ public final class ReplicaHandle implements Replica {
   private volatile @Nullable ReplicaView lastView;
 
   private volatile boolean hasLog;
+  private volatile boolean isAbandoned;
   private volatile boolean hasOthers;
   private volatile @Nullable Repairs repairs;
   private volatile @Nullable ReplicaTier tier;
@@ -209,6 +210,17 @@ public final class ReplicaHandle implements Replica {
    */
   public boolean isRepairable(Throwable failure) {
     return hasOthers && failure instanceof LogFailedException log && log.isRepairable();
+  }
+
+  /**
+   * Records that the node is stopping without closing the log, so that the actor's end is no error.
+   */
+  public void abandon() {
+    isAbandoned = true;
+  }
+
+  boolean isAbandoned() {
+    return isAbandoned;
   }
 
   /** Sets {@link #hasOthers()}. */
