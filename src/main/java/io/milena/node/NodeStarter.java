@@ -311,7 +311,9 @@ final class NodeStarter {
     spawn(system, services.transactions().coordinator().behavior(), "transactions");
     extensions.forEach(Feature.Service::onLogsRecovered);
     services.registration().unfence();
-    services.producerIds().prefetch();
+    if (!config.isControllerOnly()) { // A restore is rejected once any producer ID is allocated.
+      services.producerIds().prefetch();
+    }
     server.start();
     services.replication().start(server, services.registration()::nodeEpoch);
     ready.set(true);
