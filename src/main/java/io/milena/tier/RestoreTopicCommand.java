@@ -42,6 +42,12 @@ final class RestoreTopicCommand implements Callable<Integer> {
       description = "The name of the new topic. Default: the original name.")
   private @Nullable String target;
 
+  @Option(
+      names = "--no-retention",
+      description =
+          "Set retention.ms and retention.bytes to -1, to keep records that have expired.")
+  private boolean isWithoutRetention;
+
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
@@ -55,11 +61,17 @@ final class RestoreTopicCommand implements Callable<Integer> {
                     TierApi.Action.RESTORE_TOPIC,
                     topic,
                     name,
-                    at == null ? Long.MAX_VALUE : TierSettings.parseTime(at)))
+                    at == null ? Long.MAX_VALUE : TierSettings.parseTime(at),
+                    isWithoutRetention))
             .completeUpTo();
     output.either(
         "restored topic %s, complete up to %s".formatted(name, completeUpTo),
         Output.object().put("topic", name).put("completeUpTo", completeUpTo));
+    if (!isWithoutRetention) {
+      output.note(
+          "its retention settings apply at once; restore with --no-retention to keep expired"
+              + " records");
+    }
     return ExitCode.OK;
   }
 }

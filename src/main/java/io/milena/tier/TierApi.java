@@ -59,9 +59,9 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
   }
 
   /** A request. Only RESTORE_TOPIC uses the other components. */
-  record Request(Action action, String topic, String target, long atMs) {
+  record Request(Action action, String topic, String target, long atMs, boolean withoutRetention) {
     static Request of(Action action) {
-      return new Request(action, "", "", 0);
+      return new Request(action, "", "", 0, false);
     }
   }
 
@@ -171,6 +171,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
               request.atMs(),
               request.target(),
               Uuid.randomUuid(),
+              request.withoutRetention(),
               this::checkPolicy)
           .handle((completeUpTo, failure) -> {
             if (failure != null) {

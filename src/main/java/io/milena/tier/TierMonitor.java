@@ -43,8 +43,8 @@ final class TierMonitor {
   private static final long CRITICAL_MS = TimeUnit.HOURS.toMillis(6);
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
   private static final String REMEDY =
-      "Check the store, the credentials and the named partition. `bin/milena tier` shows the"
-          + " progress.";
+      "Check the store, the credentials and the named partition. If its records cannot be"
+          + " recovered, delete them or the topic.";
 
   /**
    * The state of one node.
@@ -139,6 +139,7 @@ final class TierMonitor {
       add(findings, "No restore point can be written", leader.problem());
     }
     add(findings, "Node %d cannot read from the bucket".formatted(node.nodeId()), reader.problem());
+    add(findings, "Records are missing from the bucket", leader.missingObjects());
     add(findings, "Expired objects cannot be deleted", leader.sweepProblem());
     log(status.findings(), findings);
     status =

@@ -289,7 +289,7 @@ final class TierService implements Feature.Service {
           "the original cluster enforced ACLs, and this one would not: add --secure, or set"
               + " authorizer.class.name");
     }
-    plan.omissions().forEach(LOG::warn);
+    plan.omissions(settings.allTopics()).forEach(LOG::warn);
     try {
       new Restores(backups).begin(plan, request.text(), request.nodes()).join();
     } catch (CompletionException rejected) {

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,13 @@ public record TierSettings(
   public static final String RESTORE_NODES = ROOT + ".restore.nodes";
 
   /** The settings that a node's first start saves, because the cluster's data depends on them. */
-  public static final Set<String> SAVED = Set.of(TierConfigs.URL, ENDPOINT, ROOT + ".all-topics");
+  public static final Set<String> SAVED =
+      Set.of(
+          TierConfigs.URL,
+          ENDPOINT,
+          ROOT + ".all-topics",
+          ROOT + ".interval",
+          ROOT + ".grace-period");
 
   private static final int SECRET_LENGTH_MIN = 32;
   private static final long CACHE_BYTES_MIN = 32 << 20;
@@ -173,11 +180,37 @@ public record TierSettings(
    *
    * @throws ConfigException if there is none that can be read
    */
-  public RestorePlan plan() {
+  RestorePlan plan() {
     RestoreRequest request = Objects.requireNonNull(restore);
+    return read(
+        bucket -> RestorePlan.select(bucket, url, request.namespace(), request.atMs(), secret));
+  }
+
+  /**
+   * Prints what {@link #restore} would create, without modifying the bucket.
+   *
+   * @throws ConfigException if no restore point can be read, or after printing one that lacks
+   *     objects
+   */
+  public void dryRun(Consumer<String> out) {
+    RestorePlan plan = plan();
+    Set<String> incomplete = read(plan::incompleteTopics);
+    plan.describe(Objects.requireNonNull(restore).nodes(), incomplete).forEach(out);
+    plan.omissions(allTopics).forEach(out);
+    if (!incomplete.isEmpty()) {
+      throw new ConfigException(
+          "the bucket lacks objects of %d topic(s): put them back, or choose another restore point with --at"
+              .formatted(incomplete.size()));
+    }
+  }
+
+  private interface BucketRead<T> {
+    T from(Bucket bucket) throws IOException;
+  }
+
+  private <T> T read(BucketRead<T> read) {
     try (ObjectStore store = openStore()) {
-      return RestorePlan.select(
-          new Bucket(store, () -> 0), url, request.namespace(), request.atMs(), secret);
+      return read.from(new Bucket(store, () -> 0));
     } catch (IOException failure) {
       throw new ConfigException(
           "cannot restore from %s: %s".formatted(url, StoreFailures.describe(failure)));

@@ -69,7 +69,7 @@ final class TierStatusCommand implements Callable<Integer> {
     lines.addAll(nodes(response.nodes(), json.putArray("nodes")).lines());
     ArrayNode problems = json.putArray("problems");
     for (Finding finding : findings) {
-      lines.add(finding.title() + ". " + finding.cause());
+      lines.add(finding.title() + ". " + finding.cause() + " " + finding.remedy());
       problems.add(lines.getLast());
     }
     output.either(String.join("\n", lines), json);

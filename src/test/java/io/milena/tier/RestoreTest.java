@@ -5,6 +5,7 @@ import static io.milena.tier.TieredNode.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigFactory;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.tier.backup.RestorePlan;
@@ -16,11 +17,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -101,11 +104,9 @@ class RestoreTest {
     Map<Path, String> objects = contents(bucket());
     assertThat(objects.values()).noneMatch(content -> content.contains("alice-the-user"));
     Bucket bucket = new Bucket(ObjectStore.at("file:" + bucket(), null), () -> 0);
-    assertThat(
-            String.join(
-                "\n",
-                RestorePlan.select(bucket, "URL", OptionalLong.empty(), at.toEpochMilli(), null)
-                    .describe(1)))
+    RestorePlan plan =
+        RestorePlan.select(bucket, "URL", OptionalLong.empty(), at.toEpochMilli(), null);
+    assertThat(String.join("\n", plan.describe(1, Set.of())) + plan.omissions(false))
         .containsPattern("orders .* " + at)
         .containsPattern("scratch .* not backed up")
         .contains("The passwords of 1 user(s) are not restored");
@@ -202,6 +203,7 @@ class RestoreTest {
   }
 
   @Test
+  @Tag("extended")
   void singleReplicaThatIsOnlyBackedUpIsRepairedWithoutLosingLaterRecords() throws Exception {
     String[] settings = {
       "log.cleaner.enable=false", "milena.tier.all-topics=true", "milena.tier.interval=1h"
@@ -262,6 +264,42 @@ class RestoreTest {
           files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
       return segments.get(Math.floorMod(index, segments.size()));
     }
+  }
+
+  @Test
+  @Tag("extended")
+  void missingObjectsAreReportedOrUploadedAgain() throws Exception {
+    try (TieredNode node = start("data", "milena.tier.all-topics=true")) {
+      node.create("tiered", 1, REMOTE_ONLY);
+      node.create("local", 1, "retention.ms=-1");
+      node.produce("tiered", 7_654_321, 7_654_322);
+      node.produce("local", 7_654_321, 7_654_322);
+      node.backUp();
+    }
+    for (var file : contents(bucket()).entrySet()) {
+      if (file.getValue().contains("7654321")) {
+        Files.delete(file.getKey());
+      }
+    }
+    TierSettings restore =
+        TierSettings.of(
+                ConfigFactory.parseMap(Map.of(TierSettings.RESTORE_FROM, "file:" + bucket()))
+                    .withFallback(ConfigFactory.defaultReference()))
+            .orElseThrow();
+    List<String> lines = new ArrayList<>();
+    assertThatThrownBy(() -> restore.dryRun(lines::add))
+        .hasMessageContaining("objects of 2 topic(s)");
+    assertThat(lines.getLast()).contains("Set milena.tier.all-topics=true");
+
+    try (TieredNode node =
+        start("data", "milena.tier.all-topics=true", "milena.tier.grace-period=1s")) {
+      Await.await("the sweep has found the loss")
+          .pollInterval(Duration.ofMillis(500))
+          .untilAsserted(() ->
+              assertThat(node.command(1, "tier")).contains("1 partition(s), such as tiered-0"));
+      node.backUp();
+    }
+    assertThatThrownBy(() -> restore.dryRun(_ -> {})).hasMessageContaining("objects of 1 topic(s)");
   }
 
   /** KAFKA-16511. Both clusters have the same ID, as if it had been copied from an example. */

@@ -4,6 +4,7 @@ import static io.milena.tier.TieredNode.REMOTE_ONLY;
 import static io.milena.tier.TieredNode.numbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.metadata.image.MetadataReplay;
 import io.milena.node.Await;
 import io.milena.tier.format.Bucket;
 import java.nio.ByteBuffer;
@@ -287,6 +288,7 @@ class TieredTopicsTest {
   @Test
   void deletedTopicIsRestoredIntoTheRunningCluster() throws Exception {
     createRemote("deleted", 30);
+    tier.alter(ConfigResource.Type.TOPIC, "deleted", "retention.bytes=1000000");
     Instant earlier = tier.backUp();
     tier.produce("deleted", 30, 60);
     tier.backUp();
@@ -295,7 +297,9 @@ class TieredTopicsTest {
     tier.backUp();
 
     tier.command(0, "topics restore deleted");
-    tier.command(0, "topics restore deleted --as earlier --at " + earlier);
+    tier.command(0, "topics restore deleted --as earlier --no-retention --at " + earlier);
+    assertThat(tier.node().image().overrides(MetadataReplay.topicResource("earlier")))
+        .containsEntry("retention.bytes", "-1");
     tier.produce("deleted", 60, 70);
     assertThat(tier.consume("deleted", 0)).isEqualTo(numbers(0, 70));
     assertThat(tier.consume("earlier", 0)).isEqualTo(numbers(0, 30));

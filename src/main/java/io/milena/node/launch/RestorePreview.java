@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -41,10 +40,7 @@ final class RestorePreview {
       TierSettings settings =
           TierSettings.of(StartOptions.parse(arguments.toArray(String[]::new)).settings())
               .orElseThrow();
-      settings
-          .plan()
-          .describe(Objects.requireNonNull(settings.restore()).nodes())
-          .forEach(System.out::println);
+      settings.dryRun(System.out::println);
     } catch (ConfigException invalid) {
       throw CliException.usage(String.valueOf(invalid.getMessage()));
     }

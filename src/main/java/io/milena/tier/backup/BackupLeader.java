@@ -4,6 +4,9 @@ import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.PartitionImage;
+import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.UploadSettings;
@@ -12,8 +15,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,6 +52,8 @@ public final class BackupLeader {
   private @Nullable String problem;
   private @Nullable String sweepProblem;
 
+  private volatile List<TopicIdPartition> incomplete = List.of();
+
   public BackupLeader(BackupContext context) {
     this.context = context;
     this.retryAtNanos = context.clock().monotonicNanos();
@@ -74,6 +81,18 @@ public final class BackupLeader {
   /** Returns whether the attempts have failed for longer than a failover would explain. */
   public synchronized boolean keepsFailing() {
     return backoffMs >= REPORTED_BACKOFF_MS;
+  }
+
+  /** Describes the tiered partitions that lacked objects at the last sweep, or returns null. */
+  public @Nullable String missingObjects() {
+    List<TopicIdPartition> existing =
+        incomplete.stream()
+            .filter(each -> context.metadata().image().topic(each.topicId()) != null)
+            .toList();
+    return existing.isEmpty() || !isLeader()
+        ? null
+        : "something else has deleted objects of %d partition(s), such as %s"
+            .formatted(existing.size(), existing.getFirst().topicPartition());
   }
 
   /** Returns why the last sweep has failed on this node, or null. */
@@ -169,13 +188,65 @@ public final class BackupLeader {
   private synchronized void startSweep() {
     sweep =
         context
-            .async(() -> Sweep.run(context.bucket(), context.metadata().image().tier()))
+            .async(() -> {
+              MetadataImage image = context.metadata().image();
+              incomplete = findIncomplete(image);
+              return Sweep.run(context.bucket(), image.tier());
+            })
             .whenComplete((deleted, failure) -> {
               synchronized (this) {
                 sweepProblem = failure == null ? null : StoreFailures.describe(failure);
               }
               LOG.debug("A sweep has deleted {} object(s)", deleted, failure);
             });
+  }
+
+  /** Returns the tiered partitions that lack objects, and has any others that do copied again. */
+  private List<TopicIdPartition> findIncomplete(MetadataImage image) throws IOException {
+    Inventory inventory = new Inventory(context.bucket());
+    List<TopicIdPartition> found = new ArrayList<>();
+    for (TopicImage topic : new TreeMap<>(image.topicsByName()).values()) {
+      for (PartitionImage partition : topic.partitions()) {
+        TierPointer pointer =
+            image.tier().pointer(topic.id(), partition.partition()).withSeed(null);
+        if (inventory.isComplete(pointer)) {
+          continue;
+        }
+        if (pointer.tiered()) {
+          found.add(new TopicIdPartition(topic.id(), partition.partition(), topic.name()));
+        } else {
+          copyAgain(image, topic, partition);
+        }
+      }
+    }
+    return found;
+  }
+
+  /** If the commit is rejected because of a concurrent upload, the next sweep repeats it. */
+  private void copyAgain(MetadataImage image, TopicImage topic, PartitionImage partition)
+      throws IOException {
+    TierState state = image.tier().state();
+    if (!context.bucket().hasNamespace(state.home().namespace())) {
+      throw new IOException("the store lacks this cluster's directory"); // It may not be mounted.
+    }
+    LOG.error(
+        "The backup of {}-{} has lost objects, and is copied again. Its earlier restore points are"
+            + " incomplete. Check that nothing else deletes from the bucket",
+        topic.name(),
+        partition.partition());
+    TierPointer latest =
+        context.metadata().image().tier().pointer(topic.id(), partition.partition());
+    if (!latest.tiered()) {
+      var _ =
+          new TierCommand.Commit(
+                  topic.id(),
+                  partition.partition(),
+                  image.replicaSetOf(partition).leaderEpoch(),
+                  state.generation(),
+                  latest,
+                  latest.emptyAt(latest.startOffset()))
+              .submit(context.metadata());
+    }
   }
 
   private synchronized void onEnd(@Nullable Throwable failure) {

@@ -12,6 +12,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +65,22 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
         candidates.getFirst().object(), point, !SavedSettings.users(point, secret).isEmpty());
   }
 
-  /** Describes what a restore on a number of nodes creates. */
-  public List<String> describe(int nodes) {
+  /** Returns the names of the topics that lack objects. This lists the bucket. */
+  public Set<String> incompleteTopics(Bucket bucket) throws IOException {
+    Inventory inventory = new Inventory(bucket);
+    Set<String> names = new TreeSet<>();
+    for (RestorePoint.SavedTopic topic : point.topics()) {
+      for (TierPointer pointer : topic.partitions()) {
+        if (!inventory.isComplete(pointer)) {
+          names.add(topic.name());
+        }
+      }
+    }
+    return names;
+  }
+
+  /** Describes what a restore on a number of nodes creates, given the {@link #incompleteTopics}. */
+  public List<String> describe(int nodes, Set<String> incomplete) {
     Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "SIZE", "COMPLETE UP TO");
     for (RestorePoint.SavedTopic topic : point.topics()) {
       table.row(
@@ -72,7 +88,9 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
           topic.partitions().size(),
           Math.min(nodes, topic.replicationFactor()),
           SettingText.size(topic.partitions().stream().mapToLong(TierPointer::sizeBytes).sum()),
-          completeness(point, topic));
+          incomplete.contains(topic.name())
+              ? "incomplete: objects are missing"
+              : completeness(point, topic));
     }
     List<String> lines = new ArrayList<>();
     lines.add(
@@ -83,13 +101,22 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
     lines.add(
         "Settings, ACLs and quotas are restored"
             + (hasUsers ? ", and %d user(s).".formatted(point.userCount()) : "."));
-    lines.addAll(omissions());
+
     return lines;
   }
 
-  /** Returns a sentence for each kind of data that the restore cannot bring back. */
-  public List<String> omissions() {
+  /**
+   * Returns a sentence for each thing that the restore does not bring back.
+   *
+   * @param copiesAllTopics the new cluster's {@code milena.tier.all-topics}
+   */
+  public List<String> omissions(boolean copiesAllTopics) {
     List<String> omissions = new ArrayList<>();
+    if (point.copiesAllTopics() && !copiesAllTopics) {
+      omissions.add(
+          "The original cluster backed up all topics, but this one will not back up new ones. Set"
+              + " milena.tier.all-topics=true.");
+    }
     long incomplete =
         point.topics().stream()
             .filter(topic -> topic.coverage() != RestorePoint.Coverage.ALL)

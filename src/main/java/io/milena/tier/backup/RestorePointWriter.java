@@ -176,6 +176,7 @@ final class RestorePointWriter {
         timeMs,
         image.clusterId().orElseThrow(),
         context.hasAuthorizer(),
+        context.settings().copiesAllTopics(),
         image.next().producerId(),
         image.replicaSets().values().stream()
             .mapToInt(ReplicaSetImage::leaderEpoch)

@@ -81,7 +81,12 @@ public final class Restores {
                     _ ->
                         context.metadata().image().topic(topic.id()) != null
                             ? CompletableFuture.completedFuture(null)
-                            : create(source, point, topic, topic.name(), topic.id()),
+                            : create(
+                                source,
+                                point,
+                                topic,
+                                newTopic(topic, topic.name(), false),
+                                topic.id()),
                     context.executor());
           }
           return done.thenCompose(_ -> new TierCommand.EndRestore().submit(context.metadata()))
@@ -129,6 +134,7 @@ public final class Restores {
    *
    * @param target the name of the new topic
    * @param targetId an unused topic ID
+   * @param isWithoutRetention whether to remove the limits on the age and the size of the topic
    * @param check validates the new topic, and fails to prevent its creation
    * @return up to when the records are complete
    */
@@ -137,6 +143,7 @@ public final class Restores {
       long atMs,
       String target,
       Uuid targetId,
+      boolean isWithoutRetention,
       Function<MetadataCommand.NewTopic, CompletionStage<?>> check) {
     return context
         .async(() -> {
@@ -149,9 +156,10 @@ public final class Restores {
               if (topic.name().equals(name)
                   && !topic.internal()
                   && topic.coverage() != RestorePoint.Coverage.NONE) {
+                var created = newTopic(topic, target, isWithoutRetention);
                 return check
-                    .apply(newTopic(topic, target))
-                    .thenCompose(_ -> create(each.object(), point, topic, target, targetId))
+                    .apply(created)
+                    .thenCompose(_ -> create(each.object(), point, topic, created, targetId))
                     .thenApply(_ -> RestorePlan.completeness(point, topic));
               }
             }
@@ -164,18 +172,23 @@ public final class Restores {
   }
 
   private CompletableFuture<Void> create(
-      ObjectId source, RestorePoint point, RestorePoint.SavedTopic topic, String name, Uuid id) {
+      ObjectId source,
+      RestorePoint point,
+      RestorePoint.SavedTopic topic,
+      MetadataCommand.NewTopic created,
+      Uuid id) {
     // A downloaded log is backed up anew, so that it does not depend on the original.
     List<TierPointer> pointers =
         topic.partitions().stream()
             .map(each -> each.tiered() ? each : TierPointer.NONE.withSeed(each.seed()))
             .toList();
     return new TierCommand.RestoreTopic(
-            source, newTopic(topic, name), id, point.leaderEpoch() + LEADER_EPOCH_MARGIN, pointers)
+            source, created, id, point.leaderEpoch() + LEADER_EPOCH_MARGIN, pointers)
         .submit(context.metadata());
   }
 
-  private MetadataCommand.NewTopic newTopic(RestorePoint.SavedTopic topic, String name) {
+  private MetadataCommand.NewTopic newTopic(
+      RestorePoint.SavedTopic topic, String name, boolean isWithoutRetention) {
     MetadataImage image = context.metadata().image();
     Map<String, String> configs = new HashMap<>(topic.overrides());
     Map<String, String> defaults =
@@ -191,6 +204,10 @@ public final class Restores {
       makeTiered(configs, LogConfig.of(topic.inherited()));
     } else {
       configs.remove(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
+    }
+    if (isWithoutRetention) {
+      configs.put(TopicConfig.RETENTION_MS_CONFIG, "-1");
+      configs.put(TopicConfig.RETENTION_BYTES_CONFIG, "-1");
     }
     int replicas = Math.min(topic.replicationFactor(), CordonedDirs.uncordonedNodes(image).size());
     return new MetadataCommand.NewTopic(

@@ -25,6 +25,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.apache.kafka.common.Uuid;
@@ -208,6 +209,18 @@ public final class Bucket {
                 Long.parseLong(name.group(1)), parse(namespace, name.group(2)).orElseThrow()))
         .sorted(Comparator.comparingLong(TierState.Point::timeMs))
         .toList();
+  }
+
+  /** Returns the serial numbers of a cluster's objects in ascending order. */
+  public long[] serials(long namespace) throws IOException {
+    String objects = directory(namespace) + "/objects/";
+    LongStream.Builder serials = LongStream.builder();
+    for (String shard : store.list(objects)) {
+      for (String name : shard.endsWith("/") ? store.list(objects + shard) : List.<String>of()) {
+        parse(namespace, name).ifPresent(id -> serials.add(id.serial()));
+      }
+    }
+    return serials.build().sorted().toArray();
   }
 
   /** Deletes the objects of one cluster that match a filter, and returns their number. */

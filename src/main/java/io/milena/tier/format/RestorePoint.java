@@ -18,6 +18,7 @@ import org.apache.kafka.common.Uuid;
  * @param timeMs every record that was readable at this time is included, unless its topic's
  *     coverage says otherwise
  * @param hasAuthorizer whether the cluster enforced its ACLs
+ * @param copiesAllTopics the value of {@code milena.tier.all-topics}
  * @param leaderEpoch the highest leader epoch in the cluster
  * @param settings the metadata records of the ACLs, the quotas, and the settings other than those
  *     of topics
@@ -29,6 +30,7 @@ public record RestorePoint(
     long timeMs,
     Uuid clusterId,
     boolean hasAuthorizer,
+    boolean copiesAllTopics,
     long nextProducerId,
     int leaderEpoch,
     List<SavedTopic> topics,
@@ -89,6 +91,7 @@ public record RestorePoint(
     out.number(timeMs);
     out.uuid(clusterId);
     out.bool(hasAuthorizer);
+    out.bool(copiesAllTopics);
     out.number(nextProducerId);
     out.number(leaderEpoch);
     out.list(topics, topic -> topic.write(out));
@@ -102,6 +105,7 @@ public record RestorePoint(
     return new RestorePoint(
         in.number(),
         in.uuid(),
+        in.bool(),
         in.bool(),
         in.number(),
         in.int32(),
