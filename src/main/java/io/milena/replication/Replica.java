@@ -157,6 +157,11 @@ public interface Replica {
 
   /** Returns whether corruption has been found in the log and has not been repaired. */
   default boolean hasUnrepairedCorruption() {
+    return hasUnrepairedCorruption(Long.MIN_VALUE);
+  }
+
+  /** Like {@link #hasUnrepairedCorruption()}, for corruption that begins at or after an offset. */
+  default boolean hasUnrepairedCorruption(long fromOffset) {
     return false;
   }
 

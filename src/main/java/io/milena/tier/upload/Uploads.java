@@ -353,6 +353,12 @@ public final class Uploads {
     }
 
     private TierPointer upload(PartitionUpload upload, TierPointer pointer) throws IOException {
+      // A corrupt batch may be the marker that decides an earlier transaction, and an upload is
+      // final.
+      if (policy.copies() && led.replica.hasUnrepairedCorruption(pointer.endOffset())) {
+        throw new IOException(
+            "the local log has corruption that is not repaired; see the node's log");
+      }
       ReplicaView source = upload.view();
       return largeUploads.run(
           source.log().availableBytes(pointer.endOffset(), source.lastStableOffset()),

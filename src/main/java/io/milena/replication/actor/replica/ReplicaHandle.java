@@ -237,7 +237,7 @@ public final class ReplicaHandle implements Replica {
     boolean onCorruptRead(ReplicaHandle replica, long offset);
 
     /** See {@link Replica#hasUnrepairedCorruption}. */
-    boolean hasUnrepaired(ReplicaHandle replica);
+    boolean hasUnrepaired(ReplicaHandle replica, long fromOffset);
 
     /** See {@link ReplicaHandle#othersLack}. */
     boolean othersLack(ReplicaHandle replica, long offset);
@@ -429,9 +429,9 @@ public final class ReplicaHandle implements Replica {
   }
 
   @Override
-  public boolean hasUnrepairedCorruption() {
+  public boolean hasUnrepairedCorruption(long fromOffset) {
     Repairs present = repairs;
-    return present != null && present.hasUnrepaired(this);
+    return present != null && present.hasUnrepaired(this, fromOffset);
   }
 
   /**

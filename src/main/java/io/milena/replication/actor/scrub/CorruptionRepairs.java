@@ -125,9 +125,10 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   }
 
   @Override
-  public synchronized boolean hasUnrepaired(ReplicaHandle replica) {
+  public synchronized boolean hasUnrepaired(ReplicaHandle replica, long fromOffset) {
     return !unrepaired.isEmpty()
-        && unrepaired.keySet().stream().anyMatch(each -> each.replica() == replica);
+        && unrepaired.keySet().stream()
+            .anyMatch(each -> each.replica() == replica && each.offset() >= fromOffset);
   }
 
   @Override

@@ -164,7 +164,7 @@ public final class ReplicaVerifications {
         ReplicaConfig config = replica.config();
         // Otherwise corruption that all replicas share would block the reassignment forever.
         boolean acceptsLoss = config != null && config.allowsUncleanElection();
-        if (!acceptsLoss && repairs.hasUnrepaired(replica)) {
+        if (!acceptsLoss && repairs.hasUnrepaired(replica, Long.MIN_VALUE)) {
           return false; // The repair is retried without reading the whole log again.
         }
         if (!verify(replica, () -> isNeeded(metadata.image(), verification.setId))
@@ -197,7 +197,7 @@ public final class ReplicaVerifications {
     return isWanted.getAsBoolean()
         && replica.view().role() != ReplicaRole.OFFLINE
         && !isCorrupt.get()
-        && !repairs.hasUnrepaired(replica);
+        && !repairs.hasUnrepaired(replica, Long.MIN_VALUE);
   }
 
   /** Ends the running verification, and starts no further ones. */
