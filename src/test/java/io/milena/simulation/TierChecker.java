@@ -39,7 +39,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  *
  * <ol>
  *   <li>A consumer of any replica receives every committed record that was not deleted, with the
- *       right outcome of its transaction, or is told to wait.
+ *       right outcome of its transaction, or must wait.
  *   <li>Every retained restore point can be restored, whatever the sweeps have deleted. It has all
  *       records that were committed at its time, and no open or split transaction.
  *   <li>When the faults end, restore points are written again, and old objects are deleted.

@@ -14,7 +14,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tasks for the whole cluster need.
+ * The dependencies of the tasks for the whole cluster.
  *
  * @param url the value of {@code milena.tier}
  * @param secret the value of {@code milena.tier.secret}, or null

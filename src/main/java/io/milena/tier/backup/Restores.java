@@ -177,7 +177,7 @@ public final class Restores {
       RestorePoint.SavedTopic topic,
       MetadataCommand.NewTopic created,
       Uuid id) {
-    // A downloaded log is backed up anew, so that it does not depend on the original.
+    // A downloaded log is backed up again, so that it does not depend on the original.
     List<TierPointer> pointers =
         topic.partitions().stream()
             .map(each -> each.tiered() ? each : TierPointer.NONE.withSeed(each.seed()))

@@ -16,7 +16,7 @@ import org.apache.kafka.common.Uuid;
  * Everything that a cluster needs to continue from one moment.
  *
  * @param timeMs every record that was readable at this time is included, unless its topic's
- *     coverage says otherwise
+ *     coverage excludes it
  * @param hasAuthorizer whether the cluster enforced its ACLs
  * @param copiesAllTopics the value of {@code milena.tier.all-topics}
  * @param leaderEpoch the highest leader epoch in the cluster

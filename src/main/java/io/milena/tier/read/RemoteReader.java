@@ -128,7 +128,7 @@ public final class RemoteReader implements RemoteLogs {
   }
 
   /**
-   * Reads a cached chunk. If its file is damaged or has just been evicted, it is downloaded again.
+   * Reads a cached chunk. If its file is corrupt or has just been evicted, it is downloaded again.
    */
   <T> T withChunk(Extent extent, Replica replica, ChunkRead<T> read) throws RemoteReadException {
     CachedChunk chunk = chunks.get(extent, weightOf(extent), () -> fetch(extent), replica);

@@ -8,7 +8,7 @@ import io.milena.tier.format.RestorePoint;
 import org.apache.kafka.common.internals.Topic;
 
 /**
- * What the bucket holds of a topic.
+ * The part of a topic that the bucket holds.
  *
  * @param isTiered whether the topic has {@code remote.storage.enable=true}
  * @param copies whether new records are uploaded

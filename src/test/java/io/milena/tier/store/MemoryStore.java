@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /** An object store on the heap, with the faults of a remote one. */
 public final class MemoryStore implements ObjectStore {
-  /** What happens to a request. */
+  /** The fault of one request. */
   public enum StoreFault {
     NONE,
     UNAVAILABLE,
