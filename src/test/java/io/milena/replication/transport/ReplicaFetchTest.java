@@ -133,11 +133,7 @@ class ReplicaFetchTest {
   }
 
   /** A node that supports only a different version of the replica fetch protocol. */
-  private record Newer() implements PrivateApi {
-    @Override
-    public short key() {
-      return PrivateApiKeys.REPLICA_FETCH;
-    }
+  private record Newer(short key) implements PrivateApi {
 
     @Override
     public String name() {
@@ -167,7 +163,9 @@ class ReplicaFetchTest {
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
             List.of(),
-            List.of(new Newer()),
+            List.of(
+                new Newer(PrivateApiKeys.REPLICA_FETCH),
+                new Newer(PrivateApiKeys.REPLICA_FETCH_UPDATE)),
             WireServer.GUARD,
             PeerSecurity.NONE,
             NetworkConfig.defaults(),
