@@ -169,7 +169,7 @@ class Milena(Side):
 
     def build(self):
         secure = ['--secure'] if self.secure else []
-        if subprocess.run([self._command, 'prepare', *secure], stdin=subprocess.DEVNULL, stdout=2).returncode:
+        if os.environ.get('MILENA_AOT') != 'off' and subprocess.run([self._command, 'prepare', *secure], stdin=subprocess.DEVNULL, stdout=2).returncode:
             raise SystemExit('bench: building Milena or its startup caches failed: see the output above')
 
     def start_command(self, *arguments):
