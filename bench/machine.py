@@ -129,6 +129,17 @@ def await_exit(pid, timeout_s):
     return False
 
 
+def set_priority(pid, niceness):
+    """Sets the niceness of all threads of a process, and of its session if it has its own, because Linux may schedule sessions as groups."""
+    for thread in os.listdir('/proc/%d/task' % pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.setpriority(os.PRIO_PROCESS, int(thread), niceness)
+    group = '/proc/%d/autogroup' % pid
+    if os.getsid(pid) == pid and os.path.exists(group):
+        with open(group, 'w') as file:
+            file.write(str(niceness))
+
+
 def fill_page_cache(directory, gib):
     """Writes and deletes a file. The first write to memory that has been free for a long time can be slow (a virtual
     machine may have to fetch it from its host), and whichever system ran first would pay that cost."""

@@ -109,6 +109,8 @@ def latency(side, passes, scale):
             def p99_ms(wait):
                 return round(interval(load, wait)['ack_p99_us'] / 1000, 3)
 
+            for process in minio, readers:  # They would normally run on other machines than the node and the measured producer.
+                machine.set_priority(process.pid, 19)
             topics[0].read(readers, INTERVAL_S)  # warms up the producer and the consumers
             for number, topic in enumerate(topics, 1):
                 yield number, {'undisturbed_ms': p99_ms(lambda: time.sleep(seconds)), 'local_readers_ms': p99_ms(lambda: topic.read(readers, seconds)),

@@ -15,6 +15,7 @@ HOME = os.path.dirname(HERE)
 # The flags that kafka-run-class.sh passes to every tool, and the heap size of the perf tools.
 KAFKA_JVM_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20', '-XX:InitiatingHeapOccupancyPercent=35',
                '-XX:+ExplicitGCInvokesConcurrent', '-Djava.awt.headless=true']
+LIGHT_RECORDS_PER_S = 1000
 TOOL_HEAP = '-Xmx512M'
 LOAD_PROFILES = {'RabbitLoad': 'rabbitmq', 'SqlLoad': 'streams'}  # the other programs use the jars of the profile "broker"
 
@@ -108,7 +109,10 @@ class Tools:
             self._current.wait()
 
     def _command(self, classpath, main, arguments):
-        return [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=' + self._log_config,
+        # A light load needs no optimizing compiler, which would occupy a core for a minute and delay the requests that it measures.
+        is_light = '--rate' in arguments and arguments[arguments.index('--rate') + 1] <= LIGHT_RECORDS_PER_S
+        compiler = ['-XX:TieredStopAtLevel=1'] if is_light else []
+        return [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, *compiler, '-Dlog4j2.configurationFile=' + self._log_config,
                 '-cp', classpath, main, *map(str, arguments)]
 
     def start_load(self, main, *arguments):

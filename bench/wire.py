@@ -35,6 +35,7 @@ class Partition(NamedTuple):
     index: int
     leader: int  # -1 if there is none
     leader_address: Optional[tuple]  # host, port
+    replicas: list
     isr: list
 
 
@@ -147,8 +148,8 @@ def parse_partitions(response):
         reader.take('h'), reader.text(), reader.take('?')
         for _ in reader.each():
             _error, index, leader = reader.take('hii')
-            _replicas = [reader.take('i') for _ in reader.each()]
-            partitions.append(Partition(index, leader, addresses.get(leader), [reader.take('i') for _ in reader.each()]))
+            replicas = [reader.take('i') for _ in reader.each()]
+            partitions.append(Partition(index, leader, addresses.get(leader), replicas, [reader.take('i') for _ in reader.each()]))
     return partitions
 
 
@@ -200,7 +201,7 @@ def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0, repl
     await_leaders(endpoint, name, partitions, deadline)
 
 
-def await_partitions(endpoint, topic, count, deadline, condition, description):
+def await_partitions(endpoint, topic, count, deadline, condition, description, pause_s=0.005):
     """Waits until the topic has `count` partitions, and `condition` accepts the list of them."""
     while True:
         try:
@@ -211,16 +212,16 @@ def await_partitions(endpoint, topic, count, deadline, condition, description):
             pass  # a node is starting or has failed
         if time.monotonic() > deadline:
             raise WireError('timed out waiting until the partitions of topic %s %s' % (topic, description))
-        time.sleep(0.005 + count / 200_000)  # frequent requests for a large topic would load the server
+        time.sleep(pause_s + count / 200_000)  # frequent requests for a large topic would load the server
 
 
 def await_leaders(endpoint, topic, count, deadline):
     await_partitions(endpoint, topic, count, deadline, lambda partitions: all(partition.leader >= 0 for partition in partitions), 'have leaders')
 
 
-def await_in_sync(endpoint, topic, count, deadline, replicas):
+def await_in_sync(endpoint, topic, count, deadline, replicas, **polling):
     await_partitions(endpoint, topic, count, deadline, lambda partitions: all(len(partition.isr) == replicas for partition in partitions),
-                     'have %d in-sync replicas' % replicas)
+                     'have %d in-sync replicas' % replicas, **polling)
 
 
 def await_available(endpoint, topic, count, deadline):

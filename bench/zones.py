@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import time
 
+import machine
 import operations
 import wire
 from tools import HERE
@@ -15,6 +16,7 @@ RECORD_BYTES, RECORDS_PER_S, PARTITIONS = 1024, 500, 12
 DEFAULT_PRODUCER_RECORDS = 5 * 15  # in flight: five batches of 16 KiB
 BULK = {'acks': 'all', 'batch.size': 262_144, 'linger.ms': 10}
 CATCH_UP_RECORDS = 700_000  # which take 14 s at the default of replica.rebalance.throttled.rate
+CATCH_UP_ROUNDS = 4
 CLIENT_HOST, MTU, CLONE_NEWNET = 254, 16_000, 0x40000000
 
 
@@ -26,7 +28,8 @@ class Network:
             raise SystemExit('bench: --rtt requires gcc, iproute2 and the permission to create network namespaces: run it as root')
         program = os.path.join(directory, 'router')
         subprocess.run(['gcc', '-O2', '-o', program, os.path.join(HERE, 'router.c')], check=True)
-        self._router = self._start('nice', '-n', '-10', program, 'zone', str(nodes))
+        self._router = self._start(program, 'zone', str(nodes))
+        machine.set_priority(self._router.pid, -10)
         self._holders = {node: self._start('unshare', '--net', 'sh', '-c', 'echo ready; exec cat') for node in range(1, nodes + 1)}
         self._configure([], 0, CLIENT_HOST)
         for node, holder in self._holders.items():
@@ -63,6 +66,8 @@ def measure(side, round_trips_ms, selected, scale):
     side.start('first')
     for name in LARGE_BATCHES, ONE_PARTITION, ONE_PARTITION:
         _run(side, name, 0, scale)
+    side.tools.latency('paced', side.endpoint, _create(side, PARTITIONS), RECORD_BYTES, acks='all', linger=0, rate=2 * RECORDS_PER_S,
+                       producers=1, read='false', seconds=30, warmup=1)  # small batches take other paths through the code
     for rtt_ms in round_trips_ms:
         side.network.set_round_trip(rtt_ms)
         time.sleep(12)  # TCP's BBR keeps its estimate of the round-trip time for 10 s
@@ -103,11 +108,25 @@ def _catch_up(side, topic, rtt_ms):
     side.tools.produce(side.endpoint, stored, CATCH_UP_RECORDS, RECORD_BYTES, BULK)
     side.network.set_round_trip(rtt_ms)
     with side.tools.intervals(side.endpoint, topic, RECORD_BYTES, RECORDS_PER_S) as load:
-        time.sleep(12)
-        undisturbed = operations.interval(load, lambda: time.sleep(10))
-        with side.start_command('topics', 'alter', stored, '--replication-factor', 3) as command:
-            time.sleep(operations.COMMAND_START_S)
-            figures = operations.interval(load, lambda: wire.await_in_sync(side.endpoint, stored, PARTITIONS, time.monotonic() + 600, 3))
-            command.communicate()
+        time.sleep(8)
+        rounds = [_add_replica(side, stored, load) for _ in range(CATCH_UP_ROUNDS)]
     wire.delete_topic(side.endpoint, stored)
+    warm = sorted(rounds[1:], key=_ratio)
+    return {**warm[len(warm) // 2], 'cold_ratio': _ratio(rounds[0]), 'highest_warm_ratio': _ratio(warm[-1])}
+
+
+def _ratio(figures):
+    return round(figures['ack_p99_us'] / figures['undisturbed_p99_us'], 2)
+
+
+def _add_replica(side, topic, load):
+    time.sleep(4)  # the previous round's files are deleted
+    undisturbed = operations.interval(load, lambda: time.sleep(10))
+    deadline = time.monotonic() + 600
+    with side.start_command('topics', 'alter', topic, '--replication-factor', 3) as command:
+        # The start of the command's JVM competes for the cores, so the interval begins with the reassignment.
+        wire.await_partitions(side.endpoint, topic, PARTITIONS, deadline, lambda partitions: len(partitions[0].replicas) == 3, 'are reassigned')
+        figures = operations.interval(load, lambda: wire.await_in_sync(side.endpoint, topic, PARTITIONS, deadline, 3, pause_s=0.25))
+        command.communicate()
+    side.run_command('topics', 'alter', topic, '--replication-factor', 2)
     return {**figures, 'undisturbed_p99_us': undisturbed['ack_p99_us']}
