@@ -66,6 +66,8 @@ public final class Connection {
   /** The profile is read once, so that a running command does not switch clusters. */
   private @Nullable Map<String, String> profileProperties;
 
+  private volatile boolean usesLocalCredentials = true;
+
   @Option(
       names = "--command-config",
       paramLabel = "FILE",
@@ -136,8 +138,13 @@ public final class Connection {
     return Utils.propsToStringMap(givenProperties(bootstrap()));
   }
 
-  /** Uses no profile unless {@code --profile} names it, because the command has another address. */
-  public synchronized void ignoreCurrentProfile() {
+  /**
+   * Withholds the credentials that no option has named, because the command has another address.
+   *
+   * @param isLoopback whether that address may belong to a local node, whose credentials then apply
+   */
+  public synchronized void useOtherAddress(boolean isLoopback) {
+    usesLocalCredentials = isLoopback || isSpecified();
     if (givenProfile == null) {
       profileProperties = Map.of();
     }
@@ -236,7 +243,8 @@ public final class Connection {
     given.remove(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG);
     if (commandConfig != null) {
       given.putAll(load(commandConfig));
-    } else if (!given.containsKey(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG)) {
+    } else if (usesLocalCredentials
+        && !given.containsKey(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG)) {
       localNodeProperties(addresses).ifPresent(file -> given.putAll(known(file)));
     }
     given.putAll(properties);

@@ -42,7 +42,7 @@ final class ClientOptions {
   SqlClient connect(Output output) throws IOException, InterruptedException {
     SqlClient client;
     if (url != null) {
-      connection.ignoreCurrentProfile();
+      connection.useOtherAddress(RemoteServer.isLoopback(url));
       client = RemoteServer.at(url, connection);
     } else if (service != null) {
       client = RemoteServer.throughNode(connection);

@@ -36,7 +36,7 @@ final class RemoteServer {
                 connection.privateClient(), node, (int) connection.timeout().toMillis());
         if (url.isEmpty()) {
           reasons.add(node + " has no HTTP port");
-        } else if (LOOPBACK_URL.matcher(url.get()).matches() && !isLocal(node)) {
+        } else if (isLoopback(url.get()) && !isLocal(node)) {
           // That address could belong to a node of another cluster on this machine.
           reasons.add(node + " serves HTTP only on its loopback interface");
         } else {
@@ -63,6 +63,10 @@ final class RemoteServer {
     }
   }
 
+  static boolean isLoopback(String url) {
+    return LOOPBACK_URL.matcher(url).matches();
+  }
+
   /** Returns whether an address is on this machine's loopback interface. */
   static boolean isLocal(InetSocketAddress node) {
     return !node.isUnresolved() && node.getAddress().isLoopbackAddress();
@@ -81,7 +85,7 @@ final class RemoteServer {
         && login.get("password") instanceof String password)) {
       return SqlClient.of(url).useTls(tls);
     }
-    if (tls == null && !LOOPBACK_URL.matcher(url).matches()) {
+    if (tls == null && !isLoopback(url)) {
       throw CliException.usage(
           "%s would receive your password without encryption: specify an https URL with --server, or set the node's milena.http to https://HOST:PORT"
               .formatted(url));
