@@ -215,7 +215,7 @@ final class LogAppender {
         active.checkFileExists();
         checkedMs = nowMs;
       }
-      log.manifest.beforeAppending(epochs);
+      log.manifest.onAppend(epochs);
       previousSize = active.sizeBytes();
       partialWrite = true;
       active.write(bytes.duplicate().limit(end).position(start));
@@ -236,12 +236,13 @@ final class LogAppender {
         }
         at += batch.sizeBytes();
       }
+      log.manifest.onAppend(epochs);
       log.epochs = epochs;
       log.logEndOffset = lastOffset + 1;
     } catch (IOException e) {
-      // Only a transaction marker gets here: its index entry could not be written.
+      // The transaction index or the identity of the segment could not be written.
       undo(active, previousSize, previousEnd);
-      throw LogFailedException.of(log.directory, "indexing an aborted transaction", e);
+      throw LogFailedException.of(log.directory, "indexing appended batches", e);
     }
   }
 

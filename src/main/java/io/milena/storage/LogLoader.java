@@ -19,6 +19,7 @@ import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentIdentity;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -200,6 +201,7 @@ public final class LogLoader {
       logStartOffset = Math.max(logStartOffset, segments.firstKey());
       snapshots.retainListed(
           manifest == null ? Map.of() : manifest.snapshots(), segments.firstKey());
+      checkRecentSegment();
       loadSegments();
     }
     openActive();
@@ -225,6 +227,23 @@ public final class LogLoader {
       long start = Math.max(logStartOffset, recent.firstEpochOffset());
       if (segments.isEmpty() || segments.firstKey() > start) {
         report.onLoss(start, "the first segment is missing");
+      }
+    }
+  }
+
+  /** Reports a loss if the segment that was active at a crash has been replaced since. */
+  private void checkRecentSegment() throws IOException {
+    if (recent == null || state.mayHaveLostUnflushed()) {
+      return;
+    }
+    for (SegmentSummary active : recent.segments()) {
+      Segment segment = segments.get(active.baseOffset());
+      if (segment != null
+          && active.baseOffset() >= compaction.compactedOffset()
+          && SegmentIdentity.isReplaced(segment.channel(), active.firstBatchCrc())) {
+        report.onLoss(
+            Math.max(active.baseOffset(), logStartOffset),
+            segment.file().getFileName() + " has been replaced with another segment");
       }
     }
   }

@@ -46,6 +46,9 @@ final class ManifestWriter {
   /** The content of {@link LogManifest#RECENT_EPOCHS}, or null if there is no such file. */
   private @Nullable LeaderEpochHistory recentEpochs;
 
+  /** The identity of the active segment in that file. */
+  private long recentIdentity;
+
   /** Whether the next flush must update the manifest. */
   private volatile boolean isBehind;
 
@@ -324,14 +327,25 @@ final class ManifestWriter {
     return known;
   }
 
-  /** Must be called before batches are appended, with the history that includes them. */
-  void beforeAppending(LeaderEpochHistory epochs) throws IOException {
-    if (epochs.equals(recentEpochs)) {
+  /**
+   * Must be called before and after batches are appended, with the history that includes them. The
+   * first call also withdraws the identity of a segment that has been truncated.
+   */
+  void onAppend(LeaderEpochHistory epochs) throws IOException {
+    Segment active = log.segments.active();
+    long identity = active.identity().crc();
+    if (epochs.equals(recentEpochs) && identity == recentIdentity) {
       return;
     }
     Path file = log.directory.resolve(LogManifest.RECENT_EPOCHS);
     try (FileChannel channel = open(file)) {
-      overwrite(channel, LogManifest.ofEpochs(topicId(), log.partition.partition(), epochs));
+      overwrite(
+          channel,
+          LogManifest.ofEpochs(
+              topicId(),
+              log.partition.partition(),
+              epochs,
+              SegmentSummary.identifying(active.baseOffset(), identity)));
     } catch (IOException e) {
       Files.deleteIfExists(file);
       if (!LogFailedException.isShortage(e)) {
@@ -339,6 +353,7 @@ final class ManifestWriter {
       }
     }
     recentEpochs = epochs;
+    recentIdentity = identity;
   }
 
   /** Deletes the recent epochs, until the next append. A closed log has them in its manifest. */

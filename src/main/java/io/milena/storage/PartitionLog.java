@@ -163,7 +163,7 @@ public final class PartitionLog implements ReplicatedLog {
       }
     }
     if (loader.needsRecentEpochs()) {
-      log.manifest.beforeAppending(log.epochs);
+      log.manifest.onAppend(log.epochs);
     }
     log.trySaveEpochs();
   }
@@ -299,11 +299,13 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Has the checksums of all current batches verified when clients read them. Later batches of the
-   * active segment are assumed to be in the page cache until the next call.
+   * Has all batches verified again when they are next read. Between two calls, a verified batch is
+   * assumed to stay in the page cache.
    */
-  public void settle() {
-    log.segments.active().settle();
+  public void expireVerifiedRanges() {
+    for (Segment segment : log.segments.array()) {
+      segment.expireVerifiedRanges();
+    }
   }
 
   /** Applies a new configuration to subsequent operations. */

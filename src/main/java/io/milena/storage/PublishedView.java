@@ -166,7 +166,7 @@ final class PublishedView implements LogView {
         break;
       }
       SegmentReader reader = reader(i);
-      if (i < segments.length - 1 || verifiesAll) {
+      if (i < segments.length - 1 || verifiesAll || budget != null) {
         reader.requireOriginalFile();
       }
       SegmentReader.Located first = reader.find(startOffset);
@@ -196,7 +196,7 @@ final class PublishedView implements LogView {
       if (budget == null) {
         size = reader.replicaBytes(first, size, verifiesAll);
       } else if (size >= first.header().sizeBytes()) {
-        size = reader.clientBytes(first, size, i < segments.length - 1, budget);
+        size = reader.clientBytes(first, size, budget);
       }
       return size <= 0
           ? SegmentRegion.empty(startOffset)
@@ -417,6 +417,14 @@ final class PublishedView implements LogView {
   @Override
   public long sizeBytes() {
     return sealedBytes + activeSizeBytes;
+  }
+
+  @Override
+  public long offsetBoundOf(FileRegion records) throws IOException {
+    int i = floor(records.firstBatchBaseOffset());
+    return records instanceof SegmentRegion region && segments[i].channel().equals(region.channel())
+        ? reader(i).offsetBoundAt((int) region.positionBytes() + region.sizeInBytes())
+        : logEndOffset;
   }
 
   @Override

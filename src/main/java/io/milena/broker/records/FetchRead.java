@@ -468,7 +468,7 @@ final class FetchRead implements Runnable {
     List<AbortedTransaction> transactions = new ArrayList<>();
     if (!region.isEmpty()) {
       for (LogView.AbortedTransaction transaction :
-          log.abortedTransactions(fetchOffset, upperBound)) {
+          log.abortedTransactions(fetchOffset, Math.min(upperBound, log.offsetBoundOf(region)))) {
         transactions.add(
             new AbortedTransaction()
                 .setProducerId(transaction.producerId())

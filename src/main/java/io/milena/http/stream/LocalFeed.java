@@ -78,7 +78,7 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
     }
     List<Aborted> aborted =
         committedOnly
-            ? log.abortedTransactions(from, bound).stream()
+            ? log.abortedTransactions(from, Math.min(bound, log.offsetBoundOf(region))).stream()
                 .map(each -> new Aborted(each.producerId(), each.firstOffset()))
                 .toList()
             : List.of();

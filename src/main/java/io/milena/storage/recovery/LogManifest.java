@@ -48,9 +48,10 @@ public record LogManifest(
   public static final String NAME = "manifest.tmp";
 
   /**
-   * The name of a file in the same format that has only the identity and the leader epochs. It is
-   * overwritten, without a sync, before the first batch of each epoch, and deleted when the log is
-   * closed. It protects the leader epochs of the batches that the manifest does not describe yet.
+   * The name of a file in the same format that has only the leader epochs and the identities of the
+   * log and of its active segment. It is overwritten, without a sync, whenever an append changes
+   * them, and deleted when the log is closed. It protects the batches that the manifest does not
+   * describe yet.
    */
   public static final String RECENT_EPOCHS = "recent-epochs.tmp";
 
@@ -70,9 +71,10 @@ public record LogManifest(
   }
 
   /** Returns the content of the file {@link #RECENT_EPOCHS}. */
-  public static LogManifest ofEpochs(Uuid topicId, int partition, LeaderEpochHistory epochs) {
+  public static LogManifest ofEpochs(
+      Uuid topicId, int partition, LeaderEpochHistory epochs, SegmentSummary active) {
     return new LogManifest(
-        topicId, partition, 0, NO_LOSS, CompactionState.NONE, epochs, Map.of(), List.of());
+        topicId, partition, 0, NO_LOSS, CompactionState.NONE, epochs, Map.of(), List.of(active));
   }
 
   /** Returns the exclusive end of the offsets that this manifest describes. */

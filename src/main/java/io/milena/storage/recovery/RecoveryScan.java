@@ -15,6 +15,7 @@ import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentIdentity;
 import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -186,7 +187,7 @@ public final class RecoveryScan {
     int wrongEpochsBefore = epochs.wrongEpochs();
     SegmentSummary listed = known.manifest().summary(base);
     if (listed != null) {
-      if (SegmentSummary.isReplaced(segment.channel(), listed.firstBatchCrc())) {
+      if (SegmentIdentity.isReplaced(segment.channel(), listed.firstBatchCrc())) {
         onLoss(base, name(segment) + " has been replaced with another segment");
       }
       scan(segment, Math.min(listed.sizeBytes(), sizeBytes), sizeBytes);

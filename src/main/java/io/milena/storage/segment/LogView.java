@@ -69,11 +69,10 @@ public interface LogView {
   }
 
   /**
-   * Like {@link #read}, but verifies the checksums of sealed segments and of everything that was
-   * written before the log was opened, and ends the region before a corrupt batch. Clients are
-   * served this way because old data may have been corrupted on disk, and many clients either
-   * ignore checksums or never refetch a batch whose checksum was wrong. The region is empty unless
-   * it has the whole first batch (KIP-74).
+   * Like {@link #read}, but verifies the checksums, and ends the region before a corrupt batch.
+   * Clients are served this way because old data may have been corrupted on disk, and many clients
+   * either ignore checksums or never refetch a batch whose checksum was wrong. The region is empty
+   * unless it has the whole first batch (KIP-74).
    *
    * @param budget the verification budget of the request
    * @throws CorruptSegmentException if the first batch is corrupt, or the offset is in a lost
@@ -164,6 +163,11 @@ public interface LogView {
   default CompactionState compactionFor(long offset, FileRegion records) {
     long gapEnd = records.firstBatchBaseOffset();
     return gapEnd > offset ? compaction().withGapsUpTo(gapEnd) : compaction();
+  }
+
+  /** Returns an exclusive upper bound of the offsets in a region that was read from this view. */
+  default long offsetBoundOf(FileRegion records) throws IOException {
+    return logEndOffset();
   }
 
   /** Returns the total size of all segment files. */

@@ -64,8 +64,8 @@ public final class Segment {
   private volatile boolean isDisposed;
   private volatile boolean precedesPermanentGap;
   private volatile int overwrites;
-  private volatile int settledBytes;
-  private volatile long firstBatchCrc = SegmentSummary.UNKNOWN;
+
+  private volatile SegmentIdentity identity = SegmentIdentity.EMPTY;
   private final long fileId;
 
   /** The suffix that is appended to the file names. */
@@ -171,7 +171,7 @@ public final class Segment {
     sizeBytes = stored.sizeBytes();
     nextOffset = stored.nextOffset();
     headerChecksum = stored.headerChecksum();
-    firstBatchCrc = stored.firstBatchCrc();
+    identity = new SegmentIdentity(stored.firstBatchCrc(), sizeBytes > 0);
     maxTimestamp = stored.maxTimestampMs();
   }
 
@@ -221,7 +221,7 @@ public final class Segment {
 
   /** Stops maintaining the header checksums, because a header is corrupt or a placeholder. */
   public void forgetHeaderChecksum() {
-    firstBatchCrc = SegmentSummary.UNKNOWN;
+    identity = SegmentIdentity.UNKNOWN;
     headerChecksum = SegmentSummary.UNKNOWN;
   }
 
@@ -237,13 +237,12 @@ public final class Segment {
     return inherited != null;
   }
 
-  /** Makes readers verify the current content from now on, because it may leave the page cache. */
-  public void settle() {
-    settledBytes = sizeBytes;
-  }
-
-  int settledBytes() {
-    return settledBytes;
+  /** Makes readers verify the batches again, because they may have left the page cache. */
+  public void expireVerifiedRanges() {
+    VerifiedRanges present = verifiedRanges;
+    if (present != null) {
+      present.expire();
+    }
   }
 
   @Nullable Inherited inherited() {
@@ -273,7 +272,7 @@ public final class Segment {
             nextOffset,
             sizeBytes,
             headerChecksum,
-            firstBatchCrc,
+            identity.crc(),
             maxTimestamp < 0 ? Long.MIN_VALUE : maxTimestamp,
             offsetIndex().summary(),
             timeIndex().summary(),
@@ -553,9 +552,13 @@ public final class Segment {
 
   /** Returns whether the log file has been overwritten with another valid segment. */
   public boolean isReplaced() throws IOException {
-    long expected = firstBatchCrc;
+    SegmentIdentity expected = identity;
     // A concurrent truncation resets the field before it changes the file.
-    return SegmentSummary.isReplaced(channel(), expected) && expected == firstBatchCrc;
+    return SegmentIdentity.isReplaced(channel(), expected.crc()) && expected.equals(identity);
+  }
+
+  public SegmentIdentity identity() {
+    return identity;
   }
 
   boolean hasWrongHeaders() {
@@ -645,8 +648,9 @@ public final class Segment {
    * Extends the segment by a batch that has been written, and adds an index entry if one is due.
    */
   public void indexBatch(BatchHeader batch, int indexIntervalBytes) throws IOException {
-    if (sizeBytes == 0) {
-      firstBatchCrc = batch.crc();
+    SegmentIdentity known = identity;
+    if (!known.isFinal()) {
+      identity = known.with(batch, sizeBytes);
     }
     if (firstTimestamp == Long.MIN_VALUE) {
       firstTimestamp = batch.maxTimestamp();
@@ -718,7 +722,7 @@ public final class Segment {
     sizeBytes = 0;
     nextOffset = baseOffset;
     headerChecksum = 0;
-    firstBatchCrc = SegmentSummary.UNKNOWN;
+    identity = SegmentIdentity.EMPTY;
     summary = null;
     flushedSummary = null;
     inherited = null;
@@ -755,7 +759,7 @@ public final class Segment {
     clearPositionCaches();
     precedesPermanentGap = false;
     shortenSummaries(position);
-    settledBytes = Math.min(settledBytes(), position);
+
     sizeBytes = position;
     TransactionIndex aborted = transactions;
     if (aborted != null) {
@@ -768,9 +772,9 @@ public final class Segment {
   }
 
   private void shortenSummaries(int position) throws IOException {
+    identity = identity().truncated(channel(), position);
     if (position == 0) {
       headerChecksum = 0;
-      firstBatchCrc = SegmentSummary.UNKNOWN;
     } else if (headerChecksum != SegmentSummary.UNKNOWN) {
       long removed = SegmentSummary.checksumOf(channel(), position, sizeBytes);
       headerChecksum = removed == SegmentSummary.UNKNOWN ? removed : headerChecksum - removed;

@@ -36,8 +36,7 @@ public record SegmentFile(
   public interface Content {
 
     /**
-     * Returns a range of bytes, after verifying those of its batches that were written before the
-     * log was opened. This method blocks on disk I/O.
+     * Returns a range of bytes, after verifying its batches. This method blocks on disk I/O.
      *
      * @param offset the start of the range, in bytes from the first readable batch
      * @throws CorruptSegmentException if one of these batches is corrupt

@@ -262,26 +262,21 @@ public record SegmentReader(
   }
 
   /**
-   * Returns how much of a range may be sent to a client. A sealed segment, and the settled part of
-   * the active one, is verified even if this process wrote it. The first batch is verified on every
-   * call, because the client may be fetching it again after finding it corrupt.
+   * Returns how much of a range may be sent to a client. The batches are verified even if this
+   * process wrote them. The first batch is verified on every call, because the client may be
+   * fetching it again after finding it corrupt.
    *
    * @param first the batch at which the range starts, as {@link #find} has returned it
    * @throws CorruptSegmentException if the first batch is corrupt
    */
-  public int clientBytes(Located first, int bytes, boolean isSealed, CheckBudget budget)
-      throws IOException {
+  public int clientBytes(Located first, int bytes, CheckBudget budget) throws IOException {
     int from = first.positionBytes();
-    int limit =
-        isSealed ? sizeBytes : Math.clamp(segment.settledBytes(), inheritedBytes(), sizeBytes);
-    if (from >= limit) {
-      return bytes;
-    }
+
     int second = from + first.header().sizeBytes();
-    int to = Math.max(second, Math.min(from + bytes, limit));
+    int to = Math.max(second, Math.min(from + bytes, sizeBytes));
     boolean isRestKnown = to == second || segment.verifiedRanges().contains(second, to);
     long enough = isRestKnown ? second : Math.clamp((long) from + budget.leftBytes(), second, to);
-    int end = verifiedEnd(first, enough, isRestKnown ? Math.min(second, limit) : limit);
+    int end = verifiedEnd(first, enough, isRestKnown ? second : sizeBytes);
     if (end == from) {
       throw corrupt(first);
     }
@@ -324,8 +319,11 @@ public record SegmentReader(
    * @throws CorruptSegmentException if one of them is corrupt
    */
   public void requireValid(Located first, int endPosition) throws IOException {
+    requireValid(first, endPosition, inheritedBytes());
+  }
+
+  private void requireValid(Located first, int endPosition, int limit) throws IOException {
     requireOriginalFile();
-    int limit = inheritedBytes();
     int to = Math.min(endPosition, limit);
     if (first.positionBytes() < to
         && !segment.verifiedRanges().contains(first.positionBytes(), to)) {
@@ -341,30 +339,46 @@ public record SegmentReader(
   }
 
   /**
-   * Like {@link #requireValid}, for a range of bytes that need not be aligned to batches. The
-   * verification starts at the preceding index entry, or at the batch with {@code firstOffset}.
+   * Verifies all batches in a range of bytes that need not be aligned to batches. The verification
+   * starts at the preceding index entry, or at the batch with {@code firstOffset}.
    */
   public void requireValidBytes(long firstOffset, int from, int to) throws IOException {
-    if (from >= inheritedBytes()) {
+    if (from >= to || segment.verifiedRanges().contains(from, to)) {
       requireOriginalFile();
       return;
     }
-    long offset = firstOffset;
-    for (int low = 0, high = offsets.count(); low < high; ) {
-      int middle = (low + high) >>> 1;
-      if (offsets.position(middle) <= from) {
-        offset = Math.max(firstOffset, baseOffset() + offsets.relativeOffset(middle));
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
+    int entry = firstEntryAfter(from) - 1;
+    long offset =
+        entry < 0
+            ? firstOffset
+            : Math.max(firstOffset, baseOffset() + offsets.relativeOffset(entry));
     Located first = find(offset);
     if (first == null || first.positionBytes() > from) {
       throw new CorruptSegmentException(
           segment, offset, "the batch at offset " + offset + " is missing");
     }
-    requireValid(first, to);
+    requireValid(first, to, sizeBytes);
+  }
+
+  /** Returns an exclusive upper bound of the offsets before a position, without reading a batch. */
+  public long offsetBoundAt(int position) {
+    int entry = firstEntryAfter(position);
+    return entry == offsets.count()
+        ? expected.endOffset()
+        : baseOffset() + offsets.relativeOffset(entry);
+  }
+
+  private int firstEntryAfter(int position) {
+    int low = 0;
+    for (int high = offsets.count(); low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (offsets.position(middle) <= position) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 
   /**

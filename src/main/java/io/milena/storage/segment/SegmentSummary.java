@@ -1,9 +1,7 @@
 package io.milena.storage.segment;
 
 import io.milena.storage.batch.BatchHeader;
-import io.milena.storage.batch.BatchLayout;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +16,7 @@ import java.util.List;
  * @param nextOffset the offset after the last batch, or the base offset if there is none
  * @param headerChecksum the sum of {@link #checksumOf} over the batches, or {@link #UNKNOWN}. It
  *     protects the base offsets where compaction has left gaps.
- * @param firstBatchCrc the CRC field of the first batch, or {@link #UNKNOWN}. It identifies the
- *     file, because no batch names its partition.
+ * @param firstBatchCrc the {@link SegmentIdentity}, or {@link #UNKNOWN}
  * @param maxTimestampMs the largest timestamp, or a negative value if there is none
  */
 public record SegmentSummary(
@@ -50,12 +47,17 @@ public record SegmentSummary(
 
   /** Returns a summary that only states that a segment exists. */
   public static SegmentSummary empty(long baseOffset) {
+    return identifying(baseOffset, UNKNOWN);
+  }
+
+  /** Returns a summary that only states the {@link SegmentIdentity}. */
+  public static SegmentSummary identifying(long baseOffset, long firstBatchCrc) {
     return new SegmentSummary(
         baseOffset,
         baseOffset,
         0,
         0,
-        UNKNOWN,
+        firstBatchCrc,
         Long.MIN_VALUE,
         Entries.NONE,
         Entries.NONE,
@@ -68,13 +70,11 @@ public record SegmentSummary(
     try (FileChannel channel = FileChannel.open(log, StandardOpenOption.READ)) {
       long nextOffset = baseOffset;
       long checksum = 0;
-      long firstBatchCrc = UNKNOWN;
+      SegmentIdentity identity = SegmentIdentity.EMPTY;
       long maxTimestampMs = Long.MIN_VALUE;
       BatchScanner scanner = BatchScanner.allHeaders(channel, 0, channel.size());
       for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
-        if (scanner.position() == 0) {
-          firstBatchCrc = batch.crc();
-        }
+        identity = identity.with(batch, scanner.position());
         nextOffset = batch.nextOffset();
         checksum += checksumOf(batch);
         maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp());
@@ -90,7 +90,7 @@ public record SegmentSummary(
           nextOffset,
           (int) scanner.validEnd(),
           checksum,
-          firstBatchCrc,
+          identity.crc(),
           maxTimestampMs,
           SegmentIndex.read(SegmentIndex.Kind.OFFSET, offsets).summary(),
           SegmentIndex.read(SegmentIndex.Kind.TIME, times).summary(),
@@ -130,22 +130,6 @@ public record SegmentSummary(
       wrong.add(file);
     }
     return wrong;
-  }
-
-  /**
-   * Returns whether a log file starts with a valid batch other than the expected one. Corruption
-   * cannot cause that, so the file has been replaced, for example with that of another partition.
-   */
-  public static boolean isReplaced(FileChannel log, long firstBatchCrc) throws IOException {
-    ByteBuffer field = ByteBuffer.allocate(Integer.BYTES);
-    if (firstBatchCrc == UNKNOWN
-        || log.read(field, BatchLayout.CRC) < Integer.BYTES
-        || field.getInt(0) == firstBatchCrc) {
-      return false;
-    }
-    // A repair may have restored a corrupt CRC field since it was read.
-    BatchHeader first = BatchScanner.sharingBuffer(log, 0, log.size()).next();
-    return first != null && first.crc() != firstBatchCrc;
   }
 
   private static Path cleaned(Path directory, long baseOffset, String kind) {

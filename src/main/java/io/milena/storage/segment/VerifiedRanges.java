@@ -41,6 +41,11 @@ final class VerifiedRanges {
     return false;
   }
 
+  /** Forgets all ranges. */
+  synchronized void expire() {
+    known = List.of();
+  }
+
   /** Records that a range of whole batches is valid. */
   synchronized void add(int from, int to) {
     if (from >= to) {

@@ -10,6 +10,7 @@ import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.SegmentFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -19,6 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests reads of an active segment that becomes corrupt after this process has written it. */
 class ActiveSegmentCorruptionTest {
@@ -73,9 +76,13 @@ class ActiveSegmentCorruptionTest {
             CorruptSegmentException.class, corrupt -> assertThat(corrupt.offset()).isEqualTo(2));
   }
 
-  @Test
-  void clientReceivesNoCorruptBatchFromBeforeTheLastRetentionCheck() throws IOException {
-    replica.log.settle();
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clientReceivesNoCorruptBatch(boolean wasReadEarlier) throws IOException {
+    if (wasReadEarlier) {
+      var _ = replica.log.view().readVerified(0, 1 << 20, 16, true, new CheckBudget());
+      replica.log.expireVerifiedRanges();
+    }
     flipInSecondBatch(BATCH_BYTES - 1, 1);
 
     LogView log = replica.log.view();
@@ -83,6 +90,14 @@ class ActiveSegmentCorruptionTest {
         .isEqualTo(BATCH_BYTES);
     assertThatThrownBy(() -> log.readVerified(2, 1 << 20, 16, true, new CheckBudget()))
         .isInstanceOf(CorruptSegmentException.class);
+  }
+
+  @Test
+  void downloadContainsNoCorruptBatch() throws IOException {
+    flipInSecondBatch(BATCH_BYTES - 1, 1);
+
+    SegmentFile download = replica.log.view().segmentFiles(16).getFirst();
+    assertThatThrownBy(download::bytes).isInstanceOf(CorruptSegmentException.class);
   }
 
   @Test

@@ -40,6 +40,9 @@ final class ScrubbedReplica implements CleanableLog.Owner {
   /** The corruption that was found when the log was last opened. */
   List<CorruptRange> corruptRanges = List.of();
 
+  /** The start of the loss that was found when the log was last opened. */
+  OptionalLong firstMissingOffset = OptionalLong.empty();
+
   /** The outcome for each corruption that has been reported. */
   final List<RepairOutcome> outcomes = new ArrayList<>();
 
@@ -57,6 +60,7 @@ final class ScrubbedReplica implements CleanableLog.Owner {
         PartitionLog.open(
             directory, new TopicPartition("t", 0), Optional.empty(), config, Clock.system(), state);
     corruptRanges = opened.report().corruptRanges();
+    firstMissingOffset = opened.report().firstMissingOffset();
     return opened.log();
   }
 

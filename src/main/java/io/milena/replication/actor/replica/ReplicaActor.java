@@ -686,7 +686,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   private void onMaintain() {
     expiredFiles.remove();
     log.checkFiles();
-    log.settle();
+    log.expireVerifiedRanges();
     long now = environment.clock().wallClockMs();
     TierPointer tier = handle.tierPointer();
     if (tier.tiered()) {
