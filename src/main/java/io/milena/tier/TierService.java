@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -67,7 +68,11 @@ import org.slf4j.LoggerFactory;
 final class TierService implements Feature.Service {
   private static final Logger LOG = LoggerFactory.getLogger(TierService.class);
   private static final int UPLOAD_THREADS = 8;
-  private static final int DOWNLOAD_THREADS = 10;
+
+  /** With a fast store, more downloads would take the cores from the network threads. */
+  private static final int DOWNLOAD_THREADS =
+      Math.clamp(2L * Runtime.getRuntime().availableProcessors(), 4, 16);
+
   private static final int RESTORE_THREADS = Math.clamp(RecordLimits.HEAP_BYTES >> 26, 1, 8);
   private static final int BACKUP_THREADS = 4;
   private static final long TICK_MS_MAX = 1_000;
@@ -294,6 +299,23 @@ final class TierService implements Feature.Service {
       new Restores(backups).begin(plan, request.text(), request.nodes()).join();
     } catch (CompletionException rejected) {
       throw new ConfigException("cannot restore: " + StoreFailures.describe(rejected));
+    }
+    backups.executor().execute(() -> reportMissingObjects(plan));
+  }
+
+  /** Listing the bucket takes longer with more data, so a restore does not wait for it. */
+  private void reportMissingObjects(RestorePlan plan) {
+    try {
+      Set<String> topics = plan.incompleteTopics(backups.bucket());
+      if (!topics.isEmpty()) {
+        LOG.error(
+            "The bucket lacks objects of the restored topics {}, so reads of those records fail."
+                + " Recover the objects, or restore another point",
+            topics);
+      }
+    } catch (IOException failure) {
+      LOG.warn(
+          "Cannot check that the restore point is complete: {}", StoreFailures.describe(failure));
     }
   }
 

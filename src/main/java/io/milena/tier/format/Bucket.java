@@ -213,10 +213,9 @@ public final class Bucket {
 
   /** Returns the serial numbers of a cluster's objects in ascending order. */
   public long[] serials(long namespace) throws IOException {
-    String objects = directory(namespace) + "/objects/";
     LongStream.Builder serials = LongStream.builder();
-    for (String shard : store.list(objects)) {
-      for (String name : shard.endsWith("/") ? store.list(objects + shard) : List.<String>of()) {
+    for (String shard : shards(namespace)) {
+      for (String name : store.list(shard)) {
         parse(namespace, name).ifPresent(id -> serials.add(id.serial()));
       }
     }
@@ -225,17 +224,24 @@ public final class Bucket {
 
   /** Deletes the objects of one cluster that match a filter, and returns their number. */
   public long deleteIf(long namespace, Predicate<ObjectId> isGarbage) throws IOException {
-    String objects = directory(namespace) + "/objects/";
     long deleted = 0;
-    for (String shard : store.list(objects)) {
-      for (String name : shard.endsWith("/") ? store.list(objects + shard) : List.<String>of()) {
+    for (String shard : shards(namespace)) {
+      for (String name : store.list(shard)) {
         if (parse(namespace, name).filter(isGarbage).isPresent()) {
-          store.delete(objects + shard + name);
+          store.delete(shard + name);
           deleted++;
         }
       }
     }
     return deleted;
+  }
+
+  private List<String> shards(long namespace) throws IOException {
+    String objects = directory(namespace) + "/objects/";
+    return store.list(objects).stream()
+        .filter(name -> name.endsWith("/"))
+        .map(objects::concat)
+        .toList();
   }
 
   private static Optional<ObjectId> parse(long namespace, String name) {

@@ -61,7 +61,7 @@ final class CachedChunk {
               Utils.toArray(
                   SegmentReader.readFully(written, sizeBytes, extent.storedBytes() - sizeBytes)));
       this.markerOffsets = new long[aborted.size()];
-      buildIndexes(BatchScanner.sharingBuffer(written, 0, sizeBytes));
+      buildIndexes(BatchScanner.headers(written, 0, sizeBytes));
     }
     this.channel = OpenFiles.ofProcess().file(() -> FileChannel.open(file));
   }

@@ -39,6 +39,8 @@ final class DownloadCache<K, V> {
   /** The pause after which a read that found no space is repeated. */
   private static final long FULL_MS = 100;
 
+  private static final int READ_AHEAD_MAX = 8;
+
   /** The eviction rules of the values. */
   interface Eviction<V> {
     /**
@@ -74,6 +76,8 @@ final class DownloadCache<K, V> {
     @Nullable V value;
     @Nullable String failure;
     long usedNanos;
+    int readAhead;
+    boolean wasAwaited;
 
     Slot(long weight) {
       this.weight = weight;
@@ -112,6 +116,7 @@ final class DownloadCache<K, V> {
       throw later(replica, "the cache of tiered storage is full");
     }
     if (slot.value == null) {
+      slot.wasAwaited = true;
       throw slot.waiters.add(
           replica,
           Objects.requireNonNullElse(slot.failure, "the records are being downloaded"),
@@ -121,9 +126,28 @@ final class DownloadCache<K, V> {
     return slot.value;
   }
 
-  /** Starts a download if that leaves a quarter of the cache to the readers that are waiting. */
-  synchronized void prefetch(K key, long weight, StoreFailures.Blocking<V> download) {
-    var _ = slotOf(key, weight, download, capacity - capacity / 4);
+  /**
+   * Starts a download if that leaves a quarter of the cache to the readers that are waiting.
+   *
+   * @param readAhead the {@link #readAhead} of the value that the reader is using
+   */
+  synchronized void prefetch(
+      K key, long weight, StoreFailures.Blocking<V> download, int readAhead) {
+    Slot slot = slotOf(key, weight, download, capacity - capacity / 4);
+    if (slot != null) {
+      slot.readAhead = Math.max(slot.readAhead, readAhead);
+    }
+  }
+
+  /**
+   * Returns how many values to prefetch after this one. The number starts at 1, and doubles
+   * whenever the reader has had to wait, so that slow readers cause no burst of downloads.
+   */
+  synchronized int readAhead(K key) {
+    Slot slot = slots.get(key);
+    return slot == null
+        ? 1
+        : Math.clamp(slot.wasAwaited ? 2L * slot.readAhead : slot.readAhead, 1, READ_AHEAD_MAX);
   }
 
   /** Returns an exception that makes a reader try again shortly. */

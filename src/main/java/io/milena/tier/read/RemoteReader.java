@@ -141,8 +141,12 @@ public final class RemoteReader implements RemoteLogs {
     }
   }
 
-  void prefetch(Extent extent) {
-    chunks.prefetch(extent, weightOf(extent), () -> fetch(extent));
+  int readAhead(Extent extent) {
+    return chunks.readAhead(extent);
+  }
+
+  void prefetch(Extent extent, int readAhead) {
+    chunks.prefetch(extent, weightOf(extent), () -> fetch(extent), readAhead);
   }
 
   RemoteReadException later(Replica replica, String reason) {

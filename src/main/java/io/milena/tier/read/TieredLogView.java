@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 record TieredLogView(RemoteReader reader, Replica replica, LogView local, TierPointer pointer)
     implements LogView {
-  /** The number of chunks that are downloaded ahead of a sequential reader. */
-  private static final int PREFETCHED = 4;
 
   /** Limits the time that one read spends on verifying checksums. */
   private static final int READ_BYTES_MAX = 1 << 20;
@@ -95,8 +93,9 @@ record TieredLogView(RemoteReader reader, Replica replica, LogView local, TierPo
   private void prefetchAfter(Extent chunk) throws IOException {
     try {
       Extent next = chunkAt(chunk.endOffset());
-      for (int i = 0; i < PREFETCHED && next != null; i++) {
-        reader.prefetch(next);
+      int readAhead = reader.readAhead(chunk);
+      for (int i = 0; i < readAhead && next != null; i++) {
+        reader.prefetch(next, readAhead);
         next = chunkAt(next.endOffset());
       }
     } catch (RemoteReadException _) {
@@ -225,6 +224,11 @@ record TieredLogView(RemoteReader reader, Replica replica, LogView local, TierPo
 
   private long localFrom(long offset) {
     return Math.max(offset, local.logStartOffset());
+  }
+
+  @Override
+  public long offsetBoundOf(FileRegion records) throws IOException {
+    return local.offsetBoundOf(records);
   }
 
   @Override
