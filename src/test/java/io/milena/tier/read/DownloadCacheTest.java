@@ -14,6 +14,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DownloadCacheTest {
   private final Deque<Runnable> tasks = new ArrayDeque<>();
@@ -71,6 +73,19 @@ class DownloadCacheTest {
     while (!queue.isEmpty()) {
       queue.remove().run();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,1,1", "false,4,4", "true,1,2", "true,8,8"})
+  void readAheadGrowsOnlyIfTheReaderWaits(boolean waits, int before, int after) throws IOException {
+    cache.prefetch("a", 60, () -> "a", before);
+    if (waits) {
+      miss("a");
+    }
+    runAll(tasks);
+
+    assertThat(get("a")).isEqualTo("a");
+    assertThat(cache.readAhead("a")).isEqualTo(after);
   }
 
   /** KAFKA-15776: a download that outlasted its Fetch was cancelled and started again. */
