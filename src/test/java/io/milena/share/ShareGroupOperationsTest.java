@@ -81,6 +81,7 @@ class ShareGroupOperationsTest {
     settings.put(
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     settings.put("allow.everyone.if.no.acl.found", "true");
+    settings.put("log.cleaner.backoff.ms", "200");
     first = TestNode.start(data.resolve("1"), settings);
     admin = first.admin();
     http = HttpClient.newHttpClient();
@@ -288,6 +289,27 @@ class ShareGroupOperationsTest {
     Map.of("topic", topic, "partition", "0", "offset", "0", "group", group)
         .forEach((name, value) -> letter.headers().add("__dlq.errors." + name, Utils.utf8(value)));
     return letter;
+  }
+
+  @Test
+  void compactionOfAFailedJobUnblocksItsKey() throws Exception {
+    TestShareGroup queue =
+        queue("replaced", Map.of("share.order", "key", "share.order.on.failure", "block"));
+    queue.produce(List.of(queue.job("a", "a1"), queue.job("b", "b1"), queue.job("a", "a2")));
+    try (var worker = queue.consumer(Map.of())) {
+      assertThat(process(worker, AcknowledgeType.REJECT)).hasSize(2);
+      TestShareGroup.configure(
+          admin,
+          ConfigResource.Type.TOPIC,
+          "replaced",
+          Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1"));
+      Await.until(
+          () -> {
+            queue.produce(List.of(queue.job("z", "rolls the segment")));
+            return accept(worker, 1).contains("a2");
+          },
+          "the next job of the key");
+    }
   }
 
   @Test

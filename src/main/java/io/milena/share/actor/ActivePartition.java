@@ -146,7 +146,7 @@ final class ActivePartition {
     boolean hadRecords = partition.hasReadyRecords();
     boolean awaitedLease = partition.awaitsLease();
     Acquisition acquisition = partition.acquire(request.owner(), limits, now);
-    if (!acquisition.ranges().isEmpty()) {
+    while (!acquisition.ranges().isEmpty()) {
       try {
         Acquisition matching = scanner.recheck(acquisition, view, config, now);
         if (!matching.ranges().isEmpty()) {
@@ -158,8 +158,15 @@ final class ActivePartition {
         request.result().complete(Delivery.none(limits, true));
         return true;
       } catch (IOException | RuntimeException failure) {
-        partition.cancel(acquisition.ranges(), now);
-        onReadFailure(acquisition.ranges().getFirst().firstOffset(), failure, now);
+        long firstOffset = acquisition.ranges().getFirst().firstOffset();
+        onReadFailure(firstOffset, failure, now);
+        long localStart = view.log().localStartOffset();
+        // Local records must not wait for tiered storage.
+        acquisition =
+            failure instanceof RemoteReadException remote && firstOffset < localStart
+                ? partition.cancel(
+                    acquisition, localStart, remote.isPending() ? 0 : READ_RETRY_MS, now)
+                : partition.cancel(acquisition, Long.MAX_VALUE, 0, now);
       }
     }
     if (readError == Errors.NONE && !awaitedLease && partition.awaitsLease()) {

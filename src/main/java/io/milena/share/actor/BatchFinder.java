@@ -30,7 +30,7 @@ final class BatchFinder {
 
   /**
    * @param endOffset the exclusive end of the readable log
-   * @param verifies whether checksums in sealed segments are verified
+   * @param verifies whether checksums are verified
    */
   BatchFinder(LogView log, long endOffset, boolean verifies) {
     this.log = log;

@@ -9,6 +9,7 @@ import io.milena.share.Redrive;
 import io.milena.share.partition.SharePartition;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogRecord;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -39,6 +40,7 @@ final class LogScanner {
 
   private final RecordExaminer examiner;
   private boolean measuresRecords;
+  private CompactionState checkedCompaction = CompactionState.NONE;
 
   /** The work of the current pass over the log, including the bytes that it has decompressed. */
   private long scannedBytes;
@@ -91,8 +93,31 @@ final class LogScanner {
   boolean scan(ReplicaView view, ShareGroupConfig config, int requested, Moment now)
       throws IOException {
     long endOffset = endOffset(view, config);
+    if (!view.log().compaction().equals(checkedCompaction)) {
+      unblockCompacted(view.log(), endOffset);
+    }
     boolean hasMoreToReread = reread(view.log(), endOffset, config, now);
     return readAhead(view, endOffset, config, requested, now) || hasMoreToReread;
+  }
+
+  private void unblockCompacted(LogView log, long endOffset) throws IOException {
+    BatchFinder batches = new BatchFinder(log, endOffset, true);
+    for (long offset : partition.heldOffsets()) {
+      StoredBatch batch = offset < log.compaction().compactedOffset() ? batches.find(offset) : null;
+      if (batch != null && !contains(batch, offset)) {
+        partition.onHeldCompacted(offset);
+      }
+    }
+    checkedCompaction = log.compaction();
+  }
+
+  private boolean contains(StoredBatch batch, long offset) throws IOException {
+    if (offset < batch.baseOffset() || !batch.hasGaps()) {
+      return offset >= batch.baseOffset();
+    }
+    boolean[] isFound = {false};
+    decoder.forEach(batch, offset, offset, _ -> isFound[0] = true);
+    return isFound[0];
   }
 
   /** Refills the queues of hot keys, and returns whether it stopped early. */

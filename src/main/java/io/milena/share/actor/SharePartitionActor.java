@@ -37,6 +37,9 @@ final class SharePartitionActor {
   private static final long EPOCH_CHECK_MS = 5_000;
   private static final long IDLE_MS = 60_000;
 
+  /** With more waiting records, a reload would delay the next job noticeably. */
+  private static final long RELOADED_RECORDS_MAX = 20_000;
+
   /** A timer continues a long scan, because a message to itself would keep a network loop busy. */
   private static final Duration SCAN_PAUSE = Duration.ofMillis(1);
 
@@ -244,7 +247,7 @@ final class SharePartitionActor {
   private void tick(Moment now) {
     waiters.values().removeIf(waiter -> !waiter.isWaiting());
     long idleMs = waiters.isEmpty() ? now.monotonicMs() - lastRequestMs : 0;
-    if (idleMs >= IDLE_MS && (active == null || active.rules().isIdle())) {
+    if (idleMs >= IDLE_MS && (active == null || mayUnload(active))) {
       close();
     } else if (active != null) {
       active.dropCache();
@@ -252,11 +255,17 @@ final class SharePartitionActor {
       if (active.rules().hasLockFromBefore(now.monotonicMs() - LONG_LOCK_MS)) {
         replica.served().longLock();
       }
-      if (idleMs < EPOCH_CHECK_MS && now.monotonicMs() >= epochCheckAtMs) {
+      // A share-partition that stays loaded must notice that its group was deleted.
+      if ((idleMs < EPOCH_CHECK_MS || idleMs >= IDLE_MS) && now.monotonicMs() >= epochCheckAtMs) {
         epochCheckAtMs = now.monotonicMs() + EPOCH_CHECK_MS;
         active.checkStateEpoch();
       }
     }
+  }
+
+  private boolean mayUnload(ActivePartition partition) {
+    return partition.rules().isIdle()
+        && (partition.rules().waitingRecords() <= RELOADED_RECORDS_MAX || chargeMemory(partition));
   }
 
   /** Does the work that follows from any command: reading ahead, writing, waking and timers. */

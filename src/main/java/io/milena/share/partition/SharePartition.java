@@ -22,6 +22,7 @@ import io.milena.share.state.ShareState;
 import io.milena.share.state.StateRange;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -452,16 +453,33 @@ public final class SharePartition {
     complete(index);
   }
 
-  /** Undoes the acquisition of records that could not be sent. */
-  public void cancel(List<AcquiredRange> ranges, Moment now) {
-    for (AcquiredRange range : ranges) {
+  /**
+   * Undoes the acquisition of records that could not be sent. This does not count as an attempt.
+   *
+   * @param endOffset the exclusive end of those records
+   * @param delayMs the time after which they are offered again. They keep their keys meanwhile.
+   * @return the later records that are still locked
+   */
+  public Acquisition cancel(Acquisition acquisition, long endOffset, long delayMs, Moment now) {
+    List<AcquiredRange> kept = new ArrayList<>();
+    for (AcquiredRange range : acquisition.ranges()) {
       for (long offset = range.firstOffset(); offset <= range.lastOffset(); offset++) {
         int index = table.indexOf(offset);
-        if (index >= 0 && table.state(index) == RecordState.LOCKED) {
+        if (index < 0 || table.state(index) != RecordState.LOCKED) {
+          continue;
+        }
+        if (offset >= endOffset) {
+          kept.add(new AcquiredRange(offset, offset, range.deliveryCount()));
+        } else if (delayMs == 0) {
           giveBack(index, now);
+        } else {
+          undoAttempt(index);
+          store(index, DeliveryState.AVAILABLE, now.wallClockMs() + delayMs);
+          reschedule(index, now.wallClockMs() + delayMs, now);
         }
       }
     }
+    return new Acquisition(kept, acquisition.remaining());
   }
 
   /**
@@ -697,6 +715,17 @@ public final class SharePartition {
     return table.offset(index);
   }
 
+  /** Returns the offsets of the failed records that block their keys, in ascending order. */
+  public long[] heldOffsets() {
+    return held().mapToLong(table::offset).toArray();
+  }
+
+  /** Unblocks the key of a failed record that compaction has removed, as a reload would. */
+  public void onHeldCompacted(long offset) {
+    totals.lost++;
+    complete(table.indexOf(offset));
+  }
+
   /** Returns the indexes of the failed records that block their keys. */
   private IntStream held() {
     return IntStream.iterate(table.first(), i -> i >= 0, table::next)
@@ -812,6 +841,11 @@ public final class SharePartition {
   /** Returns whether discarding this object would lose no lock, change or dead letter. */
   public boolean isIdle() {
     return isSettled() && failures.isEmpty();
+  }
+
+  /** Returns the number of waiting records that a reload would read before it reaches new ones. */
+  public long waitingRecords() {
+    return table.size() + table.deferred().size();
   }
 
   private boolean isSettled() {

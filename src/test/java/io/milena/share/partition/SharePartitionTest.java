@@ -10,6 +10,7 @@ import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
+import io.milena.share.Acquisition;
 import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.FailedRecord;
@@ -84,6 +85,20 @@ class SharePartitionTest {
     assertThat(acquire(1)).containsExactly(new AcquiredRange(0, 0, 1));
     partition.releaseAll(WORKER.id(), FailureCause.DISCONNECTED, now);
     assertThat(acquire(1)).containsExactly(new AcquiredRange(0, 0, 2));
+  }
+
+  @Test
+  void unreadableRecordKeepsItsKeyButHoldsUpNoOther() {
+    partition = create(Map.of("share.order", "key"));
+    read(2, new DeliveryTerms(7, 0, 0, ""));
+    read(1, new DeliveryTerms(8, 0, 0, ""));
+    Acquisition all = partition.acquire(WORKER, AcquireLimits.of(3, 1 << 20, true), now);
+
+    assertThat(partition.cancel(all, 1, 100, now).ranges())
+        .containsExactly(new AcquiredRange(2, 2, 1));
+    assertThat(acquire(3)).isEmpty();
+    now = new Moment(100, 100);
+    assertThat(acquire(3)).containsExactly(new AcquiredRange(0, 0, 1));
   }
 
   @Test
