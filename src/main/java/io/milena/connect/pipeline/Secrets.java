@@ -42,7 +42,7 @@ public record Secrets(Set<String> declared) {
           "(?i)("
               + WORDS
               + "|key|sig)\\w{0,20}[\"']?\\s?[=:]\\s?[^&;\\s]|(://|jdbc:).{0,2000}@|Bearer"
-              + " |PRIVATE KEY");
+              + " |PRIVATE KEY|://\\S{0,2000}hook");
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{(env|file|worker):[^{}]*}");
 
   /** The end of a URL's user information, if the password is a reference. */

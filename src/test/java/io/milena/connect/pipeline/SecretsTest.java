@@ -38,6 +38,7 @@ class SecretsTest {
     "sasl.jaas.config, x",
     "url, mongodb://u:p/w@h",
     "url, https://token@h",
+    "url, https://hooks.example.com/services/T0/B0/x",
     "url, https://sk_123:@h",
     "url, jdbc:oracle:thin:u/p/@h",
     "url, jdbc:oracle:thin:u/p@h",
