@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.milena.common.RecordLimits;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
@@ -34,9 +35,13 @@ final class JsonReader {
     Object read(JsonParser in) throws IOException;
   }
 
+  /** The most values that one record may have. Each takes up to about 64 bytes of heap. */
+  private static final long VALUES_MAX = RecordLimits.HEAP_BYTES / 512;
+
   private final JsonStyle style;
   private final boolean truncates;
   private final ValueReader root;
+  private long valueCount;
 
   /** Creates a reader that either truncates or rejects a fraction where it expects an integer. */
   JsonReader(SqlType type, JsonStyle style, boolean truncates) {
@@ -51,6 +56,7 @@ final class JsonReader {
    * @throws InvalidPayloadException if the text is malformed or does not have the reader's type
    */
   @Nullable Object read(byte[] json, int offset) {
+    valueCount = 0;
     try (JsonParser in = JSON.createParser(json, offset, json.length - offset)) {
       if (in.nextToken() == null) {
         throw new InvalidPayloadException("it is empty");
@@ -65,6 +71,14 @@ final class JsonReader {
           "it cannot be read as JSON: " + malformed.getOriginalMessage());
     } catch (IOException malformed) {
       throw new InvalidPayloadException("it cannot be read as JSON: " + malformed.getMessage());
+    }
+  }
+
+  private void countValues(int count) {
+    valueCount += count;
+    if (valueCount > VALUES_MAX) {
+      throw new InvalidPayloadException(
+          "it has more than " + VALUES_MAX + " values: increase the heap of the SQL server");
     }
   }
 
@@ -148,6 +162,7 @@ final class JsonReader {
     @Override
     public Object read(JsonParser in) throws IOException {
       require(in, JsonToken.START_OBJECT, type);
+      countValues(readers.size());
       @Nullable Object[] values = new Object[readers.size()];
       boolean[] hasExactMatch = new boolean[readers.size()];
       int position = 0;
@@ -198,6 +213,7 @@ final class JsonReader {
       require(in, JsonToken.START_ARRAY, type);
       List<@Nullable Object> values = new ArrayList<>();
       while (in.nextToken() != JsonToken.END_ARRAY) {
+        countValues(1);
         values.add(nullable(elements, in));
       }
       return values;
@@ -215,6 +231,7 @@ final class JsonReader {
       Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
       for (String name; (name = in.nextFieldName()) != null; ) {
         in.nextToken();
+        countValues(2);
         entries.put(Scalars.parse(name, type.key(), style), field(name, values, in));
       }
       return entries;
@@ -222,7 +239,7 @@ final class JsonReader {
   }
 
   /** ksqlDB and Connect write a map to Avro as an array of records with a key and a value. */
-  private static Object pairs(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
+  private Object pairs(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
       throws IOException {
     Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
     while (in.nextToken() != JsonToken.END_ARRAY) {
@@ -232,6 +249,7 @@ final class JsonReader {
       if (key == null || in.nextToken() != JsonToken.END_OBJECT) {
         throw new InvalidPayloadException("an entry of a map has a NULL key or a third field");
       }
+      countValues(2);
       entries.put(key, value);
     }
     return entries;

@@ -2,6 +2,7 @@ package io.milena.sql.format;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.common.RecordLimits;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -180,6 +181,11 @@ public final class RowCodec {
       @Nullable Object[] row) {
     List<?> fields;
     try {
+      if (data.length > RecordLimits.TEXT_BYTES_MAX) {
+        throw new InvalidPayloadException(
+            "it has more than %d bytes: increase the heap of the SQL server"
+                .formatted(RecordLimits.TEXT_BYTES_MAX));
+      }
       fields = codec.decode(data, headers);
     } catch (InvalidPayloadException invalid) {
       throw new InvalidPayloadException("invalid " + part + ": " + invalid.getMessage());

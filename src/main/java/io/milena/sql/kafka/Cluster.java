@@ -1,5 +1,6 @@
 package io.milena.sql.kafka;
 
+import io.milena.common.RecordLimits;
 import io.milena.sql.format.SchemaLookup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,6 +64,9 @@ public final class Cluster implements AutoCloseable {
   private static final int SAMPLED_RECORDS = 50;
 
   private static final int SAMPLED_PARTITIONS_MAX = 16;
+
+  /** A tree of JSON nodes can be 30 times as large as its text. */
+  private static final long SAMPLED_BYTES_MAX = RecordLimits.RECORD_BYTES_MAX / 2;
 
   private final Map<String, String> settings;
   private final Admin admin;
@@ -332,6 +336,15 @@ public final class Cluster implements AutoCloseable {
       }
     }
     List<ConsumerRecord<byte[], byte[]>> sample = new ArrayList<>();
+    long[] sampledBytes = {0};
+    Consumer<ConsumerRecord<byte[], byte[]>> addIfItFits =
+        record -> {
+          long bytes = (long) record.serializedKeySize() + record.serializedValueSize();
+          if (sampledBytes[0] + bytes <= SAMPLED_BYTES_MAX) {
+            sampledBytes[0] += bytes;
+            sample.add(record);
+          }
+        };
     KafkaConsumer<byte[], byte[]> consumer = consumer(headEnds.keySet());
     try {
       // In a compacted topic, the first offsets may have no records.
@@ -341,12 +354,13 @@ public final class Cluster implements AutoCloseable {
           headEnds,
           record -> {
             if (counts.merge(record.partition(), 1, Integer::sum) <= SAMPLED_RECORDS) {
-              sample.add(record);
+              addIfItFits.accept(record);
             }
           });
       tailStarts.forEach(consumer::seek);
       ends.keySet().retainAll(tailStarts.keySet());
-      readUntil(consumer, ends, sample::add);
+      sampledBytes[0] = 0; // The newest records have their own budget.
+      readUntil(consumer, ends, addIfItFits);
     } finally {
       close(consumer);
     }
