@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -104,7 +105,7 @@ final class Definitions {
           "To create it, add PARTITIONS = 1 to the WITH clause.");
     }
     var _ = new RowCodec(definition, request.cluster().schemas());
-    if (prepareTopic(request, sink, 1, create.position())) {
+    if (prepareTopic(request, sink, Optional.empty(), create.position())) {
       registerSchemas(request, definition);
     }
     store(
@@ -187,18 +188,32 @@ final class Definitions {
     }
     var _ = new RowCodec(definition, request.cluster().schemas());
     PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
-    int partitions =
-        request
-            .cluster()
-            .find(query.sources().getFirst().topic())
-            .map(Topic::partitionCount)
-            .orElse(1);
-    var _ = prepareTopic(request, sink, partitions, create.position());
+    Optional<Topic> source = request.cluster().find(query.sources().getFirst().topic());
+    var _ = prepareTopic(request, sink, source, create.position());
     registerSchemas(request, definition);
     store(request, new StoredSource(definition, request.text(), false, request.user().name()));
     start(request, job);
     String what = label(definition) + " with query " + query.id();
-    return Entities.status(request, createdMessage(request, what) + warning, query.id());
+    return Entities.status(
+        request,
+        createdMessage(request, what) + warning + lookupWarning(request, query),
+        query.id());
+  }
+
+  /** A lookup waits for the topic of its table, but not for the query that writes that topic. */
+  private static String lookupWarning(Request request, StoredQuery query) {
+    if (query.sources().stream().noneMatch(source -> source.kind() == Definition.Kind.STREAM)) {
+      return "";
+    }
+    return query.sources().stream()
+        .filter(source -> source.kind() == Definition.Kind.TABLE)
+        .filter(table ->
+            request.stored().queries().values().stream()
+                .anyMatch(writer -> writer.sink().topic().equals(table.topic())))
+        .map(table ->
+            " Warning: Another query writes %s, so the join misses the updates that it has not written yet. Join that query's source if this matters."
+                .formatted(table.name()))
+        .collect(Collectors.joining());
   }
 
   /** A query keeps the definitions with which it was created, so it would read the old topic. */
@@ -390,9 +405,13 @@ final class Definitions {
         PlanVersion.LATEST);
   }
 
-  /** Creates the topic if it is missing, and returns whether it was. */
+  /**
+   * Creates the topic if it is missing, and returns whether it was.
+   *
+   * @param source the topic that provides the default number of partitions and retention
+   */
   private static boolean prepareTopic(
-      Request request, Translation.Sink sink, int defaultPartitions, Position position) {
+      Request request, Translation.Sink sink, Optional<Topic> source, Position position) {
     Definition definition = sink.definition();
     Topic existing = request.cluster().find(definition.topic()).orElse(null);
     if (existing == null) {
@@ -405,9 +424,13 @@ final class Definitions {
                     new NewTopic(
                             definition.topic(),
                             Optional.of(
-                                Objects.requireNonNullElse(sink.partitions(), defaultPartitions)),
+                                Objects.requireNonNullElse(
+                                    sink.partitions(),
+                                    source.map(Topic::partitionCount).orElse(1))),
                             Optional.ofNullable(sink.replicas()))
-                        .configs(topicConfig(sink)));
+                        .configs(
+                            topicConfig(
+                                sink, source.map(request.cluster()::config).orElse(Map.of()))));
       }
       return true;
     }
@@ -431,7 +454,8 @@ final class Definitions {
     return false;
   }
 
-  private static Map<String, String> topicConfig(Translation.Sink sink) {
+  private static Map<String, String> topicConfig(
+      Translation.Sink sink, Map<String, String> source) {
     Map<String, String> config = new HashMap<>();
     if (sink.definition().kind() == Definition.Kind.TABLE) {
       // Old windows expire, whereas the rows of other tables remain until they are deleted.
@@ -441,6 +465,10 @@ final class Definitions {
     }
     if (sink.retentionMs() != null) {
       config.put(TopicConfig.RETENTION_MS_CONFIG, sink.retentionMs().toString());
+    } else if (source.containsKey(TopicConfig.RETENTION_MS_CONFIG)
+        && sink.definition().kind() == Definition.Kind.STREAM) {
+      // Rows keep their timestamps, so a shorter retention would delete the oldest at once.
+      config.put(TopicConfig.RETENTION_MS_CONFIG, source.get(TopicConfig.RETENTION_MS_CONFIG));
     }
     return config;
   }
