@@ -25,3 +25,15 @@ SELECT team, LATEST_BY_OFFSET(id) FROM tb_users GROUP BY team;
 < ["blue","di"]
 SELECT STDDEV_SAMP(age) FROM tb_users WHERE age > 3;
 < [7.0710678118654755]
+-- Replaced values leave no rounding error and no overflow behind.
+CREATE TABLE tb_large (id STRING PRIMARY KEY, g STRING, d DOUBLE, c DECIMAL(38, 0)) WITH (KAFKA_TOPIC = 'tb_large', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+> tb_large 1 a {"g": "x", "d": 1e308, "c": 9e37}
+> tb_large 2 b {"g": "x", "d": 1e308, "c": 9e37}
+> tb_large 3 c {"g": "x", "d": 2, "c": 5}
+SELECT SUM(c) IS NULL, AVG(c) = 6e37 FROM tb_large;
+< [true,true]
+> tb_large 4 a {"g": "x", "d": 3, "c": 1}
+> tb_large 5 b {"g": "x", "d": 1, "c": 1}
+CREATE TABLE tb_exact AS SELECT g, SUM(d) AS s, AVG(d) AS m, STDDEV_SAMP(d) AS e, CORRELATION(d, -d) AS r, SUM(c) AS t FROM tb_large GROUP BY g;
+SELECT * FROM tb_exact;
+< ["x",6.0,2.0,1.0,-1.0,7]

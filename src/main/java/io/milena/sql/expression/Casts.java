@@ -61,7 +61,7 @@ public final class Casts {
    */
   public static Term tryCast(Term term, SqlType type) {
     requireCastable(term, type);
-    return convertOrNull(term, type, false);
+    return convertOrNull(term, type, type == Primitive.BOOLEAN);
   }
 
   private static void requireCastable(Term term, SqlType type) {
@@ -114,6 +114,8 @@ public final class Casts {
         type = Primitive.STRING;
       } else if (type.isNumeric() && term.constant() instanceof String) {
         type = widened(type, term);
+      } else if (type == Primitive.DATE && hasTimeOfDay(term)) {
+        type = Primitive.TIMESTAMP;
       }
     }
     SqlType common = type;
@@ -134,6 +136,12 @@ public final class Casts {
     } catch (ArithmeticException | NumberFormatException _) {
       return type; // The conversion rejects the constant.
     }
+  }
+
+  private static boolean hasTimeOfDay(Term term) {
+    return term.constant() instanceof String
+        && convertOrNull(term, Primitive.TIMESTAMP, true).constant() instanceof Instant time
+        && !time.equals(time.truncatedTo(ChronoUnit.DAYS));
   }
 
   private static boolean adopts(Term string, SqlType type) {
@@ -234,9 +242,7 @@ public final class Casts {
               ? LocalTime.parse(text.strip()).truncatedTo(ChronoUnit.MILLIS)
               : LocalTime.ofInstant((Instant) value, ZoneOffset.UTC);
       case Primitive.DOUBLE ->
-          value instanceof Number number
-              ? number.doubleValue()
-              : Double.parseDouble((String) value);
+          value instanceof Number number ? number.doubleValue() : parseDouble((String) value);
       default -> toExactNumber(value, to, exact);
     };
   }
@@ -297,6 +303,14 @@ public final class Casts {
       throw new ArithmeticException(number + " does not fit in " + type);
     }
     return scaled;
+  }
+
+  private static double parseDouble(String text) {
+    double number = toDecimal(text).doubleValue();
+    if (!Double.isFinite(number)) {
+      throw new ArithmeticException(text + " does not fit in a DOUBLE");
+    }
+    return number;
   }
 
   private static boolean parseBoolean(String text) {

@@ -22,6 +22,9 @@ import java.util.List;
 final class AggregateFunctions {
   private static final Term ONE = Term.literal(1, Primitive.INTEGER);
 
+  /** The sum of decimals with this precision can overflow only after 10^14 rows. */
+  private static final int SAFELY_SUMMED_DIGITS = 24;
+
   private AggregateFunctions() {}
 
   static List<SqlFunction> all() {
@@ -45,7 +48,7 @@ final class AggregateFunctions {
     s.custom(
         "SUM(value N) N",
         "Adds the values. The sum of no values is 0, that of decimals has the precision 38, and an"
-            + " overflow of integers is NULL.",
+            + " overflow of integers or decimals is NULL.",
         (call, terms, _) -> sum(call, terms.getFirst()));
     s.custom(
         "AVG(value N) DOUBLE",
@@ -64,14 +67,20 @@ final class AggregateFunctions {
           name + "(value DOUBLE) DOUBLE",
           "Returns the sample standard deviation.",
           (call, terms, _) ->
-              call.aggregate(new Aggregators.StandardDeviation(), terms.getFirst()));
+              call.aggregate(
+                  needsExactSums(call, Primitive.DOUBLE)
+                      ? exact(ExactStatistic.Kind.STANDARD_DEVIATION)
+                      : new Aggregators.StandardDeviation(),
+                  terms.getFirst()));
     }
     s.custom(
         "CORRELATION(x DOUBLE, y DOUBLE) DOUBLE",
         "Returns Pearson's correlation coefficient of the pairs in which neither value is NULL.",
         (call, terms, _) ->
             call.aggregate(
-                new Aggregators.Correlation(),
+                needsExactSums(call, Primitive.DOUBLE)
+                    ? exact(ExactStatistic.Kind.CORRELATION)
+                    : new Aggregators.Correlation(),
                 Term.strict("PAIR", new SqlType.ArrayOf(Primitive.DOUBLE), terms, Arguments::all)));
     s.custom(
         "HISTOGRAM(value STRING) MAP<STRING,BIGINT>",
@@ -145,6 +154,10 @@ final class AggregateFunctions {
 
   private static Term sum(CallSite call, Term value) {
     SqlType type = value.type() instanceof Decimal ? accumulated(value.type()) : value.type();
+    if (needsExactSums(call, value.type())) {
+      Term sum = call.aggregate(new ExactStatistic(ExactStatistic.Kind.SUM, type), value);
+      return Term.lenient("IN RANGE", type, List.of(sum), AggregateFunctions::inRange);
+    }
     // The default comes first, because it must not replace the NULL of an overflow.
     Term total = Casts.cast(orZero(total(call, value)), type);
     if (type != Primitive.BIGINT) {
@@ -152,6 +165,24 @@ final class AggregateFunctions {
     }
     Term estimate = orZero(call.aggregate(new Aggregators.EstimatedSum(), value));
     return Term.strict("CHECKED", type, List.of(total, estimate), AggregateFunctions::checked);
+  }
+
+  private static boolean needsExactSums(CallSite call, SqlType type) {
+    return !call.hasV0State()
+        && (type instanceof Decimal decimal
+            ? decimal.precision() > SAFELY_SUMMED_DIGITS
+            : type == Primitive.DOUBLE && call.retractsRows());
+  }
+
+  private static Aggregator exact(ExactStatistic.Kind kind) {
+    return new ExactStatistic(kind, Primitive.DOUBLE);
+  }
+
+  private static Object inRange(Arguments sum) {
+    if (sum.nullable(0) == null) {
+      throw new ArithmeticException("The sum is out of range");
+    }
+    return sum.get(0);
   }
 
   private static Term orZero(Term sum) {
@@ -170,6 +201,9 @@ final class AggregateFunctions {
   private static Term average(CallSite call, Term value) {
     // A sum of BIGINT values, such as timestamps, can overflow although their mean cannot.
     Term summed = value.type() == Primitive.BIGINT ? Casts.cast(value, Primitive.DOUBLE) : value;
+    if (needsExactSums(call, summed.type())) {
+      return call.aggregate(exact(ExactStatistic.Kind.MEAN), value);
+    }
     Term total = Casts.cast(total(call, summed), Primitive.DOUBLE);
     return Arithmetic.binary(Operator.DIVIDE, total, count(call, value));
   }

@@ -29,6 +29,14 @@ public interface CallSite {
    */
   List<Term> arrivalOrder();
 
+  /**
+   * Returns whether rows can leave their group again, as those of a table do in a continuous query.
+   */
+  boolean retractsRows();
+
+  /** Returns whether the aggregates must have the state that release 0.2.0 has given them. */
+  boolean hasV0State();
+
   /** Makes the query return a row for each element of an array, and returns the element. */
   Term explode(Term array);
 }

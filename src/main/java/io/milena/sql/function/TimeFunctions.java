@@ -144,7 +144,11 @@ final class TimeFunctions {
     s.strict(
         "DATE" + parameters + "date DATE) DATE",
         verb + " the whole days of a duration.",
-        a -> ((LocalDate) a.get(2)).plusDays(TimeUnit.MILLISECONDS.toDays(millis(a, sign))));
+        a ->
+            LocalDate.ofEpochDay(
+                days(
+                    ((LocalDate) a.get(2))
+                        .plusDays(TimeUnit.MILLISECONDS.toDays(millis(a, sign))))));
     s.strict(
         "TIME" + parameters + "time TIME) TIME",
         verb + " a duration, wrapping around at midnight.",
@@ -160,7 +164,7 @@ final class TimeFunctions {
   }
 
   private static long millis(Arguments a, int sign) {
-    return Math.multiplyExact(unit(a.string(0)).toMillis(a.bigint(1)), sign);
+    return Duration.of(a.bigint(1), unit(a.string(0)).toChronoUnit()).multipliedBy(sign).toMillis();
   }
 
   private static Instant instant(Arguments a, int index) {

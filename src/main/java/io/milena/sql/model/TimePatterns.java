@@ -3,6 +3,7 @@ package io.milena.sql.model;
 import java.text.ParsePosition;
 import java.time.DateTimeException;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -10,6 +11,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
+import java.time.temporal.IsoFields;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalField;
 import java.time.temporal.TemporalQueries;
@@ -84,8 +86,26 @@ public final class TimePatterns {
         local = local.with(field, parsed.getLong(field));
       }
     }
+    if (date == null && !parsed.isSupported(ChronoField.MONTH_OF_YEAR)) {
+      local = atStartOfPeriod(local, parsed);
+    }
     ZoneId parsedZone = parsed.query(TemporalQueries.zone());
     return local.truncatedTo(ChronoUnit.MILLIS).atZone(parsedZone == null ? zone : parsedZone);
+  }
+
+  /** Applies a quarter or a week, which the resolver ignores unless the pattern also has a day. */
+  private static LocalDateTime atStartOfPeriod(LocalDateTime time, TemporalAccessor parsed) {
+    WeekFields weeks = WeekFields.of(Locale.US);
+    if (parsed.isSupported(weeks.weekOfWeekBasedYear())) {
+      LocalDateTime inWeek =
+          time.with(weeks.weekOfWeekBasedYear(), parsed.getLong(weeks.weekOfWeekBasedYear()));
+      return inWeek.with(
+          weeks.dayOfWeek(),
+          parsed.isSupported(weeks.dayOfWeek()) ? parsed.getLong(weeks.dayOfWeek()) : 1);
+    }
+    return parsed.isSupported(IsoFields.QUARTER_OF_YEAR)
+        ? time.with(IsoFields.QUARTER_OF_YEAR, parsed.getLong(IsoFields.QUARTER_OF_YEAR))
+        : time;
   }
 
   /**

@@ -9,8 +9,8 @@ public enum PlanVersion {
   V0,
 
   /**
-   * Forwards absent keys and values, applies the stream time to joins and EMIT FINAL, counts NULL
-   * groups, and has ksqlDB's columns after PARTITION BY and joins.
+   * Forwards absent keys and values, applies the stream time to joins and EMIT FINAL, has exact
+   * sums, counts NULL groups, and has ksqlDB's columns after PARTITION BY and joins.
    */
   V1;
 

@@ -101,10 +101,14 @@ final class Aggregation {
     }
   }
 
+  boolean retractsRows() {
+    return input.isTable() && plan.isContinuous();
+  }
+
   Term add(Aggregator aggregator, Term argument) {
     boolean canRetract =
         aggregator.flinkCall() != null || aggregator instanceof Aggregator.Retractable;
-    if (input.isTable() && plan.isContinuous() && !canRetract) {
+    if (retractsRows() && !canRetract) {
       throw new InvalidCallException(
           "This function cannot follow the updates and deletions of a table.",
           "Declare the topic as a stream, or omit EMIT CHANGES.");

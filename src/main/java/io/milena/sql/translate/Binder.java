@@ -280,6 +280,16 @@ final class Binder {
     }
 
     @Override
+    public boolean retractsRows() {
+      return requireNonNull(aggregation).retractsRows();
+    }
+
+    @Override
+    public boolean hasV0State() {
+      return plan.isV0();
+    }
+
+    @Override
     public Term explode(Term array) {
       requireNoLambda("EXPLODE");
       if (explosion == null) {
