@@ -106,7 +106,9 @@ final class HealthEndpoints {
         .thenApply(HealthEndpoints::describe);
   }
 
-  /** Returns the impact of a stop as soon as it is safe, or at the deadline. */
+  /**
+   * Returns the impact of a stop as soon as it is safe, or at the deadline. The wait also ends if the node has lost the metadata quorum. It then leads no replicated partitions, whereas a later stop could interrupt a cluster that has just recovered.
+   */
   private CompletionStage<StopImpact> awaitSafety(long deadlineNanos, Predicate<String> isShown) {
     CompletableFuture<StopImpact> result = new CompletableFuture<>();
     poll(deadlineNanos, isShown, result);
@@ -122,7 +124,7 @@ final class HealthEndpoints {
             .whenComplete((impact, failure) -> {
               if (failure != null) {
                 result.completeExceptionally(failure);
-              } else if (impact.isSafe() || node.clock().monotonicNanos() - deadlineNanos >= 0) {
+              } else if (impact.isSafe() || node.reporter().isIsolated() || node.clock().monotonicNanos() - deadlineNanos >= 0) {
                 result.complete(impact);
               } else {
                 CompletableFuture.delayedExecutor(POLL_MS, TimeUnit.MILLISECONDS)
