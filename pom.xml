@@ -1500,7 +1500,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Pkubernetes: runs only the tests of the Helm chart. They need root, helm, kubectl, kube-apiserver and etcd. -->
+      <!-- mvn verify -Pkubernetes: runs only the tests of the Helm chart. They need root, and the programs in .ci/suites. -->
       <id>kubernetes</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>

@@ -2,7 +2,6 @@
 # Runs a command in a simulated container of the image, without a container engine: simulate.sh DIR [VARIABLE=VALUE...] COMMAND...
 # The command sees this machine's files with the layout of install.sh, and has its own network, processes and host name ("broker").
 # File changes are stored in DIR. HOSTS can list additional host names. Requires root, Linux and a built Milena (mvn package).
-# MOUNTS lists volumes as SOURCE:TARGET, READ_ONLY=true makes all other files read-only, and SHARE_NETWORK=true keeps the caller's network.
 set -euo pipefail
 
 home=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -26,17 +25,9 @@ run_in_namespaces() {  # run_in_namespaces DIR HOME COMMAND...: runs in the new 
   mount --bind "$home" "$root/opt/milena"
   mount -o remount,bind,ro "$root/opt/milena"
   [[ -d $root/etc/confluent ]] || chroot "$root" /opt/milena/deploy/docker/install.sh
-  local volume
-  for volume in ${MOUNTS:-}; do
-    [[ -e $root${volume#*:} ]] || mkdir -p "$root${volume#*:}"
-    mount --bind "${volume%%:*}" "$root${volume#*:}"
-  done
-  [[ ${READ_ONLY:-} != true ]] || mount -o remount,bind,ro "$root"
   exec chroot --userspec=1000:0 "$root" env -i "PATH=/opt/milena/bin:/opt/kafka/bin:/usr/local/bin:/usr/bin:/bin:/sbin:/usr/sbin" \
     HOME=/tmp MILENA_DATA=/var/lib/kafka/data MILENA_SQL_DATA=/var/lib/kafka/sql/data MILENA_SQL_LIBRARIES=/var/lib/kafka/sql/libraries \
     MILENA_BUILD=off MILENA_AOT=off "$@"
 }
 export -f run_in_namespaces
-namespaces=(--mount --pid --uts --ipc)
-[[ ${SHARE_NETWORK:-} == true ]] || namespaces+=(--net)
-exec unshare "${namespaces[@]}" --fork --kill-child bash -c 'run_in_namespaces "$@"' simulate "$dir" "$home" "$@"
+exec unshare --mount --pid --fork --kill-child --uts --net --ipc bash -c 'run_in_namespaces "$@"' simulate "$dir" "$home" "$@"

@@ -20,7 +20,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  * Reads the committed records of several partitions from the beginning during faults. Neither its
  * position nor the reported last stable offset may ever decrease.
  */
-final class CommittedReader implements AutoCloseable {
+public final class CommittedReader implements AutoCloseable {
 
   private final Map<TopicPartition, List<String>> values = new ConcurrentHashMap<>();
   private final Map<TopicPartition, Long> positions = new ConcurrentHashMap<>();
@@ -30,7 +30,7 @@ final class CommittedReader implements AutoCloseable {
   private final Thread thread = new Thread(this::read, "committed reader");
   private volatile boolean stopped;
 
-  CommittedReader(ClientAccess access, List<TopicPartition> partitions) {
+  public CommittedReader(ClientAccess access, List<TopicPartition> partitions) {
     partitions.forEach(each -> values.put(each, new ArrayList<>()));
     consumer =
         new KafkaConsumer<>(
@@ -81,7 +81,7 @@ final class CommittedReader implements AutoCloseable {
   }
 
   /** Returns the values read from a partition so far. */
-  List<String> values(TopicPartition partition) {
+  public List<String> values(TopicPartition partition) {
     List<String> read = values.get(partition);
     synchronized (read) {
       return List.copyOf(read);
@@ -89,11 +89,11 @@ final class CommittedReader implements AutoCloseable {
   }
 
   /** Returns whether all records below the offset were read, or a violation occurred. */
-  boolean isAt(TopicPartition partition, long offset) {
+  public boolean isAt(TopicPartition partition, long offset) {
     return positions.getOrDefault(partition, 0L) >= offset || !violations.isEmpty();
   }
 
-  List<String> violations() {
+  public List<String> violations() {
     return List.copyOf(violations);
   }
 

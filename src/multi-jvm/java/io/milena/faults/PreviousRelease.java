@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** The release from which the tests upgrade. */
-final class PreviousRelease {
+public final class PreviousRelease {
 
   static final String VERSION = "0.2.0";
 
@@ -17,12 +17,17 @@ final class PreviousRelease {
 
   /** Builds the release from the Git history unless it is already built, and returns its JVM. */
   static NodeJvm build() throws IOException, InterruptedException {
+    return NodeProcesses.builtIn(checkout());
+  }
+
+  /** Builds the release unless it is already built, and returns its project directory. */
+  public static Path checkout() throws IOException, InterruptedException {
     Process build =
         new ProcessBuilder("src/release/build-release", VERSION)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     String directory = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(build.waitFor()).as("the exit code of build-release").isZero();
-    return NodeProcesses.builtIn(Path.of(directory.strip()));
+    return Path.of(directory.strip());
   }
 }

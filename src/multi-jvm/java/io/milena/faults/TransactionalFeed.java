@@ -20,7 +20,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * of a topic: {@code NUMBER:0}, {@code NUMBER:1} and so on. One in {@value #ABORTED_EVERY} is
  * aborted.
  */
-final class TransactionalFeed implements AutoCloseable {
+public final class TransactionalFeed implements AutoCloseable {
 
   private static final int RECORDS = 3;
   private static final int ABORTED_EVERY = 5;
@@ -40,7 +40,7 @@ final class TransactionalFeed implements AutoCloseable {
   /**
    * @param pause the time between two transactions
    */
-  TransactionalFeed(ClientAccess access, String topic, int partitions, Duration pause) {
+  public TransactionalFeed(ClientAccess access, String topic, int partitions, Duration pause) {
     this.pause = pause;
     this.topic = topic;
     this.partitions = partitions;
@@ -110,11 +110,11 @@ final class TransactionalFeed implements AutoCloseable {
   }
 
   /** Returns the longest time between the ends of two transactions. */
-  Duration longestGap() {
+  public Duration longestGap() {
     return Duration.ofNanos(longestGapNanos);
   }
 
-  int committedCount() {
+  public int committedCount() {
     return committed.size();
   }
 
@@ -133,7 +133,7 @@ final class TransactionalFeed implements AutoCloseable {
    * Compares the values in a partition with those written. A transaction whose outcome the producer
    * never learned may be present, but only in full.
    */
-  List<String> violations(String location, List<String> values) {
+  public List<String> violations(String location, List<String> values) {
     List<String> violations = new ArrayList<>();
     Set<Integer> seen = new TreeSet<>();
     values.forEach(value -> seen.add(Integer.parseInt(value.substring(0, value.indexOf(':')))));

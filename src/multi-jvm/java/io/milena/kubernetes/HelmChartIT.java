@@ -3,80 +3,51 @@ package io.milena.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.connect.Scripts;
-import io.milena.faults.NamespaceNetwork;
-import io.milena.node.Await;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
-import io.milena.sql.cli.SqlLibraries;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Installs deploy/helm/milena, and runs the commands of its pods. It requires root. */
+/**
+ * Tests the objects that the chart creates and the values that it rejects. These releases have no
+ * volumes, so their pods do not start.
+ */
 @Tag("kubernetes")
 @Timeout(900)
 @Isolated
+@ExtendWith(KubernetesCluster.Resolver.class)
 class HelmChartIT {
 
   private static final String CHART = "deploy/helm/milena";
   private static final String SECURED = "--set security.existingSecret=milena";
 
-  @TempDir static Path shared;
-  private static ApiServer api;
-  private static Scripts tools;
-
+  private final KubernetesCluster cluster;
   @TempDir Path directory;
-  private final List<SimulatedPod> pods = new ArrayList<>();
-  private NamespaceNetwork network;
 
-  @BeforeAll
-  static void startApiServer() throws Exception {
-    api = new ApiServer(shared.resolve("api"));
-    api.start();
-    tools = api.tools();
-    tools.run(0, "bin/milena certs init --export " + shared.resolve("ca"));
+  HelmChartIT(KubernetesCluster cluster) {
+    this.cluster = cluster;
   }
 
   @AfterAll
-  static void stopApiServer() {
-    api.close();
+  static void deleteNamespaces(KubernetesCluster cluster) throws Exception {
+    cluster.deleteNamespaces();
   }
 
-  @AfterEach
-  void stopPods() {
-    pods.forEach(SimulatedPod::close);
-    if (network != null) {
-      network.close();
-    }
-  }
-
-  private static void createNamespace(String name) throws Exception {
-    tools.run(0, "kubectl create namespace " + name);
-    tools.run(
-        0, "kubectl label namespace " + name + " pod-security.kubernetes.io/enforce=restricted");
-    tools.run(
-        0, "kubectl create secret generic milena -n %s --from-file=%s/ca".formatted(name, shared));
-  }
-
-  private static String helm(int exitCode, String namespace, String options, String... more)
+  private String helm(int exitCode, String namespace, String options, String... more)
       throws Exception {
-    return tools.run(
+    return cluster.run(
         exitCode,
         "helm upgrade --install m %s -n %s %s".formatted(CHART, namespace, options),
         more);
@@ -84,7 +55,7 @@ class HelmChartIT {
 
   @Test
   void apiServerAcceptsAllObjectsAndRestrictedPods() throws Exception {
-    createNamespace("all");
+    cluster.createNamespace("all");
     helm(
         0,
         "all",
@@ -92,23 +63,16 @@ class HelmChartIT {
             + " --set external.enabled=true,external.type=NodePort,sql.enabled=true"
             + " --set connect.enabled=true,connect.existingSecret=connect,connect.plugins={jdbc}");
 
-    assertThat(api.get("all", "service/m-external-2").at("/spec/ports/0/nodePort").asInt())
+    assertThat(cluster.get("all", "service/m-external-2").at("/spec/ports/0/nodePort").asInt())
         .isEqualTo(31093);
     for (String name : List.of("m", "m-connect", "m-sql")) {
-      ObjectNode pod = (ObjectNode) api.get("all", "statefulset/" + name).at("/spec/template");
-      pod.put("apiVersion", "v1")
-          .put("kind", "Pod")
-          .withObjectProperty("metadata")
-          .put("name", name);
-      pod.withArray("/spec/volumes").addObject().put("name", "data").putObject("emptyDir");
-      Path file = Files.writeString(directory.resolve(name + ".json"), pod.toString());
-      tools.run(0, "kubectl create --dry-run=server -n all -f " + file);
+      cluster.run(0, "kubectl wait --for=create --timeout=2m -n all pod/" + name + "-0");
     }
   }
 
   @Test
   void podMonitorMatchesTheNodesAndRulesContainTheAlerts() throws Exception {
-    createNamespace("monitored");
+    cluster.createNamespace("monitored");
     defineResource("PodMonitor");
     defineResource("PrometheusRule");
     helm(
@@ -118,9 +82,9 @@ class HelmChartIT {
             + ",monitoring.podMonitor.enabled=true,monitoring.podMonitor.existingSecret=scraper"
             + " --set-file monitoring.rules=deploy/prometheus/alerts.yaml");
 
-    JsonNode pod = api.get("monitored", "statefulset/m").at("/spec/template");
+    JsonNode pod = cluster.get("monitored", "statefulset/m").at("/spec/template");
     JsonNode labels = pod.at("/metadata/labels");
-    JsonNode monitor = api.get("monitored", "podmonitor/m").path("spec");
+    JsonNode monitor = cluster.get("monitored", "podmonitor/m").path("spec");
     assertThat(labels.properties()).containsAll(monitor.at("/selector/matchLabels").properties());
     assertThat(labels.path(monitor.path("jobLabel").asText()).asText()).isEqualTo("milena");
     JsonNode endpoint = monitor.at("/podMetricsEndpoints/0");
@@ -130,7 +94,7 @@ class HelmChartIT {
     assertThat(endpoint.at("/relabelings/0/replacement").asText()).isEqualTo("monitored/m");
     assertThat(endpoint.path("scheme").asText()).isEqualTo("https");
     assertThat(endpoint.at("/basicAuth/password/name").asText()).isEqualTo("scraper");
-    assertThat(api.get("monitored", "prometheusrule/m").at("/spec/groups").findValues("alert"))
+    assertThat(cluster.get("monitored", "prometheusrule/m").at("/spec/groups").findValues("alert"))
         .isNotEmpty();
   }
 
@@ -156,13 +120,13 @@ class HelmChartIT {
                     openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}
             """
                 .formatted(plural, kind));
-    tools.run(0, "kubectl create -f " + file);
-    tools.run(0, "kubectl wait --for=condition=Established -f " + file);
+    cluster.run(0, "kubectl apply -f " + file);
+    cluster.run(0, "kubectl wait --for=condition=Established -f " + file);
   }
 
   @Test
   void rejectsDangerousAndMisspelledValues() throws Exception {
-    createNamespace("checks");
+    cluster.createNamespace("checks");
     assertThat(helm(1, "checks", "--set replicas=4")).contains("certs init --export");
     assertThat(helm(1, "checks", SECURED + ",storage.sise=1Ti")).contains("sise");
     assertThat(helm(1, "checks", SECURED + ",config.listeners=x")).contains("must not contain");
@@ -170,9 +134,9 @@ class HelmChartIT {
         .contains("requires security");
 
     helm(0, "checks", SECURED + ",replicas=3");
-    JsonNode template = api.get("checks", "statefulset/m").at("/spec/template");
+    JsonNode template = cluster.get("checks", "statefulset/m").at("/spec/template");
     helm(0, "checks", SECURED + ",replicas=5");
-    assertThat(api.get("checks", "statefulset/m").at("/spec/template"))
+    assertThat(cluster.get("checks", "statefulset/m").at("/spec/template"))
         .as("adding nodes restarts none")
         .isEqualTo(template);
 
@@ -206,7 +170,7 @@ class HelmChartIT {
           """)
   void rejectsValuesThatASecuredReleaseCannotApply(String values, String message) throws Exception {
     String options = SECURED + ",external.enabled=true,external.type=NodePort," + values;
-    assertThat(tools.run(1, "helm template m " + CHART + " " + options)).contains(message);
+    assertThat(cluster.run(1, "helm template m " + CHART + " " + options)).contains(message);
   }
 
   @ParameterizedTest
@@ -222,13 +186,13 @@ class HelmChartIT {
       })
   void rejectsSecurityValuesWithoutSecurity(String name) throws Exception {
     String options = "--set security.enabled=false," + name + "=x";
-    assertThat(tools.run(1, "helm template m " + CHART + " " + options))
+    assertThat(cluster.run(1, "helm template m " + CHART + " " + options))
         .contains("no effect without security.enabled");
   }
 
   @Test
   void theNodesReceiveTheBucketAndItsCredentials() throws Exception {
-    createNamespace("tier");
+    cluster.createNamespace("tier");
     helm(
         0,
         "tier",
@@ -236,11 +200,12 @@ class HelmChartIT {
             + ",replicas=5,tier.url=s3://b/p,tier.restore.from=s3://b/p,tier.existingSecret=keys"
             + ",serviceAccount.create=true,serviceAccount.annotations.role=r");
 
-    JsonNode pod = api.get("tier", "statefulset/m").at("/spec/template/spec");
+    JsonNode pod = cluster.get("tier", "statefulset/m").at("/spec/template/spec");
     assertThat(pod.at("/containers/0/envFrom/0/secretRef/name").asText()).isEqualTo("keys");
-    JsonNode account = api.get("tier", "serviceaccount/" + pod.get("serviceAccountName").asText());
+    JsonNode account =
+        cluster.get("tier", "serviceaccount/" + pod.get("serviceAccountName").asText());
     assertThat(account.at("/metadata/annotations/role").asText()).isEqualTo("r");
-    assertThat(api.get("tier", "configmap/m").at("/data/milena.conf").asText())
+    assertThat(cluster.get("tier", "configmap/m").at("/data/milena.conf").asText())
         .contains(
             "milena.tier.url = \"s3://b/p\"",
             "milena.tier.restore.from = \"s3://b/p\"",
@@ -249,7 +214,7 @@ class HelmChartIT {
 
   @Test
   void settingsReachTheProcesses() throws Exception {
-    createNamespace("settings");
+    cluster.createNamespace("settings");
     Path values =
         Files.writeString(
             directory.resolve("values.yaml"),
@@ -278,7 +243,7 @@ class HelmChartIT {
     Path file =
         Files.writeString(
             directory.resolve("milena.conf"),
-            api.get("settings", "configmap/m").at("/data/milena.conf").asText());
+            cluster.get("settings", "configmap/m").at("/data/milena.conf").asText());
     String arguments =
         "--data %s --config %s -o advertised.listeners=CLIENT://m:9092,REPLICATION://m:9093"
             .formatted(directory.resolve("data"), file);
@@ -291,14 +256,14 @@ class HelmChartIT {
         .containsEntry("max.connections.per.ip", "10")
         .containsEntry("ssl.key.password", path)
         .containsEntry("sasl.jaas.config", "Module required user_ana=\"" + path + "\";");
-    JsonNode worker = api.get("settings", "statefulset/m-connect").at("/spec/template/spec");
+    JsonNode worker = cluster.get("settings", "statefulset/m-connect").at("/spec/template/spec");
     assertThat(worker.at("/containers/0/args").valueStream().map(JsonNode::asText))
         .contains("a.list=x,10000000000", "a.password=$(PASSWORD)");
   }
 
   @Test
   void confirmationAppliesToOneScaleDown() throws Exception {
-    createNamespace("scale");
+    cluster.createNamespace("scale");
     helm(0, "scale", SECURED + ",replicas=5");
     helm(0, "scale", "--reuse-values --set replicas=4,scaleDownTo=4");
 
@@ -310,7 +275,7 @@ class HelmChartIT {
 
   @Test
   void upgradeExplainsHowToEnlargeVolumes() throws Exception {
-    createNamespace("enlarge");
+    cluster.createNamespace("enlarge");
     helm(0, "enlarge", SECURED + ",storage.size=1024Gi,sql.enabled=true");
     helm(0, "enlarge", "--reuse-values --set requireSeparateMachines=true");
 
@@ -324,7 +289,7 @@ class HelmChartIT {
 
   @Test
   void upgradeCannotRenameTheNodes() throws Exception {
-    createNamespace("rename");
+    cluster.createNamespace("rename");
     helm(0, "rename", SECURED + ",fullnameOverride=m-kafka,sql.enabled=true");
 
     assertThat(helm(1, "rename", "--reuse-values --set fullnameOverride=other"))
@@ -332,90 +297,7 @@ class HelmChartIT {
     assertThat(helm(1, "rename", SECURED)).contains("Set fullnameOverride=m-kafka");
 
     // The StatefulSets of other components and releases are not mistaken for the nodes.
-    tools.run(0, "helm install second %s -n rename %s".formatted(CHART, SECURED));
+    cluster.run(0, "helm install second %s -n rename %s".formatted(CHART, SECURED));
     helm(0, "rename", "--reuse-values --set replicas=4");
-  }
-
-  @Test
-  void podsBootstrapASecuredClusterAndSurviveARestart() throws Exception {
-    createNamespace("run");
-    String options =
-        SECURED
-            + ",heap=256m,external.enabled=true,external.bootstrapHost=kafka.example"
-            + ",env[0].name=MILENA_OPTS,env[0].value=-XX:TieredStopAtLevel=1";
-    helm(0, "run", options, "--set-json", "external.host=\"kafka-{ordinal}.example\"");
-    network = NamespaceNetwork.create(4);
-    StringBuilder hosts = new StringBuilder("127.0.0.1 localhost broker\n");
-    for (int i = 0; i < 3; i++) {
-      hosts.append(
-          "%s m-%d.m-nodes.run.svc.cluster.local kafka-%2$d.example\n"
-              .formatted(network.ip(i + 1), i));
-    }
-    hosts.append(network.ip(2) + " m.run.svc.cluster.local kafka.example\n");
-    Files.writeString(directory.resolve("hosts"), hosts);
-
-    // The kubelet restarts a node that is still waiting for its peers when the startup probe fails.
-    SimulatedPod first = startPod("m", 0, 1);
-    Await.until(
-        () -> first.output().contains("waiting for a cluster"),
-        "the first node waits for its peers",
-        TimeUnit.MINUTES.toNanos(4));
-    first.terminate();
-    first.start();
-    startPod("m", 1, 2);
-    startPod("m", 2, 3);
-    pods.forEach(SimulatedPod::awaitReady);
-
-    assertThat(first.exec("milena cluster")).contains("zone-0", "zone-1", "zone-2");
-    first.exec("milena topics create orders; echo one | milena produce orders");
-    pods.get(1).stop();
-    first.exec("echo two | milena produce orders");
-    pods.get(1).start();
-    pods.get(1).awaitReady();
-    for (String bootstrap : List.of("m.run.svc.cluster.local:9092", "kafka.example:9094")) {
-      assertThat(
-              first.exec(
-                  "milena consume orders --count 2 --command-config"
-                      + " /etc/milena/ca/client.properties -b "
-                      + bootstrap))
-          .contains("one", "two");
-    }
-
-    first.exec(
-        "milena connect grant --data /tmp/connect --command-config"
-            + " /etc/milena/ca/client.properties");
-    Path login =
-        Files.writeString(
-            directory.resolve("login.properties"), first.exec("cat /tmp/connect/login.properties"));
-    tools.run(0, "kubectl create secret generic connect -n run --from-file=" + login);
-    helm(0, "run", "--reuse-values --set connect.enabled=true,connect.existingSecret=connect");
-    SimulatedPod worker = startPod("m-connect", 0, 4);
-    Await.until(
-        () -> worker.output().contains("ready"),
-        "the Connect worker is ready",
-        TimeUnit.MINUTES.toNanos(4));
-    worker.close();
-
-    // The pod has no access to a Maven repository, so its volume already contains the libraries.
-    Path libraries = Files.createDirectories(directory.resolve("m-sql-0/volumes/data/libraries"));
-    tools.run(0, "cp -r " + SqlLibraries.install() + " " + libraries);
-    helm(0, "run", "--reuse-values --set sql.enabled=true");
-    SimulatedPod sql = startPod("m-sql", 0, 4);
-    sql.awaitReadinessCommand();
-    assertThat(first.exec("milena sql -e 'SHOW TOPICS;'")).contains("orders");
-  }
-
-  private SimulatedPod startPod(String statefulSet, int ordinal, int address) throws Exception {
-    SimulatedPod pod =
-        new SimulatedPod(
-            api,
-            api.get("run", "statefulset/" + statefulSet),
-            ordinal,
-            directory.resolve(statefulSet + "-" + ordinal),
-            network.locate(address),
-            directory.resolve("hosts"));
-    pods.add(pod);
-    pod.start();
-    return pod;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Tests the Helm chart with a real Kubernetes API server. The pods run in Linux namespaces instead
- * of containers. {@code mvn verify -Pkubernetes} runs these tests.
+ * Tests the Helm chart and the container image on a Kubernetes cluster of one machine, which the
+ * scripts in src/multi-jvm/kubernetes start. {@code mvn verify -Pkubernetes} runs these tests.
  */
 package io.milena.kubernetes;

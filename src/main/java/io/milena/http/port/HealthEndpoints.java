@@ -107,7 +107,9 @@ final class HealthEndpoints {
   }
 
   /**
-   * Returns the impact of a stop as soon as it is safe, or at the deadline. The wait also ends if the node has lost the metadata quorum. It then leads no replicated partitions, whereas a later stop could interrupt a cluster that has just recovered.
+   * Returns the impact of a stop as soon as it is safe, or at the deadline. The wait also ends if
+   * the node has lost the metadata quorum. It then leads no replicated partitions, whereas a later
+   * stop could interrupt a cluster that has just recovered.
    */
   private CompletionStage<StopImpact> awaitSafety(long deadlineNanos, Predicate<String> isShown) {
     CompletableFuture<StopImpact> result = new CompletableFuture<>();
@@ -124,7 +126,9 @@ final class HealthEndpoints {
             .whenComplete((impact, failure) -> {
               if (failure != null) {
                 result.completeExceptionally(failure);
-              } else if (impact.isSafe() || node.reporter().isIsolated() || node.clock().monotonicNanos() - deadlineNanos >= 0) {
+              } else if (impact.isSafe()
+                  || node.reporter().isIsolated()
+                  || node.clock().monotonicNanos() - deadlineNanos >= 0) {
                 result.complete(impact);
               } else {
                 CompletableFuture.delayedExecutor(POLL_MS, TimeUnit.MILLISECONDS)

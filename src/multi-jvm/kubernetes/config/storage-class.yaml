@@ -1,0 +1,8 @@
+# The tests create a directory for each claim. The pods of a release without such volumes remain pending.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: local
+  annotations: {storageclass.kubernetes.io/is-default-class: "true"}
+provisioner: kubernetes.io/no-provisioner
+allowVolumeExpansion: true
