@@ -34,18 +34,22 @@ final class LocalServer {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      defaultValue = "${env:MILENA_SQL_DATA}",
       description =
           "Directory for the server's checkpoints, log and credentials. Default: MILENA_SQL_DATA,"
               + " or 'sql-data' in the Milena directory.")
   private @Nullable Path data;
 
   ServerDirectory directory() {
+    return new ServerDirectory((data == null ? defaultPath() : data).toAbsolutePath().normalize());
+  }
 
-    return new ServerDirectory(
-        data == null
-            ? Installation.current().stateDirectory("sql-data")
-            : data.toAbsolutePath().normalize());
+  /**
+   * Unlike --data, the variable does not request a separate server, because the image sets it in
+   * every container.
+   */
+  private static Path defaultPath() {
+    String variable = System.getenv("MILENA_SQL_DATA");
+    return variable == null ? Installation.current().stateDirectory("sql-data") : Path.of(variable);
   }
 
   LocalService service() {
