@@ -67,6 +67,14 @@ public final class DiskTasks {
     }
   }
 
+  /**
+   * Runs an action at once. If the caller is a loop, the disk tasks that the action starts run in
+   * the pool, so that bulk work does not delay the loop's other connections.
+   */
+  public static void inBackground(Runnable action) {
+    LoopThreads.inBackground(action);
+  }
+
   /** Computes a value in a disk task; see {@link #run}. */
   public static <T> CompletableFuture<T> supply(Supplier<T> task) {
     return CompletableFuture.supplyAsync(task, DiskTasks::run);
@@ -95,9 +103,11 @@ public final class DiskTasks {
 
   /** Runs a task in the pool if a disk is slow. Returns false if the loop must run it. */
   boolean offload(Runnable task) {
-    if (!isDiskSlow()) {
-      return false;
-    }
+    return isDiskSlow() && runInPool(task);
+  }
+
+  /** Returns false if no thread can be started for the task. */
+  boolean runInPool(Runnable task) {
     try {
       pool.execute(() -> runTimed(task));
       return true;

@@ -101,6 +101,20 @@ public final class LoopThreads {
         && current.carry(task);
   }
 
+  /** See {@link DiskTasks#inBackground}. */
+  static void inBackground(Runnable action) {
+    if (!(Thread.currentThread() instanceof LoopThread current) || current.isInTask) {
+      action.run();
+      return;
+    }
+    LoopThreads loop = current.owner();
+    int earlier = loop.deferred.size();
+    action.run();
+    while (loop.deferred.size() > earlier && loop.diskTasks.runInPool(loop.deferred.getLast())) {
+      loop.deferred.removeLast();
+    }
+  }
+
   /** The loop calls this method each time it has polled its sockets. */
   public void beginRound() {
     round.lazySet(round.getPlain() + 1);

@@ -65,6 +65,21 @@ class LoopThreadsTest {
   }
 
   @Test
+  void onlyBackgroundTasksRunInThePoolWhileTheDisksAreFast() throws Exception {
+    CompletableFuture<String> background = new CompletableFuture<>();
+    CompletableFuture<String> earlier =
+        onLoop(() -> {
+          CompletableFuture<String> name = DiskTasks.supply(() -> Thread.currentThread().getName());
+          DiskTasks.inBackground(
+              () -> DiskTasks.run(() -> background.complete(Thread.currentThread().getName())));
+          return name;
+        });
+
+    assertThat(earlier.get(30, TimeUnit.SECONDS)).isEqualTo("loop");
+    assertThat(background.get(30, TimeUnit.SECONDS)).startsWith("milena-disk-");
+  }
+
+  @Test
   void anotherThreadTakesOverABlockedLoopAndThePoolRunsDiskTasksUntilTheDiskRecovers()
       throws Exception {
     Thread blocked = onLoop(Thread::currentThread);

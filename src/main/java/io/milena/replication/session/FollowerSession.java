@@ -1,5 +1,6 @@
 package io.milena.replication.session;
 
+import io.milena.common.DiskTasks;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.stream.FollowerStream;
@@ -21,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fetches partitions from one leader node over one connection, which stays open while there are
- * partitions. It is confined to one loop. That loop's thread also runs the replicas' actors, so
- * records are appended on the thread that read them.
+ * partitions. It is confined to one loop. That loop's thread also runs the actors of in-sync
+ * replicas, so records are appended on the thread that read them.
  *
  * <p>Replicas normally use the memory of the response. While a slow replica retains such memory,
  * further records are copied, so that each slow replica holds only its own. If the node has no
@@ -322,6 +323,18 @@ public final class FollowerSession {
       isSettling = true;
       connection.execute(this::settle);
     }
+    // A catch-up leaves the loop to the in-sync replicas. If it outruns the disk, it appends on the
+    // loop after all, so that TCP slows the leader down.
+    if (!source.isInSync() && sessions.hasFewCopies()) {
+      DiskTasks.inBackground(() -> deliverAll(response, memory));
+    } else {
+      deliverAll(response, memory);
+    }
+    freeHandles.or(removedHandles);
+    removedHandles.clear();
+  }
+
+  private void deliverAll(ReplicaFetchResponse response, ResponseMemory memory) {
     for (ReplicaFetchResponse.Entry entry : response.entries()) {
       FollowedPartition partition =
           entry.handle() < byHandle.size() ? byHandle.get(entry.handle()) : null;
@@ -332,8 +345,6 @@ public final class FollowerSession {
         deliver(partition, partition.stream, entry, memory);
       }
     }
-    freeHandles.or(removedHandles);
-    removedHandles.clear();
   }
 
   private void deliver(

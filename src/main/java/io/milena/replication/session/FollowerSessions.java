@@ -224,6 +224,10 @@ public final class FollowerSessions implements MetadataService.MetadataListener 
     return copiedBytes.getAndUpdate(used -> used < limit ? used + bytes : used) < limit;
   }
 
+  boolean hasFewCopies() {
+    return copiedBytes.get() < copiedBytesMax / 4;
+  }
+
   void releaseCopy(int bytes) {
     copiedBytes.addAndGet(-bytes);
   }

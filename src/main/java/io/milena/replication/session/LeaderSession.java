@@ -1,5 +1,6 @@
 package io.milena.replication.session;
 
+import io.milena.common.DiskTasks;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
@@ -315,10 +316,19 @@ public final class LeaderSession {
                 new FailedSends.Key(follower, partition.topicId, partition.partition),
                 partition);
         readingBytes += partition.read.heapBytes;
-        connection.read(partition.read);
+        start(partition.read);
       }
     }
     return bytesLeft < limits.maxBytes();
+  }
+
+  /** Old records are often not in the page cache, and in-sync followers must not wait for them. */
+  private void start(PartitionRead read) {
+    if (read.isCatchingUp()) {
+      DiskTasks.inBackground(() -> connection.read(read));
+    } else {
+      connection.read(read);
+    }
   }
 
   /** Returns whether the replication throttle delays a partition, which a timer then marks. */

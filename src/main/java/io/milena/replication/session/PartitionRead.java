@@ -88,9 +88,13 @@ final class PartitionRead implements Runnable {
     onDone.run();
   }
 
+  /** Returns whether the records are committed, so that no producer is waiting for them. */
+  boolean isCatchingUp() {
+    return offset < view.highWatermark();
+  }
+
   private Result read() throws IOException {
-    boolean isCatchingUp = offset < view.highWatermark();
-    LogView.WholeBatches batches = view.log().readForFollower(offset, maxBytes, isCatchingUp);
+    LogView.WholeBatches batches = view.log().readForFollower(offset, maxBytes, isCatchingUp());
     FileRegion region = batches.region();
     if (region.isEmpty()) {
       return new Gap();
@@ -104,7 +108,7 @@ final class PartitionRead implements Runnable {
       return all;
     } catch (IOException e) {
       // The follower advances to the unreadable batch, which is then reported and repaired.
-      LogView.WholeBatches first = view.log().readForFollower(offset, 1, isCatchingUp);
+      LogView.WholeBatches first = view.log().readForFollower(offset, 1, isCatchingUp());
       return describe(first, RegionReader.read(first.region()));
     }
   }
