@@ -69,6 +69,7 @@ final class ReconnectingConnection implements AsyncPeerConnection.Listener {
 
   private long reconnectMs = RECONNECT_MS_MIN;
   private boolean failureLogged;
+  private boolean peerErrorLogged;
 
   /**
    * Creates a connection that is not open yet.
@@ -125,6 +126,9 @@ final class ReconnectingConnection implements AsyncPeerConnection.Listener {
   /** Closes the current connection because of a peer error. It is reopened after the backoff. */
   void disconnect(String reason) {
     if (connection != null) {
+      // An earlier network failure must not hide the reason for which the peer is unusable.
+      failureLogged &= peerErrorLogged;
+      peerErrorLogged = true;
       connection.close(reason);
     }
   }
@@ -132,6 +136,7 @@ final class ReconnectingConnection implements AsyncPeerConnection.Listener {
   /** Resets the backoff after a valid response. */
   void resetBackoff() {
     reconnectMs = RECONNECT_MS_MIN;
+    peerErrorLogged = false;
     if (failureLogged) {
       failureLogged = false;
       LOG.info("Connection to node {} at {} restored", nodeId, address);
