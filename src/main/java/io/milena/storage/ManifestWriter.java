@@ -224,13 +224,16 @@ final class ManifestWriter {
   }
 
   /**
-   * Must be called before a segment is truncated, and later segments are deleted. This writes
+   * Must be called before a segment is truncated, and later segments are deleted. This syncs
    * nothing if the manifest does not describe the affected bytes, as in a leader change.
    *
    * @param position the number of bytes of the segment that remain unchanged
    */
   void beforeTruncating(int index, int position) throws IOException {
     cancelUpdates();
+    if (recentEpochs != null) {
+      writeRecent(recentEpochs, SegmentSummary.UNKNOWN); // The identifying batch may be removed.
+    }
     LogManifest manifest = stored;
     if (manifest == null || manifest.segments().isEmpty()) {
       return;
@@ -327,13 +330,12 @@ final class ManifestWriter {
     return known;
   }
 
-  /**
-   * Must be called before and after batches are appended, with the history that includes them. The
-   * first call also withdraws the identity of a segment that has been truncated.
-   */
+  /** Must be called before and after batches are appended, with the history that includes them. */
   void onAppend(LeaderEpochHistory epochs) throws IOException {
-    Segment active = log.segments.active();
-    long identity = active.identity().crc();
+    writeRecent(epochs, log.segments.active().identity().crc());
+  }
+
+  private void writeRecent(LeaderEpochHistory epochs, long identity) throws IOException {
     if (epochs.equals(recentEpochs) && identity == recentIdentity) {
       return;
     }
@@ -345,7 +347,7 @@ final class ManifestWriter {
               topicId(),
               log.partition.partition(),
               epochs,
-              SegmentSummary.identifying(active.baseOffset(), identity)));
+              SegmentSummary.identifying(log.segments.active().baseOffset(), identity)));
     } catch (IOException e) {
       Files.deleteIfExists(file);
       if (!LogFailedException.isShortage(e)) {

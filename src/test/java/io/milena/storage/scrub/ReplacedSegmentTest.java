@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -56,6 +57,16 @@ class ReplacedSegmentTest {
     assertThatThrownBy(this::read).hasMessageContaining("replaced with another segment");
     local.reopen(PROCESS_CRASH);
     assertThat(local.firstMissingOffset).hasValue(0);
+  }
+
+  @Test
+  void crashAfterATruncationToTheMarkersIsNoReplacement() {
+    append(local, 2, 1);
+    local.log.truncateTo(2);
+
+    local.reopen(PROCESS_CRASH);
+
+    assertThat(local.firstMissingOffset).isEmpty();
   }
 
   @ParameterizedTest
