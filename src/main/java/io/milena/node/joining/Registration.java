@@ -274,7 +274,7 @@ public final class Registration {
                 report(
                     StartingFile.Awaits.OTHERS,
                     "waiting for other nodes: this node has lost metadata, and needs the other"
-                        + " voters to recover it. Start all of them");
+                        + " nodes to recover it. Start all of them");
               } else if (condition == RaftStatus.Condition.DIVERGED) {
                 report(
                     StartingFile.Awaits.OTHERS,

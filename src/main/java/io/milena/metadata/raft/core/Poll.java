@@ -77,10 +77,17 @@ final class Poll {
 
   /**
    * Returns whether the reports cover everything that this server may have voted for or
-   * acknowledged. That is so if all other voters have responded, or if the current leader and a
-   * majority without this server have.
+   * acknowledged.
    */
-  boolean coversVoters() {
+  boolean isComplete() {
+    return coversVoters() && coversLearners();
+  }
+
+  /**
+   * Returns whether all other voters have responded, or the current leader and a majority without
+   * this server.
+   */
+  private boolean coversVoters() {
     Membership electorate = electorate();
     Set<Integer> others = new TreeSet<>(electorate.voters());
     others.remove(self);
@@ -89,7 +96,7 @@ final class Poll {
   }
 
   /** Returns whether no server that may have become a voter unnoticed is still to respond. */
-  boolean coversLearners() {
+  private boolean coversLearners() {
     Membership electorate = electorate();
     return hasLeader()
         || !electorate.voters().contains(self)

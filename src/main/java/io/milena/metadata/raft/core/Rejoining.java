@@ -142,7 +142,7 @@ final class Rejoining {
     current.add(from, report);
     if (poll.isPresent()) {
       finishIfPossible(current);
-    } else if (current.coversVoters() && floorOf(current).compareTo(server.electionFloor) < 0) {
+    } else if (current.isComplete() && floorOf(current).compareTo(server.electionFloor) < 0) {
       server.electionFloor = floorOf(current);
     }
   }
@@ -219,9 +219,8 @@ final class Rejoining {
     // A voter that has kept running is behind the absent ones only after yet another fault.
     int limitTicks =
         current.hasRunningVoter() ? server.config.shortPollTicks() : server.config.pollTicks();
-    boolean hasTimedOut = waitedTicks >= limitTicks;
-    boolean isComplete = current.coversVoters() && current.coversLearners();
-    if (!isComplete && !(hasTimedOut && (current.coversVoters() || !isRecovering))) {
+    boolean isComplete = current.isComplete();
+    if (!isComplete && (isRecovering || waitedTicks < limitTicks)) {
       return false;
     }
     poll = Optional.empty();

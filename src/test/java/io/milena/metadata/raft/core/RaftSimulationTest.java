@@ -51,6 +51,12 @@ class RaftSimulationTest {
     simulate(seed, ShellFault.NONE);
   }
 
+  /** In this seed, the leader loses its disk after promoting a learner, which a voter missed. */
+  @Test
+  void promotionThatAVoterMissedSurvivesALostDisk() {
+    simulate(252_493_051_719_742L, ShellFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {

@@ -77,6 +77,28 @@ class RejoiningTest {
   }
 
   @Test
+  void lostVoterWaitsForALearnerThatItMayHavePromoted() {
+    group.step(1, new Input.ChangeMembership(0, new MembershipChange.Remove(3)));
+    group.run(4);
+    group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddLearner(3)));
+    group.run(4);
+    group.stop(2);
+    group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddVoter(3)));
+    commit(2);
+    assertThat(group.applied(3)).containsExactly(1, 2);
+    stopAll();
+
+    group.restart(1, lost());
+    start(2);
+    group.run(A_LONG_TIME);
+    assertThat(group.leaders()).isEmpty();
+
+    start(3);
+    group.run(A_LONG_TIME);
+    assertAllHave(1, 2);
+  }
+
+  @Test
   void lateVoterKeepsCommittedEntriesThatTheOthersLack() {
     loseSecondCommandOnNodes1And2(group.disk(1).copy());
     var entries = group.disk(3).entries();

@@ -52,6 +52,12 @@ final class SimulatedCluster {
   /** Random membership changes mostly shrink the group, so some runs do without them. */
   private final boolean changesMembership;
 
+  /**
+   * Whether a voter misses the last step of that growth, and all servers then crash. The servers
+   * restart with different memberships, which random faults rarely achieve.
+   */
+  private final boolean crashesWhileGrowing;
+
   private boolean isHealed;
   private long now;
   private long order;
@@ -86,6 +92,7 @@ final class SimulatedCluster {
     int count = random.nextInt(3) == 0 ? 3 : 1 + random.nextInt(5);
     changesMembership = random.nextBoolean();
     isFounded = random.nextBoolean();
+    crashesWhileGrowing = count >= 3 && seed % 4 == 1;
     int voterCount = isFounded ? 1 : random.nextInt(3) == 0 ? 1 + random.nextInt(count) : count;
     boolean waitsForAllVoters = random.nextBoolean();
     injector = new DamageInjector(checker, random.split(), waitsForAllVoters);
@@ -138,8 +145,15 @@ final class SimulatedCluster {
           List.of(new MembershipChange.AddLearner(nodeId), new MembershipChange.AddVoter(nodeId))) {
         runUntil(now + 2 * TICK);
         injector.backUp(founder);
+        if (crashesWhileGrowing && change.equals(new MembershipChange.AddVoter(servers.size()))) {
+          crash(servers.get(1));
+        }
         founder.step(new Input.ChangeMembership(nextId++, change));
       }
+    }
+    if (crashesWhileGrowing) {
+      runUntil(now + random.nextInt(2 * TICK));
+      servers.stream().filter(CheckedServer::isUp).forEach(this::crash);
     }
     isHealed = false;
   }
