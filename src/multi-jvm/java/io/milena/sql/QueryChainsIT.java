@@ -162,7 +162,7 @@ class QueryChainsIT {
         write(phase, "S", "R");
       }
       createInner();
-      awaitPhase(PHASES - 1, "SUMS");
+
       createLast();
       LAST.forEach(query -> awaitPhase(PHASES - 1, name(query)));
     }
@@ -173,8 +173,7 @@ class QueryChainsIT {
       for (int phase = 0; phase < PHASES; phase++) {
         write(phase, "T", "U");
         crashIf(phase == 1);
-        // A lookup cannot see a row that another query has yet to write.
-        awaitPhase(phase, "SUMS");
+
         write(phase, "S", "R");
         crashIf(phase == 2);
         for (String query : LAST) {

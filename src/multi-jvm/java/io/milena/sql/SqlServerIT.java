@@ -38,6 +38,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -242,7 +243,7 @@ class SqlServerIT {
   }
 
   @Test
-  void scriptJoinsWithTheRowsThatItsEarlierStatementsCompute() throws Exception {
+  void joinWaitsForTheQueryThatComputesItsTableUnlessItIsPaused() throws Exception {
     createStream();
     client.execute(
         """
@@ -256,6 +257,42 @@ class SqlServerIT {
         """);
 
     assertThat(rows(client, "SELECT total FROM j${n}")).containsExactly("[3]");
+
+    // The server does not know about these writes, and no commit is due.
+    try (SqlClient.Result joined =
+        client.query("SELECT total FROM e${n} e LEFT JOIN t${n} t ON e.k = t.k EMIT CHANGES")) {
+      assertThat(next(joined, 1)).containsExactly("[3]");
+      server.produce(n, "a", "{\"v\":4}");
+      server.produce("e" + n, "a", "{}");
+      assertThat(next(joined, 1)).containsExactly("[7]");
+
+      client.execute("PAUSE " + server.query("T" + n).path("id").asText());
+      server.produce(n, "a", "{\"v\":8}");
+      server.produce("e" + n, "a", "{}");
+      assertThat(next(joined, 1)).containsExactly("[7]");
+    }
+  }
+
+  @Test
+  void streamQueryKeepsItsRowsAsLongAsItsSource() throws Exception {
+    client.execute(
+        """
+        CREATE STREAM ${n} (v INT) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'JSON', PARTITIONS = 1, RETENTION_MS = 9000000000);
+        CREATE STREAM s${n} AS SELECT * FROM ${n}\
+        """);
+
+    var sink = new ConfigResource(ConfigResource.Type.TOPIC, "S" + n);
+    try (Admin admin = server.admin()) {
+      assertThat(
+              admin
+                  .describeConfigs(List.of(sink))
+                  .all()
+                  .get()
+                  .get(sink)
+                  .get("retention.ms")
+                  .value())
+          .isEqualTo("9000000000");
+    }
   }
 
   @Test

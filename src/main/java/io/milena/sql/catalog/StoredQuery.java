@@ -98,6 +98,13 @@ public record StoredQuery(
         planVersion);
   }
 
+  /** Returns the tables that the query joins with a stream. */
+  public List<Definition> joinedTables() {
+    return sources.stream().anyMatch(source -> source.kind() == Definition.Kind.STREAM)
+        ? sources.stream().filter(source -> source.kind() == Definition.Kind.TABLE).toList()
+        : List.of();
+  }
+
   /** Returns whether the query reads a topic. */
   public boolean reads(String topic) {
     return sources.stream().anyMatch(source -> source.topic().equals(topic));

@@ -110,7 +110,7 @@ final class ClientQueries {
     List<String> late = new ArrayList<>();
     for (Scan scan : translation.scans()) {
       if (translation.mode() == Mode.ONE_SHOT || scan.kind() == Scan.Kind.LOOKUP) {
-        late.addAll(persistent.awaitWriters(scan.definition().topic()));
+        late.addAll(persistent.graph().awaitStatements(scan.definition().topic()));
       }
     }
     if (translation.direct() == null) {
@@ -174,6 +174,9 @@ final class ClientQueries {
               request.cluster(),
               tables,
               new SkippedRecords(request.cluster().deadLetters(), false));
+      if (translation.mode() == Mode.PUSH) {
+        context = context.waitingFor(persistent.graph());
+      }
       List<Topic> topics =
           translation.scans().stream()
               .map(scan -> request.cluster().require(scan.definition().topic(), AclOperation.READ))

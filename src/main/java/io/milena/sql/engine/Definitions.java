@@ -200,18 +200,14 @@ final class Definitions {
         query.id());
   }
 
-  /** A lookup waits for the topic of its table, but not for the query that writes that topic. */
-  private static String lookupWarning(Request request, StoredQuery query) {
-    if (query.sources().stream().noneMatch(source -> source.kind() == Definition.Kind.STREAM)) {
-      return "";
-    }
-    return query.sources().stream()
-        .filter(source -> source.kind() == Definition.Kind.TABLE)
+  private String lookupWarning(Request request, StoredQuery query) {
+    return query.joinedTables().stream()
         .filter(table ->
             request.stored().queries().values().stream()
+                .filter(writer -> !persistent.canAwait(writer))
                 .anyMatch(writer -> writer.sink().topic().equals(table.topic())))
         .map(table ->
-            " Warning: Another query writes %s, so the join misses the updates that it has not written yet. Join that query's source if this matters."
+            " Warning: A query in another process writes %s, so the join misses the updates that it has not written yet. Join that query's source if this matters."
                 .formatted(table.name()))
         .collect(Collectors.joining());
   }
@@ -494,7 +490,7 @@ final class Definitions {
     if (request.session().isDryRun()) {
       request.stored().queries().put(job.query().id(), job.query());
     } else {
-      persistent.awaitJoinedTables(job.query());
+      persistent.graph().awaitJoinedTables(job.query());
       persistent.start(job);
     }
   }

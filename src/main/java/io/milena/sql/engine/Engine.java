@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.catalog.Metastore;
-import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.StatementException;
@@ -161,8 +160,8 @@ public final class Engine implements AutoCloseable {
     Definition target = request.definition(insert.target());
     Definitions.requireWritable(request, target, insert.position());
     var _ = request.cluster().require(target.topic(), AclOperation.WRITE);
-    for (StoredQuery query : persistent.downstream(target.topic())) {
-      persistent.awaitJoinedTables(query);
+    for (QueryRun run : persistent.graph().downstream(target.topic())) {
+      persistent.graph().awaitJoinedTables(run.query());
     }
     try {
       RowCodec codec = new RowCodec(target, request.cluster().schemas());
@@ -178,7 +177,7 @@ public final class Engine implements AutoCloseable {
           "The row cannot be written: " + invalid.getMessage() + ".",
           "Check it with DESCRIBE " + insert.target() + ".");
     }
-    persistent.onWrite(target.topic());
+    persistent.graph().onWrite(target.topic());
   }
 
   /** Runs a SELECT or PRINT until it is complete, it is closed, or its client leaves. */

@@ -6,39 +6,28 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.PlannedJob;
-import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
-import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.DirectoryClaim;
-import io.milena.sql.recovery.JobReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
-import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,8 +41,6 @@ final class PersistentQueries implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PersistentQueries.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
-  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration CATCH_UP_PAUSE = Duration.ofMillis(20);
 
   /** A query whose job Flink has accepted as valid. Nothing has been stored or started. */
   record Prepared(QueryRun run, User owner, PlannedJob job) {
@@ -76,8 +63,7 @@ final class PersistentQueries implements AutoCloseable {
   /** The queries of this server, by their UUID. */
   private final Map<String, QueryRun> runs = new ConcurrentHashMap<>();
 
-  /** The UUIDs of the queries that may not have processed what statements have written. */
-  private final Map<String, Object> behind = new ConcurrentHashMap<>();
+  private final QueryGraph graph;
 
   private boolean isClosed;
   private boolean isFailing;
@@ -95,6 +81,7 @@ final class PersistentQueries implements AutoCloseable {
     this.tables = tables;
     this.users = users;
     this.hosting = hosting;
+    this.graph = new QueryGraph(runs.values(), users);
     this.claim =
         new DirectoryClaim(
             hosting.checkpoints().resolve(serverId() + ".claim"),
@@ -124,7 +111,8 @@ final class PersistentQueries implements AutoCloseable {
         query,
         new Checkpoints(hosting.checkpoints().resolve(query.uuid())),
         hosting.host(),
-        tables);
+        tables,
+        graph);
   }
 
   /** Stores a query and starts it. If it fails, it is restarted like any other. */
@@ -166,7 +154,6 @@ final class PersistentQueries implements AutoCloseable {
   synchronized void terminate(StoredQuery query) {
     metastore.putQuery(query.id(), null);
     QueryRun run = runs.remove(query.uuid());
-    behind.remove(query.uuid());
     try {
       if (run != null) {
         run.stop();
@@ -207,6 +194,7 @@ final class PersistentQueries implements AutoCloseable {
         onFatalError.run();
       }
       reconcile();
+      graph.prune();
       tables.maintain();
       isFailing = false;
     } catch (RuntimeException | OutOfMemoryError failure) {
@@ -310,109 +298,16 @@ final class PersistentQueries implements AutoCloseable {
 
   private void launch(QueryRun run, User owner, PlannedJob job) throws IOException {
     run.start(owner, job);
-    behind.put(run.query().uuid(), new Object());
-    onWrite(run.query().sink().topic());
+    graph.onLaunch(run);
   }
 
-  /** Notes that a statement has written to a topic. */
-  void onWrite(String topic) {
-    downstream(topic).forEach(query -> behind.put(query.uuid(), new Object()));
+  QueryGraph graph() {
+    return graph;
   }
 
-  /** Returns the queries that a record of a topic reaches, directly or through other queries. */
-  List<StoredQuery> downstream(String topic) {
-    List<StoredQuery> found = new ArrayList<>();
-    for (Deque<String> topics = new ArrayDeque<>(List.of(topic)); !topics.isEmpty(); ) {
-      String next = topics.remove();
-      for (QueryRun run : runs.values()) {
-        StoredQuery query = run.query();
-        if (query.reads(next) && !found.contains(query)) {
-          found.add(query);
-          topics.add(query.sink().topic());
-        }
-      }
-    }
-    return found;
-  }
-
-  /**
-   * Waits until the tables that a query joins with a stream reflect the earlier statements. The
-   * query would otherwise join the records of a script with rows that are still being computed.
-   */
-  void awaitJoinedTables(StoredQuery query) throws InterruptedException {
-    if (query.sources().stream().anyMatch(source -> source.kind() == Definition.Kind.STREAM)) {
-      for (Definition source : query.sources()) {
-        if (source.kind() == Definition.Kind.TABLE) {
-          var _ = awaitWriters(source.topic());
-        }
-      }
-    }
-  }
-
-  /**
-   * Waits until a topic reflects the earlier CREATE and INSERT statements on this server, so that a
-   * script can query what it has just built. Records from other producers cause no wait.
-   *
-   * @return the IDs of the queries that are still behind, because they have failed or are slow
-   */
-  List<String> awaitWriters(String topic) throws InterruptedException {
-    List<String> late = new ArrayList<>();
-    awaitWriters(topic, System.nanoTime() + CATCH_UP_TIMEOUT.toNanos(), new HashSet<>(), late);
-    return late;
-  }
-
-  private void awaitWriters(
-      String topic, long deadlineNanos, Set<QueryRun> visited, List<String> late)
-      throws InterruptedException {
-    for (QueryRun run : runs.values()) {
-      StoredQuery query = run.query();
-      Object mark = behind.get(query.uuid());
-      if (mark != null
-          && !query.isPaused()
-          && query.sink().topic().equals(topic)
-          && visited.add(run)) {
-        for (Definition source : query.sources()) {
-          awaitWriters(source.topic(), deadlineNanos, visited, late);
-        }
-        if (!catchUp(run, deadlineNanos)) {
-          late.add(query.id());
-        }
-        behind.remove(query.uuid(), mark);
-      }
-    }
-  }
-
-  private boolean catchUp(QueryRun run, long deadlineNanos) throws InterruptedException {
-    RunningJob job = run.job().orElse(null);
-    if (job == null) {
-      return false;
-    }
-    Cluster cluster = users.apply(run.query().owner()).cluster();
-    Map<TopicPartition, Long> ends = null;
-    long target = Long.MAX_VALUE;
-    while (!job.end().isDone() && System.nanoTime() - deadlineNanos < 0) {
-      JobReport report = job.report();
-      if (ends == null && run.isComplete(report)) {
-        ends = cluster.endOffsets(report.partitions());
-      }
-      if (ends != null && report.unfetched(ends) == 0) {
-        target = Math.min(target, report.fetched());
-      }
-      try {
-        if (report.processed() >= target) {
-          job.checkpoint().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-          if (QueryRun.isExactlyOnce(run.query())) {
-            // A transaction is committed after its checkpoint, and before the next one.
-            job.checkpoint().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-          }
-          return true;
-        }
-      } catch (ExecutionException | TimeoutException _) {
-        // Flink declines a checkpoint until all tasks are running.
-      }
-      Thread.sleep(CATCH_UP_PAUSE);
-    }
-    return false;
+  /** Returns whether the joins of this server's queries can wait for another query. */
+  boolean canAwait(StoredQuery writer) {
+    return hosting.host().equals(flink) && writer.serverId().equals(serverId());
   }
 
   QueryStatus status(StoredQuery query, Cluster cluster) {
@@ -430,8 +325,10 @@ final class PersistentQueries implements AutoCloseable {
   public synchronized void close() {
     isClosed = true;
     supervisor.shutdown();
-    try (ExecutorService parallel = Executors.newVirtualThreadPerTaskExecutor()) {
-      runs.values().forEach(run -> parallel.execute(run::stop));
+    for (List<QueryRun> group : graph.stopOrder()) {
+      try (ExecutorService parallel = Executors.newVirtualThreadPerTaskExecutor()) {
+        group.forEach(run -> parallel.execute(run::stop));
+      }
     }
   }
 }

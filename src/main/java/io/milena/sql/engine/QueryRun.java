@@ -11,6 +11,7 @@ import io.milena.sql.flink.Offsets;
 import io.milena.sql.flink.PlannedJob;
 import io.milena.sql.flink.RunSettings;
 import io.milena.sql.flink.RunningJob;
+import io.milena.sql.flink.TableWriters;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.StatementException;
@@ -69,6 +70,7 @@ final class QueryRun {
   private final Checkpoints checkpoints;
   private final JobHost host;
   private final TableCache tables;
+  private final TableWriters writers;
   private volatile StoredQuery query;
   private volatile @Nullable RunningJob job;
   private volatile QueryStatus.@Nullable Failure failure;
@@ -93,11 +95,17 @@ final class QueryRun {
   private long measuredNanos;
   private long measuredRecords;
 
-  QueryRun(StoredQuery query, Checkpoints checkpoints, JobHost host, TableCache tables) {
+  QueryRun(
+      StoredQuery query,
+      Checkpoints checkpoints,
+      JobHost host,
+      TableCache tables,
+      TableWriters writers) {
     this.query = query;
     this.checkpoints = checkpoints;
     this.host = host;
     this.tables = tables;
+    this.writers = writers;
     this.directory = checkpoints.nextRun();
   }
 
@@ -188,7 +196,8 @@ final class QueryRun {
     Cluster cluster = owner.cluster();
     return host.plan(
         translation,
-        new JobContext(cluster, tables, new SkippedRecords(cluster.deadLetters(), true)),
+        new JobContext(cluster, tables, new SkippedRecords(cluster.deadLetters(), true))
+            .waitingFor(writers),
         new Offsets(startOffsets(), Map.of()),
         new RunSettings(
             "Milena SQL " + query.id(),

@@ -5,11 +5,15 @@ import static java.util.Objects.requireNonNull;
 import io.milena.sql.kafka.MaterializedTable;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
+import io.milena.sql.recovery.JobReport;
+import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import org.apache.flink.api.common.io.GenericInputFormat;
 import org.apache.flink.api.common.io.NonParallelInput;
 import org.apache.flink.core.io.GenericInputSplit;
@@ -23,6 +27,7 @@ import org.apache.flink.table.data.GenericRowData;
 import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.functions.FunctionContext;
 import org.apache.flink.table.functions.LookupFunction;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +97,7 @@ record CurrentRowsSource(Definition definition, String jobId)
   /**
    * Refreshes the table after each fetch of the job's sources. A lookup therefore sees every row
    * that was written before the record that is being joined, at the cost of one request per fetch.
+   * If queries compute the table, the same holds for their input.
    */
   public static final class Lookup extends LookupFunction {
     private final Definition definition;
@@ -104,8 +110,11 @@ record CurrentRowsSource(Definition definition, String jobId)
     private final boolean hasTime;
 
     private transient TableCache.@Nullable Lease lease;
-    private transient @Nullable Progress progress;
+    private transient @Nullable JobContext job;
     private long refreshedAfter = -1;
+
+    /** The end offsets of the job's sources before the last wait for the table's writers. */
+    private Map<TopicPartition, Long> awaitedEnds = Map.of();
 
     Lookup(Definition definition, String jobId, int[] columns) {
       this.definition = definition;
@@ -118,8 +127,7 @@ record CurrentRowsSource(Definition definition, String jobId)
 
     @Override
     public void open(FunctionContext context) {
-      JobContext job = JobContext.of(jobId);
-      progress = job.progress();
+      job = JobContext.of(jobId);
       lease = job.lease(definition);
       if (hasTime) {
         lease.table().keepHistory();
@@ -127,10 +135,11 @@ record CurrentRowsSource(Definition definition, String jobId)
     }
 
     @Override
-    public Collection<RowData> lookup(RowData key) {
+    public Collection<RowData> lookup(RowData key) throws IOException {
       MaterializedTable table = requireNonNull(lease).table();
-      long fetches = requireNonNull(progress).fetches();
+      long fetches = requireNonNull(job).progress().fetches();
       if (fetches != refreshedAfter) {
+        awaitWriters(job);
         table.refresh();
         refreshedAfter = fetches;
       }
@@ -142,6 +151,25 @@ record CurrentRowsSource(Definition definition, String jobId)
         found.add(converted);
       }
       return found;
+    }
+
+    /** One wait covers all records that exist by then, so a backlog is joined at full speed. */
+    private void awaitWriters(JobContext context) throws InterruptedIOException {
+      TableWriters writers = context.writers();
+      if (writers == null || !writers.mustAwait(definition.topic())) {
+        return;
+      }
+      JobReport report = context.report();
+      if (report.hasFetchedBeyond(awaitedEnds)) {
+        Map<TopicPartition, Long> ends = context.cluster().endOffsets(report.partitions());
+        try {
+          writers.await(definition.topic());
+        } catch (InterruptedException _) {
+          Thread.currentThread().interrupt();
+          throw new InterruptedIOException("The job was canceled.");
+        }
+        awaitedEnds = ends;
+      }
     }
 
     @Override

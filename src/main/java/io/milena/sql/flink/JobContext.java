@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.flink.util.UserCodeClassLoader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The clients, tables and counters that the operators of a job share. Flink serializes operators,
@@ -36,6 +37,7 @@ public final class JobContext {
   private final Cluster cluster;
   private final TableCache tables;
   private final SkippedRecords skipped;
+  private final @Nullable TableWriters writers;
   private final Progress progress;
   private final Set<SkippedRecords> skippedInTables = ConcurrentHashMap.newKeySet();
   private final Set<Long> threadIds = ConcurrentHashMap.newKeySet();
@@ -44,7 +46,7 @@ public final class JobContext {
 
   /** Creates the context of a job that has the permissions of {@code cluster}. */
   public JobContext(Cluster cluster, TableCache tables, SkippedRecords skipped) {
-    this(UUID.randomUUID().toString(), cluster.settings(), cluster, tables, skipped);
+    this(UUID.randomUUID().toString(), cluster.settings(), cluster, tables, skipped, null);
   }
 
   private JobContext(
@@ -52,13 +54,20 @@ public final class JobContext {
       Map<String, String> clientSettings,
       Cluster cluster,
       TableCache tables,
-      SkippedRecords skipped) {
+      SkippedRecords skipped,
+      @Nullable TableWriters writers) {
     this.id = id;
     this.clientSettings = clientSettings;
     this.cluster = cluster;
     this.tables = tables;
     this.skipped = skipped;
+    this.writers = writers;
     this.progress = new Progress(cluster);
+  }
+
+  /** Returns a context whose lookups wait for the queries that compute their tables. */
+  public JobContext waitingFor(TableWriters tableWriters) {
+    return new JobContext(id, clientSettings, cluster, tables, skipped, tableWriters);
   }
 
   /**
@@ -68,7 +77,7 @@ public final class JobContext {
    */
   public JobContext forRemoteCluster(RunDirectory run, Map<String, String> settings) {
     return new JobContext(
-        run.path().toAbsolutePath().toString(), settings, cluster, tables, skipped);
+        run.path().toAbsolutePath().toString(), settings, cluster, tables, skipped, null);
   }
 
   static JobContext of(String id) {
@@ -152,6 +161,10 @@ public final class JobContext {
     TableCache.Lease lease = tables.lease(cluster, table);
     skippedInTables.add(lease.table().skipped());
     return lease;
+  }
+
+  @Nullable TableWriters writers() {
+    return writers;
   }
 
   Progress progress() {

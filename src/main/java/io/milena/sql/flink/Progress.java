@@ -61,7 +61,6 @@ public final class Progress {
 
   private void onFetch(String scan, ConsumerRecords<?, ?> records) {
     fetched.addAndGet(records.count());
-    fetches.incrementAndGet();
     // Compaction and transactions leave gaps too, so only the log start offset proves a deletion.
     Map<TopicPartition, Long> gaps = new HashMap<>();
     for (TopicPartition partition : records.partitions()) {
@@ -79,6 +78,7 @@ public final class Progress {
       records
           .nextOffsets()
           .forEach((partition, next) -> positions.put(new Reader(scan, partition), next.offset()));
+      fetches.incrementAndGet();
     }
   }
 
@@ -121,7 +121,10 @@ public final class Progress {
     late.increment();
   }
 
-  /** Returns a number that increases whenever a source has fetched records. */
+  /**
+   * Returns a number that increases whenever a source has fetched records and updated its
+   * positions.
+   */
   long fetches() {
     return fetches.get();
   }

@@ -87,6 +87,12 @@ public record JobReport(
         .containsAll(partitions);
   }
 
+  /** Returns whether a source has fetched a record at or after the given end offsets. */
+  public boolean hasFetchedBeyond(Map<TopicPartition, Long> ends) {
+    return positions.stream()
+        .anyMatch(each -> each.offset() > ends.getOrDefault(each.topicPartition(), 0L));
+  }
+
   /** Returns the number of offsets before the given end offsets that remain to be processed. */
   public long lag(Map<TopicPartition, Long> ends) {
     return unfetched(ends) + Math.max(0, fetched - processed);
