@@ -429,15 +429,18 @@ final class FetchRead implements Runnable {
         data.setErrorCode(errorForVersion(Errors.KAFKA_STORAGE_ERROR).code());
       }
     } catch (IOException | RuntimeException failure) {
-      // Fail only this partition.
-      LOG.error(
-          "Failed to read {}-{} at offset {}: {}",
-          state.topic,
-          state.key.partition(),
-          state.fetchOffset,
-          failure.toString());
-      counters.add(Measure.FAILED_FETCHES, 1);
+      // Fail only this partition. Clients retry constantly, and the repair logs known corruption.
       boolean isCorrupt = failure instanceof CorruptSegmentException;
+      if (!isCorrupt || !replica.hasUnrepairedCorruption()) {
+        LOG.error(
+            "Failed to read {}-{} at offset {}: {}",
+            state.topic,
+            state.key.partition(),
+            state.fetchOffset,
+            failure.toString());
+      }
+      counters.add(Measure.FAILED_FETCHES, 1);
+
       boolean isElsewhere =
           isCorrupt
               && (replica.onCorruptRead(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
