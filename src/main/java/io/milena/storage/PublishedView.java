@@ -140,6 +140,15 @@ final class PublishedView implements LogView {
     return read(startOffset, maxBytes, upperBoundOffset, wholeFirstBatch, budget, false);
   }
 
+  @Override
+  public FileRegion readAgain(long startOffset, long upperBoundOffset) throws IOException {
+    SegmentRegion region =
+        read(startOffset, Integer.MAX_VALUE, upperBoundOffset, true, null, false);
+    SegmentRegion valid =
+        region.isEmpty() ? region : reader(floor(startOffset)).verifiedPrefix(region);
+    return valid.isEmpty() ? LogView.super.readAgain(startOffset, upperBoundOffset) : valid;
+  }
+
   private SegmentRegion read(
       long startOffset,
       int maxBytes,

@@ -80,8 +80,7 @@ final class ActivePartition {
     this.scanner =
         new LogScanner(partition, decoder, environment, key.groupId(), replica.partition().topic());
     this.deadLetters =
-        new DeadLetterRelay(
-            partition, decoder, environment, key.groupId(), replica.partition(), actor);
+        new DeadLetterRelay(partition, decoder, environment, key.groupId(), replica, actor);
   }
 
   /** Returns the state machine, for the calls that need no I/O. */
@@ -198,10 +197,14 @@ final class ActivePartition {
         failure.toString());
     boolean isCorrupt =
         failure instanceof CorruptSegmentException || failure instanceof CorruptRecordException;
+    long corruptOffset =
+        failure instanceof CorruptSegmentException corrupt
+            ? Math.max(offset, corrupt.offset())
+            : offset;
     // CORRUPT_MESSAGE reaches the application, so it is used only if no other replica can take
     // over.
     readError =
-        isCorrupt && !replica.onCorruptRead(offset)
+        isCorrupt && !replica.onCorruptRead(corruptOffset)
             ? Errors.CORRUPT_MESSAGE
             : Errors.KAFKA_STORAGE_ERROR;
     readRetryAtMs = now.monotonicMs() + READ_RETRY_MS;

@@ -11,7 +11,8 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds batches at ascending offsets in one view of a log. It reads little more than their headers.
+ * Finds valid batches at ascending offsets in one view of a log. It reads little more than their
+ * headers.
  */
 final class BatchFinder {
 
@@ -23,19 +24,19 @@ final class BatchFinder {
 
   private final LogView log;
   private final long endOffset;
-  private final boolean verifies;
+  private final boolean isScan;
   private @Nullable StoredBatch current;
   private ByteBuffer window = ByteBuffer.allocate(0);
   private int windowPosition;
 
   /**
    * @param endOffset the exclusive end of the readable log
-   * @param verifies whether checksums are verified
+   * @param isScan whether to verify ahead, as opposed to returning to single batches
    */
-  BatchFinder(LogView log, long endOffset, boolean verifies) {
+  BatchFinder(LogView log, long endOffset, boolean isScan) {
     this.log = log;
     this.endOffset = endOffset;
-    this.verifies = verifies;
+    this.isScan = isScan;
   }
 
   /** Returns the first batch that ends at or after an offset, or null if there is none. */
@@ -52,9 +53,9 @@ final class BatchFinder {
       window = ByteBuffer.allocate(0);
       windowPosition = 0;
       FileRegion region =
-          verifies
+          isScan
               ? log.readVerified(from, VERIFIED_BYTES, endOffset, true, new CheckBudget())
-              : log.read(from, Integer.MAX_VALUE, endOffset, true);
+              : log.readAgain(from, endOffset);
       batch = read(region, 0);
     }
     current = batch;

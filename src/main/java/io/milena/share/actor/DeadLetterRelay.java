@@ -2,11 +2,13 @@ package io.milena.share.actor;
 
 import io.milena.broker.coordinator.Moment;
 import io.milena.metadata.config.group.DeadLetterConfig;
+import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.partition.SharePartition;
 import io.milena.storage.batch.LogRecord;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,6 +40,7 @@ final class DeadLetterRelay {
   private final BatchDecoder decoder;
   private final ShareEnvironment environment;
   private final String groupId;
+  private final Replica replica;
   private final TopicPartition source;
   private final Executor actor;
   private boolean isWriting;
@@ -50,13 +53,14 @@ final class DeadLetterRelay {
       BatchDecoder decoder,
       ShareEnvironment environment,
       String groupId,
-      TopicPartition source,
+      Replica replica,
       Executor actor) {
     this.partition = partition;
     this.decoder = decoder;
     this.environment = environment;
     this.groupId = groupId;
-    this.source = source;
+    this.replica = replica;
+    this.source = replica.partition();
     this.actor = actor;
   }
 
@@ -85,6 +89,9 @@ final class DeadLetterRelay {
       if (!remote.isPending()) {
         onFailure(remote);
       }
+    } catch (CorruptSegmentException corrupt) {
+      var _ = replica.onCorruptRead(corrupt.offset());
+      onFailure(corrupt);
     } catch (IOException | KafkaException | UncheckedIOException failure) {
       onFailure(failure);
     }

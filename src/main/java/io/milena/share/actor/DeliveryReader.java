@@ -92,7 +92,7 @@ final class DeliveryReader {
 
   private void addFromLog(ReplicaView view) throws IOException {
     found.clear();
-    // The checksums were verified when the cursor passed these batches.
+
     BatchFinder batches = new BatchFinder(view.log(), view.highWatermark(), false);
     int from = 0;
     while (from < offsets.length) {

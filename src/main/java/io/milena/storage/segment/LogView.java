@@ -89,6 +89,15 @@ public interface LogView {
   }
 
   /**
+   * Like {@link #readVerified}, for a reader that returns to batches which it has read before. The
+   * region has the batches that are still known to be valid. If there are none, the first batch is
+   * verified and returned alone.
+   */
+  default FileRegion readAgain(long startOffset, long upperBoundOffset) throws IOException {
+    return readVerified(startOffset, 0, upperBoundOffset, true, new CheckBudget());
+  }
+
+  /**
    * Estimates the bytes from the batch that contains {@code startOffset} up to {@code
    * upperBoundOffset}, for comparison with a fetch's {@code min.bytes}. The estimate is never 0 if
    * data is available. This method does not access any file.

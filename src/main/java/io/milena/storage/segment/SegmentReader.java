@@ -286,6 +286,19 @@ public record SegmentReader(
     return isRestKnown || end >= to ? bytes : end - from;
   }
 
+  /** Returns the leading batches of a region that are in this segment and known to be valid. */
+  public SegmentRegion verifiedPrefix(SegmentRegion region) throws IOException {
+    int bytes =
+        segment.channel().equals(region.channel())
+            ? segment.verifiedRanges().bytesFrom(Math.toIntExact(region.positionBytes()))
+            : 0;
+    return new SegmentRegion(
+        region.channel(),
+        region.positionBytes(),
+        Math.min(bytes, region.sizeInBytes()),
+        region.firstBatchBaseOffset());
+  }
+
   /**
    * Returns how much of a range may be given to a reader that verifies checksums itself. If only
    * the checksum of the first batch is wrong, that batch is returned alone, so that the reader can

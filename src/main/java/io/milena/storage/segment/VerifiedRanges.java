@@ -41,6 +41,16 @@ final class VerifiedRanges {
     return false;
   }
 
+  /** Returns the number of consecutive verified bytes that begin at a position. */
+  int bytesFrom(int position) {
+    for (Range range : known) {
+      if (range.from <= position && position < range.to) {
+        return range.to - position;
+      }
+    }
+    return 0;
+  }
+
   /** Forgets all ranges. */
   synchronized void expire() {
     known = List.of();

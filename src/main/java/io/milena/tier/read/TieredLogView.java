@@ -90,6 +90,14 @@ record TieredLogView(RemoteReader reader, Replica replica, LogView local, TierPo
         : read(chunk, startOffset, maxBytes, upperBoundOffset, wholeFirstBatch);
   }
 
+  @Override
+  public FileRegion readAgain(long startOffset, long upperBoundOffset) throws IOException {
+    Extent chunk = chunkAt(startOffset);
+    return chunk == null
+        ? local.readAgain(localFrom(startOffset), upperBoundOffset)
+        : read(chunk, startOffset, Integer.MAX_VALUE, upperBoundOffset, true);
+  }
+
   private void prefetchAfter(Extent chunk) throws IOException {
     try {
       Extent next = chunkAt(chunk.endOffset());

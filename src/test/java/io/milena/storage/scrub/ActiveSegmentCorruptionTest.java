@@ -93,6 +93,20 @@ class ActiveSegmentCorruptionTest {
   }
 
   @Test
+  void returningReaderReceivesNoCorruptBatch() throws IOException {
+    LogView log = replica.log.view();
+    var _ = log.readVerified(0, 1 << 20, 8, true, new CheckBudget());
+    assertThat(log.readAgain(2, 16).sizeInBytes()).isEqualTo(3 * BATCH_BYTES);
+
+    replica.log.expireVerifiedRanges();
+    flipInSecondBatch(BATCH_BYTES - 1, 1);
+
+    assertThat(log.readAgain(0, 16).sizeInBytes()).isEqualTo(BATCH_BYTES);
+    assertThatThrownBy(() -> log.readAgain(3, 16)).isInstanceOf(CorruptSegmentException.class);
+    assertThat(log.readAgain(4, 16).firstBatchBaseOffset()).isEqualTo(4);
+  }
+
+  @Test
   void downloadContainsNoCorruptBatch() throws IOException {
     flipInSecondBatch(BATCH_BYTES - 1, 1);
 
