@@ -239,6 +239,8 @@ public final class LinkedCluster implements AutoCloseable {
     awaitSameEnds(source, topic);
     assertThatThrownBy(() -> produce(topic, "early")).hasMessageContaining("read-only mirror");
     source.commit(topic, topic, 4);
+    String rewound = topic + "-rewound";
+    source.commit(rewound, topic, 4);
     assertThat(link(0, "promote " + topic + " " + promoteOptions)).contains("promoted");
     assertThat(read(topic)).hasSize(4).isEqualTo(source.read(topic));
     assertThat(offsets(topic)).isEqualTo(source.offsets(topic));
@@ -249,6 +251,7 @@ public final class LinkedCluster implements AutoCloseable {
     }
 
     produce(topic, "c");
+    commit(rewound, topic, 2);
     link(0, "reverse " + topic);
     transact(topic);
     produce(topic, "d");
@@ -256,6 +259,7 @@ public final class LinkedCluster implements AutoCloseable {
     assertThat(link(0, "reverse --finish " + topic)).contains("returned");
     assertThat(source.read(topic)).hasSize(8).isEqualTo(read(topic));
     assertThat(source.offsets(topic)).isEqualTo(offsets(topic));
+    assertThat(source.offsets(rewound)).isEqualTo(offsets(rewound));
     assertThat(link(0, "verify " + topic)).containsPattern(" 16 +0 +0 +identical");
     assertThatThrownBy(() -> produce(topic, "late")).hasMessageContaining("has moved back");
     source.produce(topic, "e");

@@ -26,8 +26,8 @@ public final class LinkSynchronizer extends LinkThread {
   private static final long INTERVAL_MS = 5_000;
   private static final int WARNINGS_MAX = 100;
 
-  final OffsetCopier incoming = new OffsetCopier();
-  final OffsetCopier outgoing = new OffsetCopier();
+  final OffsetCopier offsets = new OffsetCopier();
+
   private volatile List<String> warnings = List.of();
 
   public LinkSynchronizer(LocalBrokers local, Link link) {
@@ -56,7 +56,7 @@ public final class LinkSynchronizer extends LinkThread {
             notes,
             "",
             () ->
-                incoming.copy(
+                offsets.copy(
                     source(),
                     local,
                     new ReplicaReports(local, mirroring, false).highWatermarks(),
@@ -65,7 +65,7 @@ public final class LinkSynchronizer extends LinkThread {
       }
       if (!returning.isEmpty()) {
         SourceLayout layout = source().layout(LinkedTopic.names(returning));
-        outgoing.copy(
+        offsets.copy(
             local,
             source(),
             LogBound.LAST_STABLE.read(

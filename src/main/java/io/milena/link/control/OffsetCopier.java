@@ -13,8 +13,8 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Copies committed offsets in one direction. It moves an offset backwards only if it wrote that
- * offset itself, so a group that has already moved keeps its progress.
+ * Copies committed offsets in either direction. It moves an offset backwards only if that offset is
+ * unchanged since the last copy, so a group that has already moved keeps its progress.
  *
  * <p>Copies run one at a time, so that a periodic one cannot overwrite the last one of a move.
  */
@@ -22,7 +22,8 @@ final class OffsetCopier {
 
   private record Key(String group, TopicPartition partition) {}
 
-  private final Map<Key, Long> written = new HashMap<>();
+  /** The offsets that were last written to the destination, or found there already. */
+  private final Map<Key, Long> copied = new HashMap<>();
 
   /**
    * Copies the offsets of all groups.
@@ -45,7 +46,9 @@ final class OffsetCopier {
         ends.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
     Map<String, GroupPositions> originals = GroupPositions.read(from, topics::contains, isLast);
     Map<String, GroupPositions> copies = GroupPositions.read(to, topics::contains, false);
-    written.keySet().removeIf(key -> !originals.containsKey(key.group()));
+    copied
+        .keySet()
+        .removeIf(key -> !originals.containsKey(key.group()) && !copies.containsKey(key.group()));
     for (GroupPositions original : originals.values()) {
       if (isLast && original.isActive() && !original.offsets().isEmpty()) {
         throw new NotReadyException(
@@ -87,14 +90,16 @@ final class OffsetCopier {
           OffsetAndMetadata next =
               new OffsetAndMetadata(Math.min(position.offset(), end), position.metadata());
           OffsetAndMetadata present = copy.offsets().get(partition);
-          if (present == null || present.offset() < next.offset()) {
+          if (next.equals(present)) {
+            copied.put(new Key(group, partition), next.offset());
+          } else if (present == null || present.offset() < next.offset()) {
             changes.put(partition, next);
           } else if (present.offset() > position.offset()
-              && present.offset() != written.getOrDefault(new Key(group, partition), -1L)) {
+              && present.offset() != copied.getOrDefault(new Key(group, partition), -1L)) {
             notes.add(
                 "the group %s keeps its own offsets of %s, which are ahead of those that would be copied"
                     .formatted(group, partition.topic()));
-          } else if (position.offset() <= end && !present.equals(next) && !copy.isActive()) {
+          } else if (position.offset() <= end && !copy.isActive()) {
             changes.put(partition, next);
           }
         });
@@ -108,6 +113,6 @@ final class OffsetCopier {
     }
     GroupPositions.commit(to, group, changes);
     changes.forEach(
-        (partition, position) -> written.put(new Key(group, partition), position.offset()));
+        (partition, position) -> copied.put(new Key(group, partition), position.offset()));
   }
 }

@@ -92,7 +92,7 @@ final class Promotion {
     });
     operation
         .synchronizer()
-        .incoming
+        .offsets
         .copy(
             source,
             local,
@@ -156,7 +156,7 @@ final class Promotion {
       }
       LinkOperation.requireStable(leader);
     });
-    operation.synchronizer().incoming.copy(source, local, ends, true, operation.notes);
+    operation.synchronizer().offsets.copy(source, local, ends, true, operation.notes);
     if (!ends.equals(LogBound.END.read(source, byLeader))) {
       throw new NotReadyException(
           "a producer still writes to the source; ACLs do not block super users");

@@ -61,7 +61,7 @@ final class ReturnToSource {
     Map<TopicPartition, Long> ends =
         LogBound.LAST_STABLE.read(
             source, operation.layout(topics).byLeader(LinkOperation.partitions(topics)));
-    OffsetCopier offsets = operation.synchronizer().outgoing;
+    OffsetCopier offsets = operation.synchronizer().offsets;
     operation.requireNearlyComplete(topics);
     if (!LinkedTopic.in(topics, State.RETURNING).isEmpty()) {
       offsets.copy(local, source, ends, true, new ArrayList<>());
