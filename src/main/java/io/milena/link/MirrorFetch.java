@@ -107,7 +107,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
                 .formatted(Math.max(offset, end)));
       }
       BatchHeader batch = BatchHeader.read(bytes, at);
-      if (batch.leaderEpoch() >= view.leaderEpoch()) {
+      if (batch.leaderEpoch() > view.leaderEpoch()) {
         return new RaiseEpoch(batch.leaderEpoch());
       }
       boolean overlaps = batch.baseOffset() < end;

@@ -8,6 +8,7 @@ import io.milena.metadata.image.Link;
 import io.milena.metadata.image.LinkRecord;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.Mirror.State;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -26,8 +27,11 @@ final class LinkRules {
   /** Each link has threads and buffers on every node. */
   private static final int LINKS_MAX = 16;
 
-  /** The source can elect this many leaders before the epoch of a set must be raised again. */
-  private static final int EPOCH_HEADROOM = 100;
+  /**
+   * An epoch is raised to a multiple of this, so that few elections in the source require it. With
+   * a fixed margin instead, two clusters that mirror each other would raise their epochs forever.
+   */
+  private static final int EPOCH_STEP = 100;
 
   /** A higher epoch of a source is corrupt, and would leave the set too few elections. */
   private static final int SOURCE_EPOCH_MAX = 1 << 30;
@@ -148,9 +152,7 @@ final class LinkRules {
               // again.
               TierRules.clear(draft, topic.id(), pointer -> !pointer.tiered());
             }
-            // A new epoch also voids the divergence responses that precede the start of a copy.
-            if (FENCED.contains(change.next().state())
-                || change.expected().filter(old -> old.state() == State.TRUNCATING).isPresent()) {
+            if (needsNewEpoch(change)) {
               topic
                   .partitions()
                   .forEach(each -> fenced.put(each.replicaSetId(), image.replicaSetOf(each)));
@@ -165,6 +167,18 @@ final class LinkRules {
         });
   }
 
+  /**
+   * A new epoch also voids the divergence responses that precede the start of a copy, and separates
+   * the records after a promotion from the copied ones.
+   */
+  private static boolean needsNewEpoch(MetadataCommand.MirrorChange change) {
+    State old = change.expected().map(Mirror::state).orElse(null);
+    State next = change.next().state();
+    return FENCED.contains(next)
+        || old == State.TRUNCATING
+        || (old == State.PROMOTING && next == State.PROMOTED);
+  }
+
   static Decision<MetadataReply.Done> raiseEpoch(
       MetadataImage image, MetadataCommand.RaiseLeaderEpoch command) {
     return atomically(
@@ -175,8 +189,8 @@ final class LinkRules {
                 "the leader epoch %d of the source is too high".formatted(command.sourceEpoch()));
           }
           ReplicaSetImage set = image.replicaSets().get(command.setId());
-          if (set != null && set.leaderEpoch() <= command.sourceEpoch()) {
-            setEpoch(draft, set, command.sourceEpoch() + EPOCH_HEADROOM);
+          if (set != null && set.leaderEpoch() < command.sourceEpoch()) {
+            setEpoch(draft, set, Math.ceilDiv(command.sourceEpoch(), EPOCH_STEP) * EPOCH_STEP);
           }
         });
   }

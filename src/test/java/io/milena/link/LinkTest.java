@@ -189,6 +189,23 @@ class LinkTest {
   }
 
   @Test
+  @Tag("extended")
+  void clustersThatMirrorEachOtherSettleOnOneLeaderEpoch() throws Exception {
+    link("outbound");
+    mirror.create("inbound", 1, Map.of());
+    source.link(0, "create inbound --topics inbound --from " + mirror.bootstrap);
+    for (int round = 0; round < 3; round++) {
+      source.produce("outbound", "last");
+      mirror.produce("inbound", "last");
+      mirror.awaitSameEnds(source, "outbound");
+      source.awaitSameEnds(mirror, "inbound");
+    }
+    source.link(0, "delete --delete-mirrors inbound");
+    assertThat(mirror.records("outbound").getLast().leaderEpoch())
+        .isEqualTo(mirror.records("inbound").getLast().leaderEpoch());
+  }
+
+  @Test
   void aMirrorStopsIfItsSourceIsCreatedAgain() throws Exception {
     link("again");
     source.admin.deleteTopics(List.of("again")).all().get();

@@ -134,9 +134,11 @@ class MirrorFetchTest {
   }
 
   @Test
-  void theEpochOfTheReplicaSetMustExceedThatOfABatch() {
+  void theEpochOfTheReplicaSetMustReachThatOfABatch() {
+    assertThat(fetch().onResponse(response(batch(0, EPOCH + 1)), false))
+        .isEqualTo(new MirrorFetch.RaiseEpoch(EPOCH + 1));
     assertThat(fetch().onResponse(response(batch(0, EPOCH)), false))
-        .isEqualTo(new MirrorFetch.RaiseEpoch(EPOCH));
+        .isInstanceOf(MirrorFetch.Append.class);
   }
 
   @Test

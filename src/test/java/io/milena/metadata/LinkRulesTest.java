@@ -68,11 +68,18 @@ class LinkRulesTest {
 
   @Test
   void epochsAndProducerIdsRiseAboveThoseOfTheSource() {
-    for (int epoch : List.of(500, 7, Integer.MAX_VALUE)) {
+    for (int epoch : List.of(450, 500, 7, Integer.MAX_VALUE)) {
       cluster.submit(new MetadataCommand.RaiseLeaderEpoch(cluster.setOf("t", 0).id(), epoch));
     }
-    assertThat(cluster.setOf("t", 0).leaderEpoch()).isBetween(501, 1_000);
-    change(MIRROR.promoted(0, List.of()), 1L << 55);
+    assertThat(cluster.setOf("t", 0).leaderEpoch()).isEqualTo(500);
+    change(MIRROR.in(State.PROMOTING), -1);
+    var promotion =
+        new MetadataCommand.MirrorChange(
+            cluster.image().topic("t").id(),
+            Optional.of(MIRROR.in(State.PROMOTING)),
+            MIRROR.promoted(0, List.of()));
+    cluster.submit(new MetadataCommand.ChangeMirrors(List.of(promotion), 1L << 55));
+    assertThat(cluster.setOf("t", 0).leaderEpoch()).isEqualTo(501);
     assertThat(cluster.image().next().producerId()).isGreaterThan(1L << 55);
   }
 

@@ -93,6 +93,11 @@ final class SimulatedMirror {
 
   private void write(TopicPartition partition) {
     sourceEpoch += time.chance(60) ? 1 + time.random.nextInt(60) : 0;
+    if (sourceEpoch % 2 == 1) {
+      // A source that mirrors other topics from this cluster adopts its epoch.
+      sourceEpoch =
+          Math.max(sourceEpoch, cluster.setOf(cluster.quorum.image(), partition).leaderEpoch());
+    }
     long end = end(partition);
     long offset = end + (time.chance(150) ? 1 + time.random.nextInt(5) : 0);
     MemoryRecords batch =

@@ -151,7 +151,7 @@ final class Promotion {
       if (leader.logEndOffset() != end
           || !leader.problem().isEmpty()
           || leader.logStartOffset() < starts.getOrDefault(partition, 0L)
-          || leader.leaderEpoch() <= layout.leader(partition).epoch()) {
+          || leader.leaderEpoch() < layout.leader(partition).epoch()) {
         throw LinkOperation.lagging(leader);
       }
       LinkOperation.requireStable(leader);

@@ -130,7 +130,7 @@ final class MirrorFetcher extends BrokerTransfer {
           "the leader epoch of %s in the source is older than the mirror's; if this persists, delete the mirror to copy it again"
               .formatted(partition.id()));
     }
-    if (partition.sourceEpoch() >= view.leaderEpoch()) {
+    if (partition.sourceEpoch() > view.leaderEpoch()) {
       raiseEpoch(partition, partition.sourceEpoch());
       return Optional.empty();
     }
@@ -212,7 +212,7 @@ final class MirrorFetcher extends BrokerTransfer {
   private void raiseEpoch(LedPartition partition, int sourceEpoch) {
     ReplicaSetImage set =
         local.node().lookup().leadership(partition.id().topic(), partition.id().partition());
-    if (set != null && set.leaderEpoch() <= sourceEpoch) {
+    if (set != null && set.leaderEpoch() < sourceEpoch) {
       local.submit(new MetadataCommand.RaiseLeaderEpoch(set.id(), sourceEpoch));
     }
   }

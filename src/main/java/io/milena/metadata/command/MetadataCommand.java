@@ -465,7 +465,7 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   /** The expected and the next mirror state of one topic. */
   record MirrorChange(Uuid topicId, Optional<Mirror> expected, Mirror next) {}
 
-  /** Raises the leader epoch of a replica set above an epoch of a link's source. */
+  /** Raises the leader epoch of a replica set to at least an epoch of a link's source. */
   record RaiseLeaderEpoch(int setId, int sourceEpoch)
       implements MetadataCommand<MetadataReply.Done> {}
 
