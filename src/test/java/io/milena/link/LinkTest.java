@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Links two nodes. The tests with Apache Kafka run in {@code mvn verify -Plink}. */
 @Timeout(300)
@@ -332,6 +334,22 @@ class LinkTest {
     }
     mirror.link(0, promote + "1m");
     assertThat(mirror.read("busy")).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  @Tag("extended")
+  void aPromotionWaitsForAGroupThatHasNotCommittedYet(String protocol) throws Exception {
+    link(protocol);
+    try (var consumer =
+        sourceNode.consumer(
+            Map.of(
+                "group.id", protocol, "group.protocol", protocol, "enable.auto.commit", "false"))) {
+      consumer.subscribe(List.of(protocol));
+      Await.until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty(), "the first records");
+      assertThat(mirror.link(4, "promote --producers-stopped --wait 1s " + protocol))
+          .contains("still has members");
+    }
   }
 
   @Test

@@ -31,11 +31,14 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
  * The committed offsets of a group in one cluster.
  *
  * @param isActive whether the group has members
+ * @param isSubscribed whether a member reads one of the topics. This is determined only for stable
+ *     offsets.
  */
 public record GroupPositions(
     String id,
     String protocolType,
     boolean isActive,
+    boolean isSubscribed,
     Map<TopicPartition, OffsetAndMetadata> offsets) {
 
   private static final int GROUPS_PER_REQUEST = 200;
@@ -52,16 +55,17 @@ public record GroupPositions(
       ListGroupsResponseData listing =
           cluster.call(broker, new ListGroupsRequestData(), 4, ListGroupsResponseData.class);
       Brokers.check(listing.errorCode(), "list the groups");
-      listing
-          .groups()
-          .forEach(each ->
-              groups.put(
-                  each.groupId(),
-                  new GroupPositions(
-                      each.groupId(),
-                      each.protocolType(),
-                      !each.groupState().matches("Empty|Dead"),
-                      new HashMap<>())));
+      for (ListedGroup each : listing.groups()) {
+        boolean isActive = !each.groupState().matches("Empty|Dead");
+        boolean isSubscribed =
+            requiresStable
+                && isActive
+                && GroupSubscriptions.topics(cluster, broker, each).anyMatch(topics);
+        groups.put(
+            each.groupId(),
+            new GroupPositions(
+                each.groupId(), each.protocolType(), isActive, isSubscribed, new HashMap<>()));
+      }
       listing.groups().stream()
           .filter(each -> !each.protocolType().equals("share"))
           .map(ListedGroup::groupId)
@@ -70,6 +74,11 @@ public record GroupPositions(
           .forEach(fetched -> requireNonNull(groups.get(fetched.groupId())).add(fetched, topics));
     }
     return groups;
+  }
+
+  /** Returns whether members of the group may still commit offsets of the topics. */
+  public boolean mayCommit() {
+    return isSubscribed || (isActive && !offsets.isEmpty());
   }
 
   private static List<OffsetFetchResponseGroup> fetch(

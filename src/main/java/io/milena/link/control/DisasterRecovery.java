@@ -247,7 +247,7 @@ final class DisasterRecovery {
               changes.put(partition, new OffsetAndMetadata(end));
             }
           });
-      if (group.isActive() && !group.offsets().isEmpty()) {
+      if (group.mayCommit()) {
         throw new NotReadyException(
             "the group %s still has members in this cluster: stop them".formatted(group.id()));
       }

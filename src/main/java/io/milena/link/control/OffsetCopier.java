@@ -50,7 +50,7 @@ final class OffsetCopier {
         .keySet()
         .removeIf(key -> !originals.containsKey(key.group()) && !copies.containsKey(key.group()));
     for (GroupPositions original : originals.values()) {
-      if (isLast && original.isActive() && !original.offsets().isEmpty()) {
+      if (isLast && original.mayCommit()) {
         throw new NotReadyException(
             "the group %s still has members in the cluster that it leaves: stop them"
                 .formatted(original.id()));
@@ -59,7 +59,7 @@ final class OffsetCopier {
         copyGroup(
             original,
             copies.getOrDefault(
-                original.id(), new GroupPositions(original.id(), "", false, Map.of())),
+                original.id(), new GroupPositions(original.id(), "", false, false, Map.of())),
             to,
             ends,
             notes);
