@@ -57,7 +57,10 @@ class LinkTest {
   @BeforeAll
   static void start() throws Exception {
     sourceNode = TestNode.start(directory.resolve("source"));
-    node = TestNode.start(directory.resolve("mirror"), Map.of("milena.http", "127.0.0.1:0"));
+    node =
+        TestNode.start(
+            directory.resolve("mirror"),
+            Map.of("milena.http", "127.0.0.1:0", "log.retention.check.interval.ms", "1000"));
     source = new LinkedCluster(sourceNode.bootstrap());
     mirror = new LinkedCluster(node.bootstrap());
     source.create("ids", 1, Map.of());
@@ -363,6 +366,45 @@ class LinkTest {
     assertThat(mirror.link(1, "reverse split")).contains("other records than this cluster");
     assertThat(source.read("split")).hasSize(4);
     mirror.produce("split", "still writable");
+  }
+
+  @Test
+  @Tag("extended")
+  void verifyFindsATransactionThatOnlyTheSourceCommitted() throws Exception {
+    link("undecided");
+    try (var producer = source.transactional("undecided")) {
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("undecided", "open")).get();
+      mirror.awaitSameEnds(source, "undecided");
+      mirror.link(0, "failover undecided");
+      producer.commitTransaction();
+    }
+    mirror.awaitSameEnds(source, "undecided");
+    assertThat(mirror.link(1, "verify undecided")).contains("differs at offset 4");
+  }
+
+  @Test
+  @Tag("extended")
+  void aMirrorThatHasDeletedRecordsIsNotPromoted() throws Exception {
+    link("short");
+    mirror.link(0, "pause short");
+    var shorten = new AlterConfigOp(new ConfigEntry("retention.ms", "1"), AlterConfigOp.OpType.SET);
+    Await.until(
+        () -> {
+          mirror
+              .admin
+              .incrementalAlterConfigs(
+                  Map.of(new ConfigResource(ConfigResource.Type.TOPIC, "short"), List.of(shorten)))
+              .all()
+              .get();
+          return mirror.records("short").isEmpty();
+        },
+        "retention deletes the records");
+    mirror.link(0, "resume short");
+
+    for (String command : List.of("verify short", "promote short --producers-stopped")) {
+      assertThat(mirror.link(1, command)).contains("lacks the offsets 0 to 2");
+    }
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.milena.link.control;
 
 import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.link.CommittedRecords;
 import io.milena.link.LinkSettings;
 import io.milena.link.LinkedTopic;
 import io.milena.link.NotReadyException;
@@ -13,14 +14,17 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.Link;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.Mirror.State;
+import io.milena.storage.batch.LogConfig;
 import io.milena.storage.producer.ActiveProducer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
@@ -175,6 +179,34 @@ final class LinkOperation implements AutoCloseable {
       throw new NotReadyException(
           "the in-sync replicas of %s do not have all records yet".formatted(leader.id()));
     }
+  }
+
+  /**
+   * Describes the records that a mirror has deleted, although the source has them and its retention
+   * would keep them. A shorter retention that was briefly set in this cluster has that effect.
+   */
+  Optional<String> lostRecords(Report leader, int broker, long sourceStartOffset) {
+    if (leader.logStartOffset() <= sourceStartOffset) {
+      return Optional.empty();
+    }
+    LogConfig config = LogConfig.of(local.settings(leader.id().topic()));
+    long lastOffset = leader.logStartOffset() - 1;
+    var batch =
+        CommittedRecords.recordsOf(
+                source().fetch(broker, leader.id(), lastOffset, 1, IsolationLevel.READ_UNCOMMITTED))
+            .firstBatch();
+    // The clusters have different segments, so either can apply the same retention first.
+    boolean mayHaveExpired =
+        batch == null
+            || batch.baseOffset() > lastOffset
+            || config.retentionBytes() >= 0
+            || (config.retentionMs() >= 0
+                && local.nowMs() - batch.maxTimestamp() > config.retentionMs());
+    return mayHaveExpired
+        ? Optional.empty()
+        : Optional.of(
+            "%s lacks the offsets %d to %d of the source: delete the mirror and run 'link resume' to copy it again, or keep it with 'link failover'"
+                .formatted(leader.id(), sourceStartOffset, lastOffset));
   }
 
   /** Returns the exception for a partition whose copy is incomplete. */

@@ -1,9 +1,11 @@
 package io.milena.link.control;
 
+import io.milena.link.CommittedRecords;
 import io.milena.link.LinkedTopic;
 import io.milena.link.NotReadyException;
 import io.milena.link.RangeChecksums;
 import io.milena.link.RangeChecksums.Scope;
+import io.milena.link.ReturnPlan;
 import io.milena.link.api.LinkRequest.Cursor;
 import io.milena.link.api.LinkResponse;
 import io.milena.link.client.LogBound;
@@ -19,6 +21,7 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.FetchResponse;
 
 /** Compares a topic in both clusters for a few seconds, and returns where to continue. */
@@ -47,13 +50,25 @@ final class MirrorVerification {
   }
 
   LinkResponse.Verified run(Cursor from) {
-    SourceLayout layout = operation.layout(List.of(topic));
+    if (topic.state() == State.STOPPED && from.partition() == 0 && from.offset() == 0) {
+      differences.add("the copy has stopped: " + topic.mirror().reason());
+    }
+    SourceLayout layout = operation.source().layout(List.of(topic.name()));
+    if (topic.isRecreated(layout.topic(topic.name()).topicId())) {
+      return new LinkResponse.Verified(
+          0, 0, 0, List.of("the topic was deleted and created again in the source"), null);
+    }
     ReplicaReports reports = new ReplicaReports(operation.local, List.of(topic), false);
     long startMs = operation.local.nowMs();
     Cursor cursor = from;
     while (topic.topic().has(cursor.partition())
         && operation.local.nowMs() - startMs < DURATION_MS) {
       TopicPartition partition = new TopicPartition(topic.name(), cursor.partition());
+      if (cursor.partition() >= layout.topic(topic.name()).partitions().size()) {
+        differences.add(partition + " does not exist in the source");
+        cursor = new Cursor(topic.name(), cursor.partition() + 1, 0, -1);
+        continue;
+      }
       cursor = compare(cursor, reports.leader(partition), layout.leader(partition).broker().id());
       long dueMs =
           startMs + Math.min(DURATION_MS, fetchedBytes * 1_000 / operation.link.bytesPerSecond());
@@ -79,7 +94,10 @@ final class MirrorVerification {
     }
     long switchOffset = topic.mirror().switchOffset(cursor.partition());
     Scope mirrored = isCompacted ? Scope.RECORDS : Scope.BATCHES;
-    Scope scope = offset < switchOffset ? mirrored : Scope.COMMITTED_RECORDS;
+    Scope scope =
+        offset >= switchOffset && isWrittenBack(own, broker, offset)
+            ? Scope.COMMITTED_RECORDS
+            : mirrored;
     IsolationLevel isolation =
         scope == mirrored ? IsolationLevel.READ_UNCOMMITTED : IsolationLevel.READ_COMMITTED;
     PartitionData response =
@@ -94,7 +112,7 @@ final class MirrorVerification {
     long next =
         Math.min(
             Math.min(theirs.endOffset(), ours.endOffset()),
-            scope == mirrored ? Math.min(end, switchOffset) : end);
+            offset < switchOffset ? Math.min(end, switchOffset) : end);
     if (next <= offset) {
       throw new NotReadyException(
           "offset %d of %s is not readable in both clusters".formatted(offset, own.id()));
@@ -109,7 +127,25 @@ final class MirrorVerification {
     return next == end ? nextPartition : new Cursor(topic.name(), cursor.partition(), next, end);
   }
 
+  /**
+   * Other batches after a switch, such as the marker of a transaction, must be equal as they are.
+   */
+  private boolean isWrittenBack(Report own, int broker, long offset) {
+    RecordBatch batch =
+        CommittedRecords.recordsOf(
+                operation
+                    .source()
+                    .fetch(broker, own.id(), offset, 1, IsolationLevel.READ_UNCOMMITTED))
+            .firstBatch();
+    return batch != null && batch.producerId() >= ReturnPlan.RECORD_PRODUCER_ID;
+  }
+
   private long commonEnd(Report own, int broker) {
+    if (topic.mirror().switchOffsets().isEmpty()) {
+      operation
+          .lostRecords(own, broker, LogBound.START.read(operation.source(), broker, own.id()))
+          .ifPresent(differences::add);
+    }
     long theirs = LogBound.END.read(operation.source(), broker, own.id());
     long switchOffset = topic.mirror().switchOffset(own.partition());
     if (theirs < Math.min(own.highWatermark(), switchOffset)

@@ -81,6 +81,16 @@ final class Promotion {
           LogBound.END.read(source, layout.byLeader(LinkOperation.partitions(topics))));
     }
     operation.requireNearlyComplete(topics);
+    ReplicaReports reports = new ReplicaReports(local, topics, false);
+    LogBound.START
+        .read(source, layout.byLeader(LinkOperation.partitions(topics)))
+        .forEach((partition, start) ->
+            operation
+                .lostRecords(
+                    reports.leader(partition), layout.leader(partition).broker().id(), start)
+                .ifPresent(loss -> {
+                  throw new InvalidRequestException(loss);
+                }));
     Map<TopicPartition, Long> stable =
         LogBound.LAST_STABLE.read(source, layout.byLeader(LinkOperation.partitions(topics)));
     stable.forEach((partition, offset) -> {
@@ -93,12 +103,7 @@ final class Promotion {
     operation
         .synchronizer()
         .offsets
-        .copy(
-            source,
-            local,
-            new ReplicaReports(local, topics, false).highWatermarks(),
-            true,
-            new ArrayList<>());
+        .copy(source, local, reports.highWatermarks(), true, new ArrayList<>());
   }
 
   private void block(List<LinkedTopic> topics) {
