@@ -45,6 +45,13 @@ public final class CopyProgress {
     }
   }
 
+  /** Updates the lag before a transfer, which may fail. */
+  public synchronized void onOriginalEnd(long originalEnd) {
+    if (copiedOffset >= 0) {
+      lagOffsets = Math.max(0, originalEnd - copiedOffset);
+    }
+  }
+
   /** Records why the copy makes no progress. */
   public synchronized void onProblem(String description) {
     problem = description;

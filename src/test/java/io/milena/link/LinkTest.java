@@ -409,6 +409,16 @@ class LinkTest {
 
   @Test
   @Tag("extended")
+  void aForeignWriteToTheSourceEndsAnIdleReturn() throws Exception {
+    link("idle");
+    mirror.link(0, "promote idle --producers-stopped");
+    mirror.link(0, "reverse idle");
+    source.produce("idle", "there");
+    awaitStop("idle", "other records than this cluster");
+  }
+
+  @Test
+  @Tag("extended")
   void theThrottleLimitsTheCopy() throws Exception {
     source.create("large", 1, Map.of());
     for (int i = 0; i < 20; i++) {

@@ -49,6 +49,7 @@ final class ReturnWriter extends BrokerTransfer {
 
   private static final long IDLE_MS = 50;
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long END_CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int TIMEOUT_MS = 20_000;
 
   /** The end of the broker's log, and the sequence number that continues it. */
@@ -62,6 +63,8 @@ final class ReturnWriter extends BrokerTransfer {
   /** The monotonic time since which the position of each other partition has been unknown. */
   private final Map<Replica, Long> unknownSince = new HashMap<>();
 
+  private long endsCheckedNanos = nowNanos();
+
   ReturnWriter(LinkCopier copier, Node broker) {
     super(copier, broker);
   }
@@ -72,6 +75,7 @@ final class ReturnWriter extends BrokerTransfer {
         partitions.stream().map(LedPartition::replica).collect(Collectors.toSet());
     positions.keySet().retainAll(current);
     unknownSince.keySet().retainAll(current);
+    checkEnds();
     long startMs = local.nowMs();
     Map<TopicPartition, Planned> round = new LinkedHashMap<>();
     for (LedPartition partition : partitions) {
@@ -113,6 +117,22 @@ final class ReturnWriter extends BrokerTransfer {
     return 0;
   }
 
+  /** Notices another producer's writes to the source even while there is nothing to write back. */
+  private void checkEnds() {
+    if (positions.isEmpty() || nowNanos() - endsCheckedNanos < END_CHECK_NANOS) {
+      return;
+    }
+    endsCheckedNanos = nowNanos();
+    Map<TopicPartition, Long> ends =
+        LogBound.END.read(
+            source(),
+            Map.of(broker.id(), positions.keySet().stream().map(Replica::partition).toList()));
+    positions
+        .entrySet()
+        .removeIf(
+            each -> each.getValue().offset() != ends.getOrDefault(each.getKey().partition(), -1L));
+  }
+
   private Optional<Planned> plan(LedPartition partition, long startMs) {
     Replica replica = partition.replica();
     Position position = positions.get(replica);
@@ -129,6 +149,7 @@ final class ReturnWriter extends BrokerTransfer {
       partition.progress().onCopied(position.offset(), stableOffset, startMs, -1);
       return Optional.empty();
     }
+    partition.progress().onOriginalEnd(stableOffset);
     PartitionData records = readLocal(partition, position.offset());
     if (position.offset() < replica.view().log().compaction().purgedOffset()) {
       throw stopTopic(
