@@ -16,6 +16,13 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -116,11 +123,20 @@ class DisasterRecoveryIT {
                   second.bootstrap(), Utils.propsToStringMap(Utils.loadProps(secondFile)))) {
         primary.create("orders", 1, Map.of());
         primary.produce("orders", "a");
+        primary.commit("billing", "orders", 1);
+        var revoked =
+            new AclBinding(
+                new ResourcePattern(ResourceType.GROUP, "billing", PatternType.LITERAL),
+                new AccessControlEntry(
+                    "User:former", "*", AclOperation.READ, AclPermissionType.ALLOW));
+        primary.admin.createAcls(List.of(revoked)).all().get();
         standby.link(
             0,
             "create dr --topics .* --from %s --source-config %s"
                 .formatted(primary.bootstrap, firstFile));
-        standby.link(0, "promote dr");
+        assertThat(standby.admin.deleteAcls(List.of(revoked.toFilter())).all().get()).hasSize(1);
+        assertThat(standby.link(0, "promote dr")).contains("delete it in the source too");
+        assertThat(standby.admin.describeAcls(revoked.toFilter()).values().get()).isEmpty();
         assertThat(first.image().security().acls()).containsAll(LinkAcls.block("orders"));
         primary.link(
             0, "reverse dr --from %s --source-config %s".formatted(standby.bootstrap, secondFile));

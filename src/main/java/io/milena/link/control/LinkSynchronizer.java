@@ -28,6 +28,7 @@ public final class LinkSynchronizer extends LinkThread {
 
   final OffsetCopier offsets = new OffsetCopier();
 
+  private final SourceTopics.CopiedSecurity copiedSecurity = new SourceTopics.CopiedSecurity();
   private volatile List<String> warnings = List.of();
 
   public LinkSynchronizer(LocalBrokers local, Link link) {
@@ -96,7 +97,7 @@ public final class LinkSynchronizer extends LinkThread {
             })
             .toList();
     SourceTopics topics = new SourceTopics(local, link, source, layout, names, notes);
-    topics.copySecurity();
+    topics.copySecurity(copiedSecurity);
     names.forEach(name -> SourceTopics.noting(notes, name + ": ", () -> topics.copyTopic(name)));
   }
 

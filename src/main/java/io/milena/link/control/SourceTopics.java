@@ -27,6 +27,7 @@ import io.milena.security.Authorizer;
 import io.milena.security.Explanation;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -182,19 +183,51 @@ final class SourceTopics {
     }
   }
 
-  /** Adds the ACLs and quotas of the source. None is ever removed. */
-  void copySecurity() {
-    acls().filter(_ -> enforcesStoredAcls()).ifPresent(this::copyAcls);
-    noting(notes, "quotas are not copied: ", () -> copyQuotas(admin.quotas(), false));
+  /** The ACLs and quotas of the source that have been copied. */
+  static final class CopiedSecurity {
+    private Set<Acl> acls = Set.of();
+    private Map<QuotaEntity, Map<String, Double>> quotas = Map.of();
+  }
+
+  /**
+   * Adds the ACLs and quotas that are new in the source. None is ever removed. The others are not
+   * copied again, because a source that mirrors this cluster would undo every change here.
+   */
+  void copySecurity(CopiedSecurity copied) {
+    acls()
+        .filter(_ -> enforcesStoredAcls())
+        .ifPresent(theirs -> {
+          copyAcls(theirs, copied.acls);
+          copied.acls = Set.copyOf(theirs);
+        });
+    noting(
+        notes,
+        "quotas are not copied: ",
+        () -> {
+          Map<QuotaEntity, Map<String, Double>> theirs = admin.quotas();
+          Map<QuotaEntity, Map<String, Double>> changed = new HashMap<>(theirs);
+          changed.entrySet().removeAll(copied.quotas.entrySet());
+          copyQuotas(changed, false);
+          copied.quotas = theirs;
+        });
   }
 
   private boolean enforcesStoredAcls() {
     return local.node().authorizer() instanceof AclAuthorizer;
   }
 
-  private void copyAcls(List<Acl> theirs) {
+  private void copyAcls(List<Acl> theirs, Set<Acl> copied) {
     Set<Acl> present = local.image().security().acls();
-    List<Acl> missing = theirs.stream().filter(acl -> !present.contains(acl)).toList();
+    List<Acl> missing = new ArrayList<>();
+    for (Acl acl : theirs) {
+      if (!present.contains(acl) && copied.contains(acl)) {
+        notes.add(
+            "the rule that %s was deleted here: delete it in the source too, or a restart copies it again"
+                .formatted(Explanation.describe(acl)));
+      } else if (!present.contains(acl)) {
+        missing.add(acl);
+      }
+    }
     if (!missing.isEmpty()) {
       local.submitItems(new MetadataCommand.CreateAcls(missing));
       missing.forEach(
