@@ -138,6 +138,7 @@ class DisasterRecoveryIT {
         assertThat(standby.link(0, "promote dr")).contains("delete it in the source too");
         assertThat(standby.admin.describeAcls(revoked.toFilter()).values().get()).isEmpty();
         assertThat(first.image().security().acls()).containsAll(LinkAcls.block("orders"));
+        standby.commit("billing", "orders", 0);
         primary.link(
             0, "reverse dr --from %s --source-config %s".formatted(standby.bootstrap, secondFile));
         standby.produce("orders", "b");
@@ -145,6 +146,7 @@ class DisasterRecoveryIT {
         assertThat(first.image().security().acls())
             .doesNotContainAnyElementsOf(LinkAcls.block("orders"));
         assertThat(primary.read("orders")).hasSize(2);
+        assertThat(primary.offsets("billing")).isEqualTo(standby.offsets("billing"));
       }
     }
   }

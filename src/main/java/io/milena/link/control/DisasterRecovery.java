@@ -175,7 +175,7 @@ final class DisasterRecovery {
     // A replica truncates before it reports the new leader epoch.
     ReplicaReports after = new ReplicaReports(local, topics, false);
     LinkOperation.partitions(topics).forEach(after::replicas);
-    rewindGroups(local, topics);
+    rewindGroups(local, operation.synchronizer().offsets, topics);
     unblock(local, topics);
     local.change(topics, topic -> topic.mirror().switchedAt(List.of()).in(State.MIRRORING));
   }
@@ -233,7 +233,8 @@ final class DisasterRecovery {
   }
 
   /** A group that has read truncated records would skip those that replace them. */
-  private static void rewindGroups(LocalBrokers local, List<LinkedTopic> topics) {
+  private static void rewindGroups(
+      LocalBrokers local, OffsetCopier copier, List<LinkedTopic> topics) {
     Map<String, Mirror> mirrors =
         topics.stream().collect(Collectors.toMap(LinkedTopic::name, LinkedTopic::mirror));
     for (GroupPositions group : GroupPositions.read(local, mirrors::containsKey, true).values()) {
@@ -254,6 +255,8 @@ final class DisasterRecovery {
       if (!changes.isEmpty()) {
         GroupPositions.commit(local, group.id(), changes);
       }
+      copier.markCopied(group.id(), group.offsets());
+      copier.markCopied(group.id(), changes);
     }
   }
 }

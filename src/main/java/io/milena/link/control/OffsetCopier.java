@@ -72,6 +72,12 @@ final class OffsetCopier {
     }
   }
 
+  /** Lets later copies replace these offsets of the destination with lower ones. */
+  synchronized void markCopied(String group, Map<TopicPartition, OffsetAndMetadata> offsets) {
+    offsets.forEach(
+        (partition, position) -> copied.put(new Key(group, partition), position.offset()));
+  }
+
   private void copyGroup(
       GroupPositions original,
       GroupPositions copy,
@@ -112,7 +118,6 @@ final class OffsetCopier {
               .formatted(group));
     }
     GroupPositions.commit(to, group, changes);
-    changes.forEach(
-        (partition, position) -> copied.put(new Key(group, partition), position.offset()));
+    markCopied(group, changes);
   }
 }
