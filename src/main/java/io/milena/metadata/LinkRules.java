@@ -90,9 +90,13 @@ final class LinkRules {
                   deleteTopic(draft, id, context);
                 } else {
                   throw rejection(
-                      "the topic %s is %s: finish its move, or delete read-only topics with --delete-mirrors"
+                      "the topic %s is %s: finish its move, or %s"
                           .formatted(
-                              requireNonNull(image.topic(id)).name(), mirror.state().label()));
+                              requireNonNull(image.topic(id)).name(),
+                              mirror.state().label(),
+                              mirror.state().acceptsWrites()
+                                  ? "end it with 'link pause'"
+                                  : "delete read-only topics with --delete-mirrors"));
                 }
               });
           add(draft, new LinkRecord.LinkRemoved(command.name()));

@@ -121,6 +121,8 @@ public final class LinkController {
         DisasterRecovery.validateReversal(local.image(), promoted);
         local.submit(new MetadataCommand.PutLink(operation.link));
         retry(() -> DisasterRecovery.becomeMirror(operation, promoted));
+        // This names the topics that exist in both clusters without being linked.
+        retry(() -> operation.synchronizer().copyTopics(operation.source(), operation.notes));
       }
     }
     // A node with older metadata would reject the first writes, and producers do not retry that.

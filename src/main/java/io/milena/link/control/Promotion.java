@@ -18,6 +18,7 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 /** Makes mirrors writable without losing a record or an offset commit of the source. */
 final class Promotion {
@@ -53,7 +54,14 @@ final class Promotion {
         prepare(topics, layout);
         block(local.enter(pending(), State.PROMOTING));
       }
-      complete(pending(), layout);
+      try {
+        complete(pending(), layout);
+      } catch (TopicAuthorizationException denied) {
+        throw new InvalidRequestException(
+            "%s. The source may still block writes, and its ACL for that ends the effect of allow.everyone.if.no.acl.found: grant the link's user READ and repeat the command, or cancel it with 'link resume'"
+                .formatted(denied.getMessage()),
+            denied);
+      }
     }
     if (!finalEnds.isEmpty()) {
       checkSourceUnchanged();
@@ -74,6 +82,9 @@ final class Promotion {
           new SourceTopics(local, operation.link, source, layout, names, operation.notes);
       if (blocksWrites && described.acls().isEmpty()) {
         throw cannotBlock("it has no authorizer, or the link lacks ALTER on it");
+      }
+      if (blocksWrites) {
+        warnOfEarlierPromotion(LinkedTopic.in(topics, State.MIRRORING));
       }
       // Unlike in the periodic copy, a failure of one of these topics is an error.
       names.forEach(described::copyTopic);
@@ -104,6 +115,15 @@ final class Promotion {
         .synchronizer()
         .offsets
         .copy(source, local, reports.highWatermarks(), true, new ArrayList<>());
+  }
+
+  private void warnOfEarlierPromotion(List<LinkedTopic> topics) {
+    LinkAcls.blocks(
+            new ClusterAdmin(operation.source()).acls().orElse(Set.of()), LinkedTopic.names(topics))
+        .forEach(acl ->
+            operation.notes.add(
+                "an earlier promotion has blocked %s in the source, so another cluster may accept its writes too"
+                    .formatted(acl.name())));
   }
 
   private void block(List<LinkedTopic> topics) {
