@@ -50,8 +50,9 @@ public final class IsrManager {
    * Creates a manager.
    *
    * @param pauseNanos how long to wait for a newer image after a response before proposing again
-   * @param joiningMaxNanos how long partitions wait for a joining replica, which equals the maximum
-   *     lag of an in-sync replica
+   * @param joiningMaxNanos how long partitions wait for a joining replica at most, which equals the
+   *     maximum lag of an in-sync replica. A first attempt ends after twice {@code pauseNanos}
+   *     without progress.
    */
   public IsrManager(Effects effects, long pauseNanos, long joiningMaxNanos) {
     this.effects = effects;
@@ -102,7 +103,7 @@ public final class IsrManager {
       long nowNanos) {
     IsrState set = led(setId, leaderEpoch);
     if (set != null) {
-      set.onJoined(partition, node, nodeEpoch);
+      set.onJoined(partition, node, nodeEpoch, nowNanos);
       progress(set, nowNanos);
     }
   }
@@ -160,7 +161,7 @@ public final class IsrManager {
 
   private void progress(IsrState set, long nowNanos) {
     set.expireJoins(nowNanos, joiningMaxNanos, pauseNanos, effects);
-    set.join(nowNanos, effects);
+    set.join(nowNanos, joiningMaxNanos, pauseNanos, effects);
     IsrProposal proposal = set.nextProposal(nextNumber, nowNanos);
     if (proposal != null) {
       nextNumber++;

@@ -73,13 +73,14 @@ final class IsrState {
     }
   }
 
-  void onJoined(TopicIdPartition partition, int node, long nodeEpoch) {
+  void onJoined(TopicIdPartition partition, int node, long nodeEpoch, long nowNanos) {
     JoiningReplica replica = outside.get(node);
     if (replica != null
         && replica.nodeEpoch == nodeEpoch
         && replica.isJoining()
-        && set.partitions().contains(partition)) {
-      replica.joined.add(partition);
+        && set.partitions().contains(partition)
+        && replica.joined.add(partition)) {
+      replica.progressNanos = nowNanos;
     }
   }
 
@@ -127,13 +128,20 @@ final class IsrState {
   void expireJoins(
       long nowNanos, long joiningMaxNanos, long pauseNanos, IsrManager.Effects effects) {
     for (JoiningReplica replica : outside.values()) {
-      if (replica.phase == Phase.JOINING
-          && nowNanos - replica.joiningSinceNanos > joiningMaxNanos) {
+      if (replica.phase == Phase.JOINING && nanosToExpiry(replica, nowNanos, joiningMaxNanos) < 0) {
         withdraw(replica, effects);
         replica.phase = Phase.DELAYED;
         replica.notBeforeNanos = nowNanos + pauseNanos;
       }
     }
+  }
+
+  /** Producers wait during a join, so it ends early if the replica stalls, as on a full disk. */
+  private long nanosToExpiry(JoiningReplica replica, long nowNanos, long joiningMaxNanos) {
+    long left = joiningMaxNanos - (nowNanos - replica.joiningSinceNanos);
+    return hasJoined(replica)
+        ? left
+        : Math.min(left, replica.stallMaxNanos - (nowNanos - replica.progressNanos));
   }
 
   private void withdraw(JoiningReplica replica, IsrManager.Effects effects) {
@@ -150,7 +158,7 @@ final class IsrState {
    * Performs step one of an expansion: all partitions start counting a replica that has caught up
    * in all of them.
    */
-  void join(long nowNanos, IsrManager.Effects effects) {
+  void join(long nowNanos, long joiningMaxNanos, long pauseNanos, IsrManager.Effects effects) {
     if (set.partitions().isEmpty()) {
       joinEmptySet();
     }
@@ -163,6 +171,9 @@ final class IsrState {
           && set.settlingNanos(replica.nodeId, nowNanos) == 0) {
         replica.phase = Phase.JOINING;
         replica.joiningSinceNanos = nowNanos;
+        replica.progressNanos = nowNanos;
+        replica.stallMaxNanos =
+            Math.min(joiningMaxNanos, 2 * Math.max(replica.stallMaxNanos, pauseNanos));
         for (TopicIdPartition partition : set.partitions()) {
           effects.join(partition, set.leaderEpoch(), replica.nodeId, replica.nodeEpoch);
         }
@@ -248,7 +259,7 @@ final class IsrState {
         shortest = settling > 0 ? Math.min(shortest, settling) : shortest;
       }
       if (replica.phase == Phase.JOINING) {
-        long left = joiningMaxNanos - (nowNanos - replica.joiningSinceNanos);
+        long left = nanosToExpiry(replica, nowNanos, joiningMaxNanos);
         shortest = Math.min(shortest, Math.max(0, left + 1));
       }
     }

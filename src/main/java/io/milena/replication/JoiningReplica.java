@@ -38,6 +38,12 @@ final class JoiningReplica {
 
   long joiningSinceNanos;
 
+  /** The time at which the join started or was last completed in a partition. */
+  long progressNanos;
+
+  /** How long the join may go without progress. It doubles with each attempt. */
+  long stallMaxNanos;
+
   /** The earliest time of the next attempt after a join has timed out. */
   long notBeforeNanos;
 

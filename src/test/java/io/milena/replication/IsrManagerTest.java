@@ -232,23 +232,32 @@ class IsrManagerTest {
   }
 
   @Test
-  void pendingJoinTimesOut() {
+  void stalledJoinEndsEarlyAndGetsMoreTimeWithEachAttempt() {
     image(5, List.of(1, 2), P, Q);
     caughtUp(P, 3, 30);
     caughtUp(Q, 3, 30);
-    joined(P, 3, 30, 0);
-    reported.clear();
-    isrManager.onTime(JOINING_MAX);
-    assertThat(reported).isEmpty();
-    isrManager.onTime(JOINING_MAX + 1);
-    assertThat(reported).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
-    joined(Q, 3, 30, JOINING_MAX + 1);
-    assertThat(proposals).as("from a join that has ended").isEmpty();
-    caughtUp(P, 3, 30);
-    caughtUp(Q, 3, 30);
-    reported.clear();
-    isrManager.onTime(JOINING_MAX + 1 + PAUSE);
-    assertThat(reported).hasSize(2);
+    long start = 0;
+    // P joins after 5, which restarts the wait for Q.
+    for (long duration : List.of(5 + 2 * PAUSE, 5 + 4 * PAUSE, 5 + 8 * PAUSE, JOINING_MAX)) {
+      assertThat(reported).containsExactlyInAnyOrder("join P 3@30", "join Q 3@30");
+      joined(P, 3, 30, start + 5);
+      reported.clear();
+      long end = start + duration;
+      isrManager.onTime(end);
+      assertThat(reported).isEmpty();
+      assertThat(isrManager.nanosToNext(end)).isEqualTo(1);
+
+      isrManager.onTime(end + 1);
+      assertThat(reported).containsExactlyInAnyOrder("withdraw P 3", "withdraw Q 3");
+      joined(Q, 3, 30, end + 1);
+      assertThat(proposals).as("from a join that has ended").isEmpty();
+
+      caughtUp(P, 3, 30);
+      caughtUp(Q, 3, 30);
+      reported.clear();
+      start = end + 1 + PAUSE;
+      isrManager.onTime(start);
+    }
   }
 
   @Test
