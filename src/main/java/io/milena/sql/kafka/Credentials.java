@@ -9,14 +9,9 @@ import io.milena.network.transport.TlsContext;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import javax.security.auth.callback.Callback;
-import javax.security.auth.callback.NameCallback;
-import javax.security.auth.callback.PasswordCallback;
-import javax.security.auth.callback.UnsupportedCallbackException;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.config.SaslConfigs;
-import org.apache.kafka.common.security.scram.ScramExtensionsCallback;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /** Derives the settings of clients that act for a user from the server's own settings. */
@@ -24,19 +19,6 @@ public final class Credentials {
 
   /** The ID and the secret of a delegation token. */
   public record Token(String id, String hmac) {
-
-    /** Supplies this token to a SCRAM client. */
-    public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
-      for (Callback callback : callbacks) {
-        switch (callback) {
-          case NameCallback name -> name.setName(id);
-          case PasswordCallback password -> password.setPassword(hmac.toCharArray());
-          case ScramExtensionsCallback extensions ->
-              extensions.extensions(Map.of(ScramLoginModule.TOKEN_AUTH_CONFIG, "true"));
-          default -> throw new UnsupportedCallbackException(callback);
-        }
-      }
-    }
 
     /** Omits the secret. */
     @Override

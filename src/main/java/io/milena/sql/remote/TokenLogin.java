@@ -1,13 +1,14 @@
 package io.milena.sql.remote;
 
 import io.milena.sql.kafka.Credentials;
+import io.milena.sql.kafka.TokenCallbacks;
 import io.milena.sql.recovery.RunDirectory;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.security.Security;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import javax.security.auth.Subject;
 import javax.security.auth.callback.Callback;
@@ -35,6 +36,7 @@ public final class TokenLogin implements AuthenticateCallbackHandler {
   private static final String DIRECTORY = "directory";
 
   private final String providerName = "Milena SQL " + UUID.randomUUID();
+  private final TokenCallbacks token = new TokenCallbacks(this::readToken);
   private String directory = "";
 
   /** Returns the settings of clients that use the token of a run. */
@@ -55,12 +57,14 @@ public final class TokenLogin implements AuthenticateCallbackHandler {
   }
 
   @Override
-  public void handle(Callback[] callbacks) throws IOException, UnsupportedCallbackException {
-    Credentials.Token token = new RunDirectory(Path.of(directory)).readAccess().token();
-    if (token == null) {
-      throw new IOException("There is no token in " + directory);
-    }
+  public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
     token.handle(callbacks);
+  }
+
+  private Credentials.Token readToken() {
+    return Objects.requireNonNull(
+        new RunDirectory(Path.of(directory)).readAccess().token(),
+        "There is no token in " + directory);
   }
 
   @Override

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.kafka.Credentials;
 import io.milena.sql.kafka.StatementException;
+import io.milena.sql.kafka.TokenCallbacks;
 import io.milena.sql.kafka.TokenSource;
 import java.time.Duration;
 import java.util.List;
@@ -98,6 +99,8 @@ final class DelegatedLogin {
   /** Supplies the current token to a Kafka client, which creates this class by its name. */
   public static final class CallbackHandler implements AuthenticateCallbackHandler {
     private String loginId = "";
+    private final TokenCallbacks token =
+        new TokenCallbacks(() -> requireNonNull(LOGINS.get(loginId)).tokens.current());
 
     @Override
     public void configure(
@@ -107,7 +110,7 @@ final class DelegatedLogin {
 
     @Override
     public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
-      requireNonNull(LOGINS.get(loginId)).tokens.current().handle(callbacks);
+      token.handle(callbacks);
     }
 
     @Override
