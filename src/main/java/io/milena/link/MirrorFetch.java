@@ -111,11 +111,15 @@ public record MirrorFetch(ReplicaView view, long offset) {
         return new RaiseEpoch(batch.leaderEpoch());
       }
       boolean overlaps = batch.baseOffset() < end;
+      // Kafka takes the high watermark before it reads, so batches may follow it, but no gap may.
+      boolean skipsHighWatermark =
+          response.highWatermark() >= 0
+              && batch.baseOffset() > Math.max(end, response.highWatermark());
       // The checksum covers neither the base offset nor the epoch.
       if (batch.leaderEpoch() < 0
           || batch.lastOffset() < end
           || (overlaps && !MirrorLog.isFiller(batch))
-          || (response.highWatermark() >= 0 && batch.baseOffset() >= response.highWatermark())) {
+          || skipsHighWatermark) {
         return new Stop(
             "the batch with offsets %d to %d and leader epoch %d does not continue the mirror at offset %d"
                 .formatted(batch.baseOffset(), batch.lastOffset(), batch.leaderEpoch(), end));

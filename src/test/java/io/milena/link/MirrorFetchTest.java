@@ -126,6 +126,14 @@ class MirrorFetchTest {
   }
 
   @Test
+  void batchesThatWereCommittedDuringTheFetchExceedItsHighWatermark() {
+    copy(leader, response(batch(4, 1)).setLogStartOffset(4).setHighWatermark(4));
+    copy(leader, response(batch(6, 1), batch(8, 1)).setHighWatermark(6));
+
+    assertThat(leader.highWatermark()).isEqualTo(10);
+  }
+
+  @Test
   void aPartialLastBatchIsIgnored() {
     copy(
         leader,

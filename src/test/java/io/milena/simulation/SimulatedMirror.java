@@ -91,6 +91,12 @@ final class SimulatedMirror {
     return log.isEmpty() ? 0 : log.getLast().firstBatch().nextOffset();
   }
 
+  /** Kafka reports the high watermark from before its read, during which a batch may commit. */
+  private long reportedHighWatermark(TopicPartition partition) {
+    List<MemoryRecords> log = source.get(partition);
+    return log.size() % 4 == 1 ? log.getLast().firstBatch().baseOffset() : end(partition);
+  }
+
   private void write(TopicPartition partition) {
     sourceEpoch += time.chance(60) ? 1 + time.random.nextInt(60) : 0;
     if (sourceEpoch % 2 == 1) {
@@ -124,7 +130,7 @@ final class SimulatedMirror {
     // The deletions that the mirror rejects take place in the source instead.
     PartitionData response =
         new PartitionData()
-            .setHighWatermark(end(partition))
+            .setHighWatermark(reportedHighWatermark(partition))
             .setLogStartOffset(cluster.checker.history(partition).deletedTo)
             .setRecords(MemoryRecords.readableRecords(bytes.flip()));
 
