@@ -470,7 +470,10 @@ public final class SharePartition {
         }
         if (offset >= endOffset) {
           kept.add(new AcquiredRange(offset, offset, range.deliveryCount()));
-        } else if (delayMs == 0) {
+          continue;
+        }
+        totals.delivered--;
+        if (delayMs == 0) {
           giveBack(index, now);
         } else {
           undoAttempt(index);
