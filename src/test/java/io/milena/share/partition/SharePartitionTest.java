@@ -6,7 +6,6 @@ import io.milena.broker.coordinator.Moment;
 import io.milena.broker.group.share.PauseReason;
 import io.milena.broker.group.share.SkipCounts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
-import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
@@ -15,7 +14,6 @@ import io.milena.share.DeliveryHeaders;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
-import io.milena.share.LockOwner;
 import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
@@ -25,18 +23,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class SharePartitionTest {
-
-  private static final LockOwner WORKER = new LockOwner("worker", "client");
-
-  private Moment now = new Moment(0, 0);
-  private SharePartition partition = create(Map.of());
-
+class SharePartitionTest extends SharePartitionFixture {
   @Test
   void slowJobDoesNotBlockLaterOnes() {
     read(1, DeliveryTerms.NONE);
@@ -365,41 +356,5 @@ class SharePartitionTest {
     read(2, new DeliveryTerms(7, 0, 0, ""));
 
     assertThat(acquire(2)).isEmpty();
-  }
-
-  private SharePartition create(Map<String, String> settings) {
-    return create(settings, new ShareState(0, 0, List.of()));
-  }
-
-  private SharePartition create(Map<String, String> settings, ShareState state) {
-    return new SharePartition(
-        state, EffectiveGroupConfig.of(settings).share(), StateLimits.PACKED, now);
-  }
-
-  /** Reads records from a log with batches of 10. */
-  private void read(int count, DeliveryTerms terms) {
-    for (int i = 0; i < count; i++) {
-      partition.onRecord(partition.cursor(), 100, partition.cursor() % 10 == 0, terms, now);
-    }
-  }
-
-  private List<AcquiredRange> acquire(int count) {
-    return partition.acquire(WORKER, AcquireLimits.of(count, 1 << 20, true), now).ranges();
-  }
-
-  private int finish(List<AcquiredRange> ranges, Type type) {
-    assertThat(ranges).isNotEmpty();
-    List<Acknowledgement> acknowledgements =
-        ranges.stream()
-            .map(range -> new Acknowledgement(range.firstOffset(), range.lastOffset(), type))
-            .toList();
-    assertThat(partition.acknowledge(WORKER.id(), acknowledgements, now)).isEmpty();
-    return ranges.stream().mapToInt(AcquiredRange::size).sum();
-  }
-
-  private StateWrite write() {
-    StateWrite write = Objects.requireNonNull(partition.nextWrite(now));
-    partition.onWritten(now);
-    return write;
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.Seeds;
 import io.milena.share.partition.ShareSimulation.Bug;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -22,6 +23,7 @@ class ShareSimulationTest {
   }
 
   @ParameterizedTest
+  @Tag("planted-bugs")
   @CsvSource({
     "CONFIRMS_BEFORE_REPLICATION, after its acknowledgement",
     "STORE_DROPS_DUE_TIMES, delivered early",
