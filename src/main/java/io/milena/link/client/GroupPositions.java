@@ -76,6 +76,17 @@ public record GroupPositions(
     return groups;
   }
 
+  /**
+   * Returns whether a group has offsets of some topics. Unlike {@link #read}, this cannot miss a
+   * group whose coordinator is moving.
+   */
+  public static boolean hasOffsets(Brokers cluster, String id, Predicate<String> topics) {
+    GroupPositions group = new GroupPositions(id, "", false, false, new HashMap<>());
+    fetch(cluster, findCoordinator(cluster, id), List.of(id), true)
+        .forEach(fetched -> group.add(fetched, topics));
+    return !group.offsets.isEmpty();
+  }
+
   /** Returns whether members of the group may still commit offsets of the topics. */
   public boolean mayCommit() {
     return isSubscribed || (isActive && !offsets.isEmpty());
@@ -129,13 +140,7 @@ public record GroupPositions(
   public static void commit(
       Brokers cluster, String group, Map<TopicPartition, OffsetAndMetadata> offsets) {
     String operation = "commit the offsets of the group " + group;
-    FindCoordinatorResponseData coordinator =
-        cluster.call(
-            cluster.ids().getFirst(),
-            new FindCoordinatorRequestData().setKey(group),
-            3,
-            FindCoordinatorResponseData.class);
-    Brokers.check(coordinator.errorCode(), operation);
+    int coordinator = findCoordinator(cluster, group);
     Map<String, OffsetCommitRequestTopic> topics = new HashMap<>();
     offsets.forEach((partition, offset) ->
         topics
@@ -150,8 +155,19 @@ public record GroupPositions(
     OffsetCommitRequestData request =
         new OffsetCommitRequestData().setGroupId(group).setTopics(List.copyOf(topics.values()));
     for (var topic :
-        cluster.call(coordinator.nodeId(), request, 8, OffsetCommitResponseData.class).topics()) {
+        cluster.call(coordinator, request, 8, OffsetCommitResponseData.class).topics()) {
       topic.partitions().forEach(partition -> Brokers.check(partition.errorCode(), operation));
     }
+  }
+
+  private static int findCoordinator(Brokers cluster, String group) {
+    FindCoordinatorResponseData coordinator =
+        cluster.call(
+            cluster.ids().getFirst(),
+            new FindCoordinatorRequestData().setKey(group),
+            3,
+            FindCoordinatorResponseData.class);
+    Brokers.check(coordinator.errorCode(), "find the coordinator of the group " + group);
+    return coordinator.nodeId();
   }
 }

@@ -49,6 +49,9 @@ final class OffsetCopier {
     copied
         .keySet()
         .removeIf(key -> !originals.containsKey(key.group()) && !copies.containsKey(key.group()));
+    if (isLast) {
+      requireCompleteListing(from, originals.keySet(), topics);
+    }
     for (GroupPositions original : originals.values()) {
       if (isLast && original.mayCommit()) {
         throw new NotReadyException(
@@ -70,6 +73,20 @@ final class OffsetCopier {
         notes.add(String.valueOf(failure.getMessage()));
       }
     }
+  }
+
+  /** A group is in no broker's list if its coordinator moves between the requests. */
+  private void requireCompleteListing(Brokers from, Set<String> listed, Set<String> topics) {
+    copied.keySet().stream()
+        .filter(key -> topics.contains(key.partition().topic()))
+        .map(Key::group)
+        .distinct()
+        .filter(group ->
+            !listed.contains(group) && GroupPositions.hasOffsets(from, group, topics::contains))
+        .findFirst()
+        .ifPresent(group -> {
+          throw new NotReadyException("the coordinator of the group " + group + " is moving");
+        });
   }
 
   /** Lets later copies replace these offsets of the destination with lower ones. */
