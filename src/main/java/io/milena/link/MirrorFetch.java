@@ -67,9 +67,16 @@ public record MirrorFetch(ReplicaView view, long offset) {
   }
 
   /** Handles OFFSET_OUT_OF_RANGE. The result is empty if the next fetch can succeed. */
-  public Optional<Stop> onOutOfRange(long sourceStartOffset) {
+  public Optional<Stop> onOutOfRange(long sourceStartOffset, long sourceEndOffset) {
     if (sourceStartOffset <= offset) {
-      return Optional.of(new Stop("the source has truncated its log below offset " + offset));
+      // Kafka can reject a valid offset of a tiered topic (KAFKA-16073). If the log has instead
+      // been
+      // truncated and has grown again, only the epoch in the next fetch can reveal that.
+      boolean mayRetry =
+          offset <= sourceEndOffset && (isBlank(view.log()) || lastFetchedEpoch() >= 0);
+      return mayRetry
+          ? Optional.empty()
+          : Optional.of(new Stop("the source has truncated its log below offset " + offset));
     }
     return isBlank(view.log())
         ? Optional.empty()

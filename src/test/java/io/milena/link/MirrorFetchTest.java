@@ -114,7 +114,7 @@ class MirrorFetchTest {
   @Test
   void aMirrorStartsWithinABatchAtAHugeOffsetAndSpansAHugeGap() throws IOException {
     long start = 10_000_000_001L;
-    assertThat(fetch().onOutOfRange(start)).isEmpty();
+    assertThat(fetch().onOutOfRange(start, start)).isEmpty();
     copy(leader, response(batch(start - 1, 3), batch(2 * start, 4)).setLogStartOffset(start));
     copy(leader, response().setLogStartOffset(start));
     LogView log = leader.view().log();
@@ -161,8 +161,9 @@ class MirrorFetchTest {
     PartitionData diverging = response();
     diverging.divergingEpoch().setEpoch(1).setEndOffset(0);
     assertThat(fetch().onResponse(diverging, false)).asString().contains("truncated");
-    assertThat(fetch().onOutOfRange(0)).asString().contains("truncated");
-    assertThat(fetch().onOutOfRange(5)).asString().contains("deleted offsets 2 to 4");
+    assertThat(fetch().onOutOfRange(0, 2)).isEmpty();
+    assertThat(fetch().onOutOfRange(0, 1)).asString().contains("truncated");
+    assertThat(fetch().onOutOfRange(5, 9)).asString().contains("deleted offsets 2 to 4");
     assertThat(fetch().onResponse(response(batch(1, 1)), false))
         .asString()
         .contains("does not continue");

@@ -107,6 +107,14 @@ final class MirrorFetcher extends BrokerTransfer {
     } finally {
       awaitAll(appends);
     }
+    // Lagging partitions take turns at being first. Besides its size limit, Kafka may serve only
+    // one
+    // partition from tiered storage per request (KAFKA-14915).
+    int next = 1;
+    while (next < partitions.size() && partitions.get(next).progress().lagOffsets() == 0) {
+      next++;
+    }
+    continueAfter(partitions.get(next - 1));
     return 0;
   }
 
@@ -116,9 +124,6 @@ final class MirrorFetcher extends BrokerTransfer {
           && !append.done().isDone()) {
         buffer.abandon();
       }
-    }
-    if (!appends.isEmpty()) {
-      continueAfter(appends.getLast().partition());
     }
   }
 
@@ -171,12 +176,14 @@ final class MirrorFetcher extends BrokerTransfer {
     if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
       long start = LogBound.START.read(source(), broker.id(), partition.id());
       fetch
-          .onOutOfRange(start)
+          .onOutOfRange(start, LogBound.END.read(source(), broker.id(), partition.id()))
           .ifPresent(stop -> {
             throw stopTopic(partition, stop.reason());
           });
-      startOffsets.put(partition.replica(), start);
-      return;
+      if (start > fetch.offset()) {
+        startOffsets.put(partition.replica(), start);
+        return;
+      }
     }
     Brokers.check(data.errorCode(), "fetch from the source");
     copier.throttle.record(FetchResponse.recordsSize(data), nowNanos());
