@@ -77,6 +77,17 @@ class KafkaSourcesIT {
   }
 
   @Test
+  void aPromotionWaitsForATransactionWithoutRecords() throws Exception {
+    try (KafkaCluster kafka = new KafkaCluster(directory.resolve("kafka"), "broker", 1);
+        TestNode node = TestNode.start(directory.resolve("milena"));
+        LinkedCluster source = new LinkedCluster(kafka.bootstrap());
+        LinkedCluster mirror = new LinkedCluster(node.bootstrap())) {
+      kafka.startWithRaft("PLAINTEXT", Map.of());
+      mirror.assertPromotionAwaitsMarker(source, "marker");
+    }
+  }
+
+  @Test
   void aMirrorWithTieredStorage() throws Exception {
     try (KafkaCluster kafka = new KafkaCluster(directory.resolve("kafka"), "broker", 1);
         TestNode node =

@@ -339,6 +339,12 @@ class LinkTest {
     assertThat(mirror.read("busy")).hasSize(4);
   }
 
+  @Test
+  @Tag("extended")
+  void aPromotionWaitsForATransactionWithoutRecords() throws Exception {
+    mirror.assertPromotionAwaitsMarker(source, "marker");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
   @Tag("extended")

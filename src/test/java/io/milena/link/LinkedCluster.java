@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.cli.Commands;
+import io.milena.link.client.SourceClient;
+import io.milena.metadata.image.Link;
 import io.milena.node.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +28,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -269,5 +273,33 @@ public final class LinkedCluster implements AutoCloseable {
   @Override
   public void close() {
     admin.close(Duration.ZERO);
+  }
+
+  /** Checks that a promotion waits for a transaction that has added a partition, but no record. */
+  public void assertPromotionAwaitsMarker(LinkedCluster source, String topic) throws Exception {
+    source.create(topic, 1, Map.of());
+    link(0, "create %s --topics %s --from %s".formatted(topic, topic, source.bootstrap));
+    source.transactional(topic).close();
+    var state = source.admin.describeTransactions(List.of(topic)).description(topic).get();
+    var add =
+        AddPartitionsToTxnRequest.Builder.forClient(
+            topic,
+            state.producerId(),
+            (short) state.producerEpoch(),
+            List.of(new TopicPartition(topic, 0)));
+    try (var client =
+        new SourceClient(
+            new Link("test", "", Map.of("bootstrap.servers", source.bootstrap), "", 1, 0))) {
+      client.layout(List.of());
+      client.call(state.coordinatorId(), add.data, 3, AddPartitionsToTxnResponseData.class);
+    }
+    String promote = "promote --producers-stopped " + topic;
+    Await.until(
+        () -> link(4, promote + " --wait 1s").contains("transactional ID " + topic),
+        "the promotion waits");
+
+    source.transactional(topic).close(); // This aborts the transaction.
+    link(0, promote);
+    assertThat(ends(topic)).isEqualTo(source.ends(topic));
   }
 }

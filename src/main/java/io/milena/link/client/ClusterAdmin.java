@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
@@ -26,8 +27,13 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfig
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.CreateAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsRequest;
@@ -172,6 +178,48 @@ public record ClusterAdmin(Brokers cluster) {
       all.addAll(response.results());
     }
     return all;
+  }
+
+  /**
+   * Returns the ID of a transaction that has yet to write a marker to one of some topics (KIP-664).
+   * It finds only the transactions that the caller may describe, and none before Kafka 3.0.
+   */
+  public Optional<String> unfinishedTransaction(List<String> topics) {
+    try {
+      return cluster.ids().stream()
+          .flatMap(broker -> unfinishedTransactions(broker).stream())
+          .filter(each -> each.topics().stream().anyMatch(topic -> topics.contains(topic.topic())))
+          .map(TransactionState::transactionalId)
+          .findFirst();
+    } catch (UnsupportedVersionException beforeKafka3) {
+      return Optional.empty();
+    }
+  }
+
+  private List<TransactionState> unfinishedTransactions(int broker) {
+    var listing =
+        cluster.call(
+            broker,
+            new ListTransactionsRequestData()
+                .setStateFilters(
+                    List.of("Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence")),
+            0,
+            ListTransactionsResponseData.class);
+    Brokers.check(listing.errorCode(), "list the transactions");
+    var request = new DescribeTransactionsRequestData();
+    listing
+        .transactionStates()
+        .forEach(each -> request.transactionalIds().add(each.transactionalId()));
+    if (request.transactionalIds().isEmpty()) {
+      return List.of();
+    }
+    List<TransactionState> states =
+        cluster
+            .call(broker, request, 0, DescribeTransactionsResponseData.class)
+            .transactionStates();
+    states.forEach(each ->
+        Brokers.check(each.errorCode(), "describe the transaction " + each.transactionalId()));
+    return states;
   }
 
   private int anyBroker() {

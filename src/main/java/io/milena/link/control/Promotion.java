@@ -168,6 +168,14 @@ final class Promotion {
             "broker %d of the source does not block writes yet".formatted(broker));
       }
     }
+    // A transaction without records leaves no trace in the log, but its marker would take an offset
+    // that the return needs. ACLs do not block markers.
+    new ClusterAdmin(source)
+        .unfinishedTransaction(LinkedTopic.names(topics))
+        .ifPresent(id -> {
+          throw new NotReadyException(
+              "a transaction is open in the source, with the transactional ID " + id);
+        });
     Map<TopicPartition, Long> starts = LogBound.START.read(source, byLeader);
     Map<TopicPartition, Long> ends = LogBound.END.read(source, byLeader);
     ReplicaReports reports = new ReplicaReports(local, topics, true);
