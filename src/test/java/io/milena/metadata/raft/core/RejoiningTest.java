@@ -7,10 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.LostEntriesException;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.MembershipChange;
+import io.milena.metadata.raft.Message;
+import io.milena.metadata.raft.RaftStatus;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -175,6 +179,80 @@ class RejoiningTest {
     assertThat(group.applied(2)).containsExactly(1);
     assertThat(group.applied(3)).containsExactly(1);
     assertThat(group.core(1).mayServe(HISTORY_ID, group.core(2).committed())).isFalse();
+  }
+
+  @Test
+  void oldCopyDoesNotVoteTwiceInOneEpoch() {
+    DurableState beforeTheVote = group.disk(3).copy();
+    group.step(1, new Input.TransferLeadership(2));
+    group.deliverAll();
+    group.restart(3, beforeTheVote);
+    group.deliverAll();
+
+    int epoch = group.core(2).epoch();
+    assertThat(group.disk(3).hardState()).isEqualTo(new HardState(epoch, 3, HISTORY_ID));
+  }
+
+  @Test
+  void majorityThatStartsWithoutAVoterSkipsItsPossibleEpochs() {
+    int epoch = group.core(1).epoch();
+    stopAll();
+    start(1);
+    group.run(A_LONG_TIME);
+    assertThat(group.core(1).condition()).isEqualTo(RaftStatus.Condition.POLLING);
+    start(2);
+    group.run(A_LONG_TIME);
+
+    assertThat(group.core(1).epoch()).isGreaterThan(epoch + 16);
+  }
+
+  @Test
+  void restartNextToARunningVoterWaitsOnlyBriefly() {
+    group.stop(3);
+    start(2);
+    group.run(2);
+    assertThat(group.core(2).condition()).isEqualTo(RaftStatus.Condition.POLLING);
+
+    group.run(RaftGroup.config(2).shortPollTicks());
+    assertThat(group.core(2).condition()).isEqualTo(NORMAL);
+  }
+
+  @Test
+  void evidenceOfLostEntriesIsStoredUntilTheRecoveryEnds() {
+    int epoch = group.core(1).epoch();
+    group.step(2, new Input.Receive(1, HISTORY_ID, new Message.Heartbeat(epoch, 99, 0, 0)));
+    assertThat(group.disk(2).marker().isRecovering()).isTrue();
+    assertThat(group.core(2).leaderId()).isEqualTo(HardState.NO_NODE);
+
+    group.deliverAll();
+    assertThat(group.core(1).epoch())
+        .as("the leader forgets the acknowledgements")
+        .isGreaterThan(epoch);
+    group.run(6);
+    assertThat(group.leaders()).hasSize(1);
+    assertThat(group.disk(2).marker().isRecovering()).isFalse();
+  }
+
+  @Test
+  void everyVoterStoresARestartAtOnce() {
+    long run = group.disk(2).marker().run();
+    start(2);
+    group.deliverAll();
+
+    assertThat(group.disk(2).marker().run()).isEqualTo(run + 1);
+    assertThat(group.disk(3).marker().seenRuns()).containsEntry(2, run + 1);
+    assertThat(group.disk(1).marker().hasPeers()).isTrue();
+    assertThat(asSoleVoter.marker().hasPeers()).isFalse();
+  }
+
+  @Test
+  void leaderServesOnlyBlankNodesAndThoseOfItsHistory() {
+    RaftCore leader = group.core(1);
+
+    assertThat(leader.mayServe(HISTORY_ID, leader.committed())).isTrue();
+    assertThat(leader.mayServe(HardState.NO_HISTORY_ID, LogPosition.START)).isTrue();
+    assertThat(leader.mayServe(HardState.NO_HISTORY_ID, leader.committed())).isFalse();
+    assertThat(leader.mayServe(HISTORY_ID + 1, LogPosition.START)).isFalse();
   }
 
   /** Commits a command while node 2 is down, and then starts node 2 and an old copy of node 1. */
