@@ -3,6 +3,8 @@ package io.milena.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.metadata.image.Mirror;
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.CompactionState;
@@ -12,10 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicaCoreTest {
 
@@ -458,5 +464,97 @@ class ReplicaCoreTest {
     core.deleteRecords(-1, given);
     core.follow(2, 2);
     assertThatThrownBy(given::join).hasCauseInstanceOf(NotLeaderOrFollowerException.class);
+  }
+
+  @Test
+  void appendNeedsTheLeaderOfTheExpectedEpoch() {
+    assertRejected(core.checkAppend(-1, ONE), Errors.NOT_LEADER_OR_FOLLOWER);
+    core.lead(1, REPLICAS, REPLICAS, 1, 0);
+
+    assertRejected(core.checkAppend(0, ONE), Errors.FENCED_LEADER_EPOCH);
+    assertRejected(core.checkAppend(2, ONE), Errors.UNKNOWN_LEADER_EPOCH);
+    assertThat(core.checkAppend(-1, ONE)).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(shorts = {ALL, ONE})
+  void pendingAppendEndsAtItsDeadlineOrWithTheLeadership(short acks) {
+    core = core(Map.of("durability", "fsync"), 0);
+    core.lead(1, REPLICAS, REPLICAS, 1, 0);
+    var expired = new CompletableFuture<AppendOutcome>();
+    var deposed = new CompletableFuture<AppendOutcome>();
+    core.acknowledgeWhenDurable(1, acks, 1, new AppendOutcome.Appended(0, 0, -1), expired, 5);
+    core.acknowledgeWhenDurable(2, acks, 3, new AppendOutcome.Appended(1, 1, -1), deposed, 5);
+
+    core.expire(1_000_005);
+    assertRejected(expired.getNow(null), Errors.REQUEST_TIMED_OUT);
+    assertThat(core.nanosToDeadline(1_000_005)).isEqualTo(2_000_000);
+    assertThat(core.hasPendingAppends()).isTrue();
+    core.stepDown(2);
+    assertRejected(deposed.getNow(null), Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(core.hasPendingAppends()).isFalse();
+  }
+
+  @Test
+  void onlyALeaderDeletesCommittedRecordsOfAWritableTopic() {
+    append(log, 1, 4);
+    assertDeletionFails(0, "does not lead");
+    core.lead(1, REPLICAS, List.of(1), 1, 0);
+    assertDeletionFails(5, "high watermark 4");
+    CompletableFuture<Long> deleted = new CompletableFuture<>();
+    core.deleteRecords(0, deleted);
+    core.completeDeletions();
+    assertThat(deleted).isCompletedWithValue(0L);
+
+    core.reconfigure(new ReplicaConfig(LogConfig.of(Map.of("cleanup.policy", "compact")), 1));
+    assertDeletionFails(1, "cleanup.policy");
+    becomeMirror(Mirror.State.MIRRORING, 0);
+    assertDeletionFails(1, "read-only mirror");
+  }
+
+  private void assertDeletionFails(long offset, String reason) {
+    CompletableFuture<Long> reply = new CompletableFuture<>();
+    assertThat(core.deleteRecords(offset, reply)).isFalse();
+    assertThat(reply.exceptionNow()).hasMessageContaining(reason);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 1, false", "6, 1, true", "3, 2, true"})
+  void newLeaderRestartsAfterTheBucketUnlessItsLogContinuesIt(
+      long end, int lastEpoch, boolean restarts) {
+    append(log, 1, 4);
+    core.stepDown(3);
+    TierPointer backup = TierPointer.NONE.endingAt(end, lastEpoch, null);
+    assertThat(core.continueTier(3, backup)).isFalse();
+    assertThat(core.continueTier(2, backup.withTiered(true))).isFalse();
+
+    assertThat(core.continueTier(3, backup.withTiered(true))).isEqualTo(restarts);
+    assertThat(log.logEndOffset()).isEqualTo(restarts ? end : 4);
+    assertThat(core.highWatermark()).isEqualTo(restarts ? end : 0);
+    assertThat(log.quarantinedFrom).isEqualTo(lastEpoch == 2 ? 0 : -1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void formerSourceTruncatesWhatItsStandbyLacks(boolean leads) {
+    append(log, 1, 4);
+    core = core(Map.of(), 4);
+    becomeMirror(Mirror.State.TRUNCATING, 3);
+    if (leads) {
+      core.lead(2, REPLICAS, REPLICAS, 1, 0);
+    } else {
+      core.follow(2, 2);
+    }
+
+    assertThat(log.quarantinedFrom).isEqualTo(3);
+    assertThat(log.logStartOffset()).isZero();
+    assertThat(log.logEndOffset()).isEqualTo(3);
+    assertThat(core.highWatermark()).isEqualTo(3);
+  }
+
+  private void becomeMirror(Mirror.State state, long switchOffset) {
+    Mirror mirror =
+        Mirror.starting("l", Uuid.ZERO_UUID, 0, 0).switchedAt(List.of(switchOffset)).in(state);
+    core.reconfigure(new ReplicaConfig(LogConfig.DEFAULTS, 1, false, mirror));
   }
 }
