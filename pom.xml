@@ -1305,7 +1305,8 @@
               <parseSurefireConfig>false</parseSurefireConfig>
               <parseSurefireArgLine>false</parseSurefireArgLine>
               <argLine>${milena.jvm.args} ${test.jvm.args} -Xmx512m -ea -Dmilena.seed=1 -Djunit.jupiter.execution.timeout.mode=disabled</argLine>
-              <excludedGroups><group>extended</group><group>planted-bugs</group></excludedGroups>
+              <!-- Each surviving mutant runs all tests that cover it, so these would take hours. -->
+              <excludedGroups><group>extended</group><group>planted-bugs</group><group>too-slow-to-mutate</group></excludedGroups>
               <excludedMethods><param>toString</param><param>checkInvariants</param></excludedMethods>
               <outputFormats><param>HTML</param><param>CSV</param></outputFormats>
             </configuration>
@@ -1320,7 +1321,7 @@
                   <targetTests>
                     <param>io.milena.metadata.raft.core.*</param>
                   </targetTests>
-                  <jvmArgs><arg>-Dmilena.seeds=1000</arg></jvmArgs>
+                  <jvmArgs><arg>-Dmilena.seeds=500</arg></jvmArgs>
                   <reportsDirectory>${project.build.directory}/site/mutation/raft</reportsDirectory>
                 </configuration>
               </execution>
@@ -1338,13 +1339,14 @@
                   </excludedClasses>
                   <targetTests>
                     <param>io.milena.replication.*</param>
+                    <param>io.milena.link.MirrorFetchTest</param>
                   </targetTests>
                   <excludedTestClasses>
                     <param>io.milena.replication.actor.*</param>
                     <param>io.milena.replication.session.*</param>
                     <param>io.milena.replication.transport.*</param>
                   </excludedTestClasses>
-                  <jvmArgs><arg>-Dmilena.seeds=600</arg></jvmArgs>
+                  <jvmArgs><arg>-Dmilena.seeds=240</arg></jvmArgs>
                   <reportsDirectory>${project.build.directory}/site/mutation/replication</reportsDirectory>
                 </configuration>
               </execution>

@@ -34,6 +34,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -437,6 +438,7 @@ class CompactedCopyTest {
   }
 
   @Test
+  @Tag("too-slow-to-mutate")
   void replicasConvergeAfterRandomCompactionsRestartsAndUncleanElections() throws Exception {
     for (long seed : Seeds.range(12)) {
       try {

@@ -100,6 +100,7 @@ class ReplicationSimulationTest {
   }
 
   @ParameterizedTest
+  @Tag("planted-bugs")
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void plantedBugIsCaught(ReplicationFault bug) {
     for (long seed = bug.firstSeed; seed < bug.firstSeed + SEEDS_PER_BUG; seed++) {

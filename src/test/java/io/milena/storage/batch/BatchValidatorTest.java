@@ -24,6 +24,7 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -461,6 +462,7 @@ class BatchValidatorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"gzip", "lz4", "zstd", "snappy"})
+  @Tag("too-slow-to-mutate")
   void rejectsBatchThatIsTooLargeWhenDecompressed(String compression) {
     // 272 MiB of zeros compress to between 100 KB and 13 MB.
     SimpleRecord[] zeros = new SimpleRecord[272];

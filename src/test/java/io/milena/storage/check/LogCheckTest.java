@@ -35,6 +35,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -285,6 +286,7 @@ class LogCheckTest {
   /** The corrupt batches are the first, one at the start of an epoch, and the last. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("too-slow-to-mutate")
   void checkAgreesWithTheScrubberOnEveryBitOfAHeader(boolean isCompacted) throws Exception {
     MemoryDisk disk = new MemoryDisk();
     directory = disk.root().resolve("orders-0");

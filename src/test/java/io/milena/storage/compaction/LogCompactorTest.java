@@ -229,6 +229,7 @@ class LogCompactorTest {
 
   @Test
   @Tag("slow")
+  @Tag("too-slow-to-mutate")
   void killAtAnyStepPreservesContentsAndAllowsRecompaction() throws Exception {
     int kills = 0;
     for (long seed = 1; seed <= 2; seed++) {
@@ -296,6 +297,7 @@ class LogCompactorTest {
   }
 
   @Test
+  @Tag("too-slow-to-mutate")
   void smallOffsetMapCompactsIncrementally() throws Exception {
     int full = 0;
     for (long seed = 100; seed < 114; seed++) {
