@@ -70,8 +70,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
   public Optional<Stop> onOutOfRange(long sourceStartOffset, long sourceEndOffset) {
     if (sourceStartOffset <= offset) {
       // Kafka can reject a valid offset of a tiered topic (KAFKA-16073). If the log has instead
-      // been
-      // truncated and has grown again, only the epoch in the next fetch can reveal that.
+      // been truncated and has grown again, only the epoch in the next fetch can reveal that.
       boolean mayRetry =
           offset <= sourceEndOffset && (isBlank(view.log()) || lastFetchedEpoch() >= 0);
       return mayRetry

@@ -108,8 +108,7 @@ final class MirrorFetcher extends BrokerTransfer {
       awaitAll(appends);
     }
     // Lagging partitions take turns at being first. Besides its size limit, Kafka may serve only
-    // one
-    // partition from tiered storage per request (KAFKA-14915).
+    // one partition from tiered storage per request (KAFKA-14915).
     int next = 1;
     while (next < partitions.size() && partitions.get(next).progress().lagOffsets() == 0) {
       next++;
