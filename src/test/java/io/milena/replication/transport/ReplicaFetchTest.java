@@ -299,6 +299,7 @@ class ReplicaFetchTest {
     ReplicaView leading = leader.view();
     ReplicaView following = follower.view();
     return following.log().logEndOffset() == leading.log().logEndOffset()
+        && following.log().logStartOffset() == leading.log().logStartOffset()
         && following.highWatermark() == leading.highWatermark()
         && leading.highWatermark() == leading.log().logEndOffset()
         && following.log().latestLeaderEpoch() == leading.log().latestLeaderEpoch();
