@@ -9,6 +9,7 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.IsrSufficiency;
 import io.milena.metadata.placement.NodeUptimeTracker;
 import io.milena.storage.segment.CompactionState;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -50,6 +51,7 @@ final class SimulatedNode {
   final SimulatedReplication world;
   private final Map<TopicIdPartition, Disk> disk = new LinkedHashMap<>();
   private final Map<TopicIdPartition, SimulatedReplica> replicas = new LinkedHashMap<>();
+  private final ArrayDeque<LongConsumer> isrMailbox = new ArrayDeque<>();
   private MetadataImage image = MetadataImage.EMPTY;
   private IsrManager isrManager = new IsrManager(new IsrEffects(), 1, 1);
   private NodeUptimeTracker uptimes = new NodeUptimeTracker();
@@ -140,6 +142,7 @@ final class SimulatedNode {
     unfenced = false;
     pausedUntil = 0;
     isrManagerBusyUntil = 0;
+    isrMailbox.clear();
     incarnation = new Uuid(id, incarnationNumber);
     led = Set.of();
     isrManager = new IsrManager(new IsrEffects(), PAUSE_MS * MILLI, LAG_MAX_MS * MILLI);
@@ -359,7 +362,10 @@ final class SimulatedNode {
   /** Delivers a message to the ISR manager, in order and after a random delay. */
   void notifyIsrManager(LongConsumer message) {
     isrManagerBusyUntil = Math.max(isrManagerBusyUntil, world.now() + world.random.nextInt(6));
-    world.at(isrManagerBusyUntil, this, incarnationNumber, () -> message.accept(nowNanos()));
+    // Pauses can reorder events, so each one takes the oldest message.
+    isrMailbox.add(message);
+    world.at(
+        isrManagerBusyUntil, this, incarnationNumber, () -> isrMailbox.remove().accept(nowNanos()));
   }
 
   private void onIsrManagerImage(MetadataImage next, long nowNanos) {
