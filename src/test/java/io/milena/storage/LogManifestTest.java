@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the specific promises of the manifest. {@link DamagedLogTest} tests the general one. */
@@ -346,5 +348,85 @@ class LogManifestTest {
     assertThat(open(CLOSED).untouched()).isTrue();
     assertThatThrownBy(() -> log.view().readVerified(6, 1_000, 8, true, new CheckBudget()))
         .isInstanceOf(CorruptSegmentException.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 8", "6, 8", "12, 6"})
+  void segmentThatEndsEarlyIsLostFromItsEndUnlessItWasCompacted(
+      long compactedOffset, long firstLost) throws IOException {
+    byte[] firstBatch = Files.readAllBytes(segment(6));
+    append(3);
+    append(3);
+    log.roll(1);
+    log.updateCompaction(CompactionState.of(compactedOffset, 0, 0));
+    log.close();
+    Files.write(segment(6), firstBatch);
+
+    RecoveryReport report = open(KILLED);
+    assertThat(report.firstMissingOffset()).hasValue(firstLost);
+    assertThat(report.summary()).contains(segment(6).getFileName() + " does not have the batches");
+  }
+
+  @Test
+  void batchesAfterAMissingOneRetainTheirOffsets() throws IOException {
+    int size = (int) Files.size(segment(6));
+    for (int i = 0; i < 3; i++) {
+      append(3);
+    }
+    byte[] all = Files.readAllBytes(segment(6));
+    byte[] remaining =
+        ByteBuffer.allocate(3 * size).put(all, 0, size).put(all, 2 * size, 2 * size).array();
+    Files.write(segment(6), remaining);
+
+    assertThat(open(KILLED).firstMissingOffset()).hasValue(8);
+    assertThat(log.logEndOffset()).isEqualTo(14);
+    assertThat(Files.readAllBytes(segment(6))).isEqualTo(remaining);
+  }
+
+  @Test
+  void baseOffsetThatOverlapsTheNextBatchIsNotACompactionGap() throws IOException {
+    append(3);
+    log.roll(1);
+    log.updateCompaction(CompactionState.of(10, 0, 0));
+    log.close();
+    byte[] valid = Files.readAllBytes(segment(6));
+    flip(segment(6), 7, 1);
+    Files.delete(directory.resolve(LogManifest.NAME));
+
+    open(KILLED);
+    assertThat(Files.readAllBytes(segment(6))).isEqualTo(valid);
+  }
+
+  @Test
+  void tornWriteDeletesTheLaterSegmentsThatHaveNoValidBatch() throws IOException {
+    Files.write(segment(4), new byte[30]);
+    Files.write(segment(6), new byte[20]);
+
+    RecoveryReport report = open(OpenState.UNKNOWN);
+    assertThat(report.deletedSegments()).isEqualTo(1);
+    assertThat(report.truncatedBytes()).isEqualTo(50);
+    assertThat(Files.exists(segment(6))).isFalse();
+    assertThat(log.logEndOffset()).isEqualTo(4);
+  }
+
+  @Test
+  void incompleteBatchThatTheManifestListsIsNotATornWrite() throws IOException {
+    log.close();
+    Files.write(segment(6), Arrays.copyOf(Files.readAllBytes(segment(6)), 70));
+
+    assertThat(open(OpenState.UNKNOWN).corruptRanges())
+        .extracting(RecoveryReport.CorruptRange::firstOffset)
+        .containsExactly(6L);
+    assertThat(log.logEndOffset()).isEqualTo(8);
+  }
+
+  @Test
+  void segmentBetweenTheListedOnesIsReported() throws IOException {
+    log.close();
+    Files.copy(segment(2), segment(3));
+
+    RecoveryReport report = open(CLOSED);
+    assertThat(report.firstMissingOffset()).hasValue(2);
+    assertThat(report.faults()).contains(segment(3).getFileName() + " is not part of the log");
   }
 }

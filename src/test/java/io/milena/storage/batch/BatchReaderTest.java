@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.protocol.Errors;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchReaderTest {
   private static final Header[] HEADERS = {
@@ -110,5 +112,32 @@ class BatchReaderTest {
         record.hasKey(),
         record.valueSize(),
         record.hasValue());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "zstd"})
+  void copyHasTheKeyAndValueOfOneRecordWithNewHeaders(String codec) {
+    Compression compression = Compression.of(codec).build();
+    byte[] key = {1};
+    byte[] value = new byte[100_000];
+    RecordBatch batch =
+        MemoryRecords.withRecords(
+                7L, compression, new SimpleRecord(key), new SimpleRecord(1, key, value))
+            .firstBatch();
+
+    try (BatchReader reader = BatchReader.open(batch)) {
+      reader.advanceTo(8);
+      LogRecord record = reader.read();
+      MemoryRecords copy = BatchWriter.copyOf(record, 9, HEADERS, Integer.MAX_VALUE);
+
+      assertThat(copy.firstBatch().isValid()).isTrue();
+      assertThat(copy.firstBatch().compressionType()).isEqualTo(compression.type());
+      assertThat(copy.records())
+          .map(SimpleRecord::new)
+          .containsExactly(new SimpleRecord(9, key, value, HEADERS));
+      assertThat(BatchWriter.copyOf(record, 9, HEADERS, copy.sizeInBytes())).isEqualTo(copy);
+      assertThatThrownBy(() -> BatchWriter.copyOf(record, 9, HEADERS, copy.sizeInBytes() - 1))
+          .isInstanceOf(RecordTooLargeException.class);
+    }
   }
 }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -536,5 +537,43 @@ class BatchValidatorTest {
       }
     }
     assertThat(accepted).isBetween(500, 7_000);
+  }
+
+  @Test
+  void recompressionRetainsTheBatchesThatNeedNone() {
+    MemoryRecords gzip = Batches.batch().compressed(Compression.gzip().build()).of(records(2));
+    ByteBuffer all = ByteBuffer.allocate(1_000).put(gzip.buffer());
+    all.put(Batches.batch().of(records(3)).buffer());
+    all.put(Batches.marker(0, 7, 0, 0, ControlRecordType.COMMIT).buffer()).flip();
+
+    BatchValidation result =
+        validate(
+            AppendOrigin.COORDINATOR,
+            MemoryRecords.readableRecords(all),
+            "compression.type",
+            "gzip");
+
+    assertThat(valid(result).records().batches())
+        .extracting(
+            batch -> batch.countOrNull() + " " + batch.compressionType() + " " + batch.isValid())
+        .containsExactly("2 gzip true", "3 gzip true", "1 none true");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"producer", "gzip"})
+  void sizeLimitAppliesToTheStoredBatchAndIsInclusive(String compression) {
+    MemoryRecords records = Batches.batch().of(records(1));
+    int size = valid(validate(records, "compression.type", compression)).records().sizeInBytes();
+    IntFunction<BatchValidation> limitedTo =
+        limit ->
+            validate(records, "compression.type", compression, "max.message.bytes", "" + limit);
+
+    valid(limitedTo.apply(size));
+    assertThat(rejected(limitedTo.apply(size - 1)).error()).isEqualTo(Errors.MESSAGE_TOO_LARGE);
+  }
+
+  @Test
+  void zeroIsAValidProducerId() {
+    valid(validate(Batches.batch().by(0, 0, 0).transactional().of(records(1))));
   }
 }
