@@ -4,8 +4,6 @@ import io.milena.common.RecordLimits;
 import io.milena.link.NotReadyException;
 import io.milena.metadata.image.Link;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -56,8 +54,7 @@ public final class SourceClient implements Brokers, AutoCloseable {
   private final Metrics metrics = new Metrics();
   private final NetworkClient client;
 
-  /** The brokers to request metadata from. The one that responded last comes first. */
-  private final List<Node> contacts = new ArrayList<>();
+  private final Contacts contacts = new Contacts();
 
   private List<Integer> live = List.of();
 
@@ -140,9 +137,9 @@ public final class SourceClient implements Brokers, AutoCloseable {
                 topics == null ? null : MetadataRequest.convertToMetadataRequestTopic(topics));
     for (int left = contacts.size(); ; left--) {
       try {
-        return remember((MetadataResponseData) send(contacts.getFirst(), request, 10, 11));
+        return remember((MetadataResponseData) send(contacts.current(), request, 10, 11));
       } catch (RetriableException unreachable) {
-        Collections.rotate(contacts, -1);
+        contacts.skip();
         if (left <= 1) {
           throw unreachable;
         }
@@ -162,16 +159,14 @@ public final class SourceClient implements Brokers, AutoCloseable {
     }
     layout.brokers().forEach(this::add);
     live = layout.brokers().stream().map(Node::id).toList();
+    contacts.onResponse(live, Time.SYSTEM.hiResClockMs());
     return layout;
   }
 
   /** Adds or replaces the address of a broker. */
   public void add(Node broker) {
-    Node old = addresses.put(broker.id(), broker);
-    if (!broker.equals(old)) {
-      contacts.remove(old);
-      contacts.add(broker);
-    }
+    addresses.put(broker.id(), broker);
+    contacts.add(broker);
   }
 
   /** Returns the brokers of the last {@link #layout}. */
