@@ -61,6 +61,11 @@ class KafkaSourcesIT {
           LinkedCluster mirror = new LinkedCluster(node.bootstrap())) {
         mirror.assertRoundTrip(source, "orders", "", "--producers-stopped");
 
+        source.create("warned", 1, Map.of());
+        mirror.link(0, "create warned --topics warned --from " + kafka.bootstrap());
+        assertThat(mirror.link(0, "promote warned --producers-stopped"))
+            .contains("older than Kafka 3.0");
+
         source.create("ancient", 1, Map.of("message.format.version", "0.10.2"));
         try (var producer = source.producer(Map.of("enable.idempotence", "false"))) {
           producer.send(new ProducerRecord<>("ancient", "value")).get();
@@ -216,7 +221,7 @@ class KafkaSourcesIT {
             .contains("cannot authenticate")
             .doesNotContain("secret");
         assertThat(mirror.link(0, create + sourceConfig("reader") + " --dry-run"))
-            .contains("users create shop", "user=shop");
+            .contains("users create shop", "user=shop", "lacks DESCRIBE on all transactional IDs");
         mirror.link(0, create + sourceConfig("reader"));
         shop.produce("stock", "a");
         mirror.awaitSameEnds(shop, "stock");
@@ -230,7 +235,7 @@ class KafkaSourcesIT {
             .ignoreExceptions()
             .untilAsserted(() -> shop.produce("stock", "b"));
         interruptPromotion(node, admin);
-        mirror.link(0, "promote stock");
+        assertThat(mirror.link(0, "promote stock")).doesNotContain("cannot wait");
         assertThat(mirror.read("stock")).hasSize(2);
         assertThat(node.image().security().acls()).hasSameSizeAs(acls);
         assertPromotionBlocksRunningProducer(shop, mirror);

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
@@ -193,6 +194,34 @@ public record ClusterAdmin(Brokers cluster) {
           .findFirst();
     } catch (UnsupportedVersionException beforeKafka3) {
       return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns a warning for the operator if {@link #unfinishedTransaction} may miss a transaction.
+   */
+  public Optional<String> transactionWarning() {
+    return whyTransactionsAreHidden()
+        .map(reason ->
+            "a promotion cannot wait for transactions that have no records yet, because "
+                + reason
+                + ". Such a transaction prevents 'link reverse', unless its producer has stopped at"
+                + " least transaction.timeout.ms before the promotion");
+  }
+
+  private Optional<String> whyTransactionsAreHidden() {
+    // A listing omits what the caller may not describe. Only a wildcard permits a random ID.
+    var probe =
+        new DescribeTransactionsRequestData()
+            .setTransactionalIds(List.of(Uuid.randomUuid().toString()));
+    try {
+      var response = cluster.call(anyBroker(), probe, 0, DescribeTransactionsResponseData.class);
+      return response.transactionStates().getFirst().errorCode()
+              == Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code()
+          ? Optional.of("the link lacks DESCRIBE on all transactional IDs")
+          : Optional.empty();
+    } catch (UnsupportedVersionException beforeKafka3) {
+      return Optional.of("the source is older than Kafka 3.0");
     }
   }
 

@@ -111,6 +111,7 @@ final class LinkDryRun {
       differences.add(
           "a promotion cannot block writes to this source, so you must stop the producers first");
     }
+    admin.transactionWarning().ifPresent(differences::add);
     List<String> groups = new ArrayList<>();
     SourceTopics.noting(blockers, "", () -> groups.addAll(groups()));
     Map<QuotaEntity, Map<String, Double>> quotas = orElse(admin::quotas, Map.of());

@@ -86,6 +86,7 @@ final class Promotion {
       if (blocksWrites) {
         warnOfEarlierPromotion(LinkedTopic.in(topics, State.MIRRORING));
       }
+      new ClusterAdmin(source).transactionWarning().ifPresent(operation.notes::add);
       // Unlike in the periodic copy, a failure of one of these topics is an error.
       names.forEach(described::copyTopic);
       initialEnds.putAll(
