@@ -5,13 +5,18 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.Provider;
+import java.security.PublicKey;
 import java.security.Security;
+import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /**
@@ -25,6 +30,9 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   /** The common name in the certificates that nodes issue for themselves. */
   public static final String NODE_NAME = "Milena node";
 
+  /** Matches the DER field {@code [1] BIT STRING} with an uncompressed point, in hexadecimal. */
+  private static final Pattern PUBLIC_KEY_FIELD = Pattern.compile("a144034200(.{130})$");
+
   /**
    * A private key with its certificate chain.
    *
@@ -35,6 +43,39 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   /** Creates a CA with a self-signed certificate. */
   public static CertificateAuthority create(String name, Instant now, Duration validity) {
     return ofKeys(new X500Principal("CN=" + name), newKeys(), now, validity);
+  }
+
+  /** Returns whether the CA's certificate is intact and belongs to its key. */
+  public boolean isIntact() {
+    return hasIssued(new Identity(key, List.of(certificate)));
+  }
+
+  /**
+   * Returns whether this CA has signed a whole chain, and the first certificate belongs to the key.
+   */
+  public boolean hasIssued(Identity identity) {
+    try {
+      for (X509Certificate each : identity.chain()) {
+        each.verify(certificate.getPublicKey());
+      }
+      Signature signature = Signature.getInstance("SHA256withECDSA");
+      signature.initSign(identity.key());
+      byte[] signed = signature.sign();
+      PublicKey certified = identity.chain().getFirst().getPublicKey();
+      signature.initVerify(certified);
+      return signature.verify(signed) && !containsOtherPublicKey(identity.key(), certified);
+    } catch (GeneralSecurityException mismatch) {
+      return false;
+    }
+  }
+
+  /**
+   * A private key may end with its public key (RFC 5915). Signing ignores that copy, but secrets
+   * are derived from the whole encoding.
+   */
+  private static boolean containsOtherPublicKey(PrivateKey key, PublicKey expected) {
+    Matcher copy = PUBLIC_KEY_FIELD.matcher(HexFormat.of().formatHex(key.getEncoded()));
+    return copy.find() && !HexFormat.of().formatHex(expected.getEncoded()).endsWith(copy.group(1));
   }
 
   /**

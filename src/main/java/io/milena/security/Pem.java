@@ -76,12 +76,18 @@ public final class Pem {
             description);
   }
 
-  private static List<byte[]> blocks(String description, String text) {
+  private static List<byte[]> blocks(String description, String text)
+      throws GeneralSecurityException {
     List<byte[]> found = new ArrayList<>();
     Matcher matcher = BLOCK.matcher(text);
     while (matcher.find()) {
       if (matcher.group(1).equals(description)) {
-        found.add(Base64.getMimeDecoder().decode(matcher.group(2)));
+        try {
+          found.add(Base64.getMimeDecoder().decode(matcher.group(2)));
+        } catch (IllegalArgumentException malformed) {
+          throw new GeneralSecurityException(
+              "a " + description + " block is not valid Base64", malformed);
+        }
       }
     }
     return found;

@@ -14,10 +14,6 @@ import io.milena.security.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.cert.X509Certificate;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -136,10 +132,7 @@ public final class CaRotation {
 
   /** A mismatch would otherwise appear only after the switch, which cannot be undone. */
   private static void checkKeyPair(Step step, CertificateAuthority next) {
-    try {
-      X509Certificate signed = next.renewed(Instant.now(), Duration.ZERO).certificate();
-      signed.verify(next.certificate().getPublicKey());
-    } catch (GeneralSecurityException _) {
+    if (!next.isIntact()) {
       throw rejected(
           step, "ca.key and ca.pem in " + CA_DIRECTORY + " do not match. Copy both files again");
     }

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -73,9 +74,22 @@ public final class NodeCertificates {
     return Files.exists(file(AUTHORITY_KEY));
   }
 
+  private boolean hasLostAuthority() {
+    return !hasAuthority() && Files.exists(file(NODE));
+  }
+
   /** Loads the cluster's CA. */
   public CertificateAuthority authority() throws IOException {
     return authorityIn(directory);
+  }
+
+  /** A corrupt key usually still parses, and must reach neither a certificate nor a new node. */
+  private CertificateAuthority verifiedAuthority() throws IOException {
+    CertificateAuthority authority = authority();
+    if (!authority.isIntact()) {
+      throw new IOException("ca.key and ca.pem in " + directory + " do not match");
+    }
+    return authority;
   }
 
   /**
@@ -116,8 +130,17 @@ public final class NodeCertificates {
     }
   }
 
-  /** Creates a new CA for a cluster that is being bootstrapped. */
+  /**
+   * Creates a new CA for a cluster that is being bootstrapped.
+   *
+   * @throws IOException if the node has lost the key of a CA, which its clients still trust
+   */
   public void createAuthority(String clusterId, Instant now) throws IOException {
+    if (hasLostAuthority()) {
+      throw new IOException(
+          "%s is missing: restore it, or delete %s to create a new CA"
+              .formatted(file(AUTHORITY_KEY), directory));
+    }
     CertificateAuthority authority = newAuthority(clusterId, now);
     begin(authority, Pem.of(List.of(authority.certificate())));
   }
@@ -148,9 +171,17 @@ public final class NodeCertificates {
    * @return false if this node has a different CA, which is left unchanged
    */
   boolean importAuthority(CertificateAuthority given) throws IOException {
-    if (hasAuthority()) {
+    if (hasAuthority() || hasLostAuthority()) {
       // The keys are compared, because nodes renew the CA's certificate.
-      return authority().certificate().getPublicKey().equals(given.certificate().getPublicKey());
+      boolean isSame =
+          certificates(AUTHORITY)
+              .getFirst()
+              .getPublicKey()
+              .equals(given.certificate().getPublicKey());
+      if (isSame && !hasAuthority()) {
+        AtomicFileWriter.writeSecret(file(AUTHORITY_KEY), Pem.of(given.key()));
+      }
+      return isSame;
     }
     begin(given, Pem.of(List.of(given.certificate())));
     return true;
@@ -231,7 +262,7 @@ public final class NodeCertificates {
     try {
       return new JoinResponse(
           "",
-          Files.readString(file(AUTHORITY)) + Files.readString(file(AUTHORITY_KEY)),
+          Files.readString(file(AUTHORITY)) + Pem.of(verifiedAuthority().key()),
           trustedWithoutOtherAuthorities(),
           cluster);
     } catch (IOException failure) {
@@ -246,10 +277,11 @@ public final class NodeCertificates {
    * @param hosts the node's host names and IP addresses; empty to keep the current ones
    * @param isEarly whether to also replace certificates that are not due yet, except for the CA's
    * @return the names of the files that were written
+   * @throws IOException also if the CA or one of its certificates is corrupt
    */
   public List<String> renew(Set<String> hosts, boolean isEarly, Instant now) throws IOException {
     List<String> created = new ArrayList<>();
-    CertificateAuthority authority = authority();
+    CertificateAuthority authority = verifiedAuthority();
     if (isDue(authority.certificate(), now)) {
       authority = renewAuthority(authority, now);
       created.add(AUTHORITY);
@@ -262,9 +294,28 @@ public final class NodeCertificates {
         Identity issued = authority.issue(CertificateAuthority.NODE_NAME, wanted, now, VALIDITY);
         AtomicFileWriter.writeSecret(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
         created.add(name);
+      } else {
+        verify(name, authority);
       }
     }
     return created;
+  }
+
+  /** TLS would load a certificate with a flipped bit, and only its peers would reject it. */
+  private void verify(String name, CertificateAuthority authority) throws IOException {
+    List<X509Certificate> chain = certificates(name);
+    boolean isFromOperator =
+        !name.equals(NODE) && chain.stream().noneMatch(each -> isRenewed(each, authority));
+    if (isFromOperator || chain.getFirst().getPublicKey() instanceof RSAPublicKey) {
+      return;
+    }
+    try {
+      if (!authority.hasIssued(new Identity(Pem.key(Files.readString(file(name))), chain))) {
+        throw new IOException(file(name) + " is corrupt, or from another CA");
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IOException(file(name) + " is corrupt: " + e.getMessage(), e);
+    }
   }
 
   private static boolean isReplaced(

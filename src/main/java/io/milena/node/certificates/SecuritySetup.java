@@ -190,7 +190,8 @@ public final class SecuritySetup {
 
   private static StartupException unusable(IOException failure) {
     return new StartupException(
-        "the node's certificates cannot be used: " + failure.getMessage(), failure);
+        "the node's certificates cannot be used: " + failure.getMessage() + SecuredDefaults.REMEDY,
+        failure);
   }
 
   /**

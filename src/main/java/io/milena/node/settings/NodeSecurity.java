@@ -143,7 +143,14 @@ public final class NodeSecurity {
                       restrictionsOf(betweenNodes)))
               .orElse(null);
     } catch (ConfigException wrong) {
-      throw StartupException.wrongConfiguration(String.valueOf(wrong.getMessage()), wrong);
+      String message = String.valueOf(wrong.getMessage());
+      // Only the failure to load a store has a cause.
+      boolean mayBeOwnFile =
+          directory
+              .filter(own -> wrong.getCause() != null || message.contains(own.toString()))
+              .isPresent();
+      throw StartupException.wrongConfiguration(
+          mayBeOwnFile ? message + SecuredDefaults.REMEDY : message, wrong);
     }
     tls = Map.copyOf(read);
   }

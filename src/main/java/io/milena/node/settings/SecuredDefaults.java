@@ -33,6 +33,11 @@ public final class SecuredDefaults {
   /** The file with the CA certificates that clients trust. */
   public static final String TRUSTED = "trusted.pem";
 
+  /** The end of an error message about one of these files. */
+  public static final String REMEDY =
+      ". If a file is missing or corrupt, copy ca.key, ca.pem and trusted.pem from another node or"
+          + " a backup, and delete node.pem and listener.pem, which the node then issues again";
+
   /**
    * The JDK's cipher suites that security scanners do not flag: first for TLS 1.3, then for TLS
    * 1.2.
