@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: maven
-    directory: /
+    directories: [/, /examples/testing]
     schedule:
       interval: weekly
     groups:
