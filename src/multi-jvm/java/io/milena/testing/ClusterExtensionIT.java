@@ -2,15 +2,21 @@ package io.milena.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.util.List;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -24,6 +30,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /** Runs a test class that uses the extension, as an application's build would. */
 @Isolated("replaces System.err")
+@Tag("extended")
 class ClusterExtensionIT {
   private static volatile MilenaNode node;
   private static volatile boolean wasRunningForOtherExtensions;
@@ -43,7 +50,7 @@ class ClusterExtensionIT {
                   .build())
           .execute(
               LauncherDiscoveryRequestBuilder.request()
-                  .selectors(selectClass(Application.class))
+                  .selectors(selectClass(Application.class), selectClass(Sibling.class))
                   .enableImplicitConfigurationParameters(false)
                   .build(),
               results);
@@ -53,10 +60,11 @@ class ClusterExtensionIT {
 
     assertThat(results.getSummary().getFailures())
         .extracting(failure -> failure.getException().getMessage())
-        .containsExactly("on purpose");
+        .containsExactly("on purpose", "dynamically");
     assertThat(results.getSummary().getTestsSucceededCount()).isEqualTo(2);
     assertThat(errors.toString(UTF_8))
-        .containsOnlyOnce("failed. Milena")
+        .doesNotContain("Again() failed")
+        .contains("generated failed. Milena", "The test kills node 1")
         .contains("crashes() failed. Milena " + node + " is not running", "Milena node 1 is ready");
     assertThat(wasRunningForOtherExtensions).isTrue();
     assertThat(node.isRunning()).isFalse();
@@ -71,11 +79,22 @@ class ClusterExtensionIT {
     }
   }
 
+  abstract static class Base {
+    @RegisterExtension static MilenaCluster cluster = MilenaClusterIT.cluster(1);
+  }
+
+  static class Sibling extends Base {
+    @TestFactory
+    DynamicTest sharesTheCluster() {
+      assertThat(cluster.node(1)).isSameAs(node);
+      return DynamicTest.dynamicTest("generated", () -> fail("dynamically"));
+    }
+  }
+
   /** Maven does not select static nested classes, so only the test above runs this one. */
   @ExtendWith(Framework.class)
   @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-  static class Application {
-    @RegisterExtension static MilenaCluster cluster = MilenaClusterIT.cluster(1);
+  static class Application extends Base {
 
     @Test
     @Order(1)
@@ -89,13 +108,21 @@ class ClusterExtensionIT {
     @Order(2)
     void findsTheNodeRunningAgain() {
       assertThat(node.isRunning()).isTrue();
+
+      // This is the effect of a timeout during each operation.
+      for (Runnable operation : List.<Runnable>of(node::stop, node::start)) {
+        Thread.currentThread().interrupt();
+        assertThatThrownBy(operation::run).isInstanceOf(RuntimeException.class);
+        assertThat(Thread.interrupted()).isTrue();
+      }
     }
 
     @Nested
     class Inner {
       @Test
-      void sharesTheCluster() {
+      void sharesTheCluster() throws IOException {
         assertThat(cluster.node(1)).isSameAs(node);
+        assertThat(node.process().isReady()).isTrue();
       }
     }
   }

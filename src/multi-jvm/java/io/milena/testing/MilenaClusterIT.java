@@ -59,7 +59,13 @@ class MilenaClusterIT {
   @Test
   @Tag("extended")
   void securedClusterSurvivesAPauseAShutdownAndTheCrashOfAllNodes() throws Exception {
-    try (MilenaCluster cluster = cluster(3).withSecurity().withTopic(ORDERS.topic(), 1).start()) {
+    try (MilenaCluster cluster =
+        cluster(3)
+            .withSecurity()
+            .withSetting("super.users", "User:alice")
+            .withSetting("sasl.enabled.mechanisms", "SCRAM-SHA-256")
+            .withTopic(ORDERS.topic(), 1)
+            .start()) {
       String subjects = cluster.schemaRegistryUrl().split(",")[2] + "/subjects";
       Path ca = cluster.caCertificate();
       assertThat(HttpApi.secured(ca, "admin", cluster.adminPassword()).get(subjects).body())
@@ -88,6 +94,18 @@ class MilenaClusterIT {
   }
 
   @Test
+  @Tag("extended")
+  void fiveNodesSurviveTheLossOfTwo() throws Exception {
+    try (MilenaCluster cluster = cluster(5).start();
+        Admin admin = Admin.create(cluster.clientProperties())) {
+      cluster.node(1).kill();
+      cluster.node(2).kill();
+
+      assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters()).hasSize(5);
+    }
+  }
+
+  @Test
   void failedStartShowsTheLogOfTheNode() {
     try (MilenaCluster cluster = cluster(1).withSetting("num.partitions", "many")) {
       assertThatThrownBy(cluster::start)
@@ -104,6 +122,8 @@ class MilenaClusterIT {
     assertThatThrownBy(() -> cluster.withTopic("a/b", 1)).hasMessageContaining("does not match");
     assertThatThrownBy(() -> cluster.node(2)).hasMessageContaining("the IDs are 1 to 1");
     assertThatThrownBy(cluster::adminPassword).hasMessageContaining("withSecurity()");
+    assertThatThrownBy(cluster.withSetting("authorizer.class.name", "Any")::start)
+        .hasMessageContaining("would deny all requests");
     cluster.close();
     assertThatThrownBy(cluster::bootstrapServers).hasMessageContaining("has been closed");
   }

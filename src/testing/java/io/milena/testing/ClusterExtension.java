@@ -5,13 +5,22 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.platform.commons.support.HierarchyTraversalMode;
+import org.junit.platform.commons.support.ModifierSupport;
+import org.junit.platform.commons.support.ReflectionSupport;
 import org.opentest4j.TestAbortedException;
 
 /** The {@link MilenaCluster} that is created if JUnit is on the class path. */
 final class ClusterExtension extends MilenaCluster
-    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
+    implements BeforeAllCallback,
+        BeforeEachCallback,
+        AfterEachCallback,
+        AfterAllCallback,
+        InvocationInterceptor {
 
   private static final int LOG_TAIL_LINES = 100;
 
@@ -33,7 +42,36 @@ final class ClusterExtension extends MilenaCluster
   public synchronized void beforeAll(ExtensionContext context) {
     start();
     classes++;
-    atEndOf(context, () -> classes--);
+    atEndOf(
+        isInheritedBy(context.getRequiredTestClass()) ? context.getRoot() : context,
+        () -> classes--);
+  }
+
+  /** Another subclass may reuse clients that are connected to this cluster. */
+  private boolean isInheritedBy(Class<?> testClass) {
+    return ReflectionSupport.findFields(
+            testClass,
+            field ->
+                ModifierSupport.isStatic(field)
+                    && field.getType() == MilenaCluster.class
+                    && field.getDeclaringClass() != testClass,
+            HierarchyTraversalMode.TOP_DOWN)
+        .stream()
+        .anyMatch(field ->
+            ReflectionSupport.tryToReadFieldValue(field, null).toOptional().orElse(null) == this);
+  }
+
+  /** The failure of a dynamic test does not reach {@link #afterEach}. */
+  @Override
+  public void interceptDynamicTest(
+      Invocation<Void> test, DynamicTestInvocationContext ignored, ExtensionContext context)
+      throws Throwable {
+    try {
+      test.proceed();
+    } catch (Throwable failure) {
+      printLogs(context, failure);
+      throw failure;
+    }
   }
 
   @Override
@@ -61,7 +99,7 @@ final class ClusterExtension extends MilenaCluster
    * still running while Spring closes the application's clients.
    */
   private void atEndOf(ExtensionContext context, Runnable release) {
-    context.getStore(Namespace.create(this)).put(context.getUniqueId(), new Use(release));
+    context.getStore(Namespace.create(this)).put(new Object(), new Use(release));
   }
 
   private synchronized void closeIfUnusedAfter(Runnable release) {
@@ -72,10 +110,11 @@ final class ClusterExtension extends MilenaCluster
   }
 
   private void printLogsIfFailed(ExtensionContext context) {
-    if (context
-        .getExecutionException()
-        .filter(cause -> !(cause instanceof TestAbortedException))
-        .isEmpty()) {
+    context.getExecutionException().ifPresent(failure -> printLogs(context, failure));
+  }
+
+  private void printLogs(ExtensionContext context, Throwable failure) {
+    if (failure instanceof TestAbortedException) {
       return;
     }
     for (MilenaNode node : ifRunning().map(RunningCluster::nodes).orElse(List.of())) {

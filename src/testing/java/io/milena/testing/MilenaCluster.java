@@ -30,10 +30,11 @@ import java.util.Optional;
  *
  * <h2>Life cycle</h2>
  *
- * With JUnit 5 or later, a cluster in a static field runs for all tests of its class, and a cluster
- * in an instance field runs for one test. Before each test, the nodes that an earlier test has
- * killed, stopped or paused return to service. Records and topics remain. When a test fails, the
- * end of each node's log is printed to {@code System.err}.
+ * With JUnit 5.8 or later, a cluster in a static field runs for all tests of its class, and a
+ * cluster in an instance field runs for one test. A static field of a base class is shared by all
+ * its subclasses until the end of the run, which suits the context cache of Spring. Before each
+ * test, the nodes that an earlier test has killed, stopped or paused return to service. Records and
+ * topics remain. When a test fails, the end of each node's log is printed to {@code System.err}.
  *
  * <p>JUnit is optional:
  *
@@ -43,9 +44,9 @@ import java.util.Optional;
  * }
  * }</pre>
  *
- * A method that needs the nodes starts the cluster if necessary. The nodes and their directories
- * never outlive the test JVM, even if it is killed, so a cluster that all test classes share need
- * not be closed. This class is thread-safe.
+ * A method that needs the nodes starts the cluster if necessary. The nodes never outlive the test
+ * JVM, even if it is killed, so a cluster need not be closed. Their directories remain only if the
+ * whole process group receives SIGKILL. This class is thread-safe.
  *
  * <h2>Requirements</h2>
  *
@@ -70,7 +71,7 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
 
   /** The settings that the cluster chooses for each node. */
   private static final String MANAGED_SETTING =
-      "(node|broker)\\.id|(advertised\\.)?listeners|log\\.dirs?|milena\\.(http|secure|cluster\\.(join|host|port))";
+      "(node|broker)\\.id|(advertised\\.)?listeners|log\\.dirs?|milena\\.(http|secure|metadata\\.voters|cluster\\.(join|host|port))";
 
   private final int size;
   private final Map<String, String> settings = new LinkedHashMap<>();
@@ -108,8 +109,7 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
       throw new IllegalArgumentException("a cluster needs at least one node, not " + count);
     }
     try {
-      // Only the subclass refers to JUnit, so this class can be compiled against and loaded without
-      // it.
+      // Only the subclass refers to JUnit, so this class can be used without it.
       Class.forName(
           "org.junit.jupiter.api.extension.Extension", false, MilenaCluster.class.getClassLoader());
     } catch (ClassNotFoundException withoutJUnit) {
@@ -123,7 +123,8 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
    *
    * @param name a name from Kafka's broker configuration, or one of Milena's
    * @return this cluster
-   * @throws IllegalArgumentException if the setting is a node's ID, address or directory
+   * @throws IllegalArgumentException if the setting is a node's ID, address or directory, or the
+   *     number of voters
    * @throws IllegalStateException if the cluster is running
    */
   public synchronized MilenaCluster withSetting(String name, String value) {
@@ -155,7 +156,8 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
   /**
    * Requires TLS, SCRAM authentication and ACLs on the Kafka and HTTP ports, as {@code milena start
    * --secure} does. {@link #clientProperties} then authenticates as the super user {@code admin},
-   * who can create other users and ACLs with Kafka's {@code Admin}.
+   * who can create other users and ACLs with Kafka's {@code Admin}. That user and SCRAM-SHA-512 are
+   * added to {@code super.users} and {@code sasl.enabled.mechanisms}.
    *
    * @return this cluster
    * @throws IllegalStateException if the cluster is running
@@ -183,11 +185,32 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
    */
   public synchronized MilenaCluster start() {
     if (running == null) {
+      Map<String, String> effective = settingsWithOwnAccess();
       running =
-          Unchecked.get(() -> RunningCluster.start(jvm.get(), size, isSecured, settings, topics));
+          Unchecked.get(() -> RunningCluster.start(jvm.get(), size, isSecured, effective, topics));
       isClosed = false;
     }
     return this;
+  }
+
+  /**
+   * The cluster creates topics and watches its nodes, which the test's settings must not prevent.
+   */
+  private Map<String, String> settingsWithOwnAccess() {
+    Map<String, String> effective = new LinkedHashMap<>(settings);
+    if (isSecured) {
+      effective.computeIfPresent("super.users", (name, users) -> users + ";User:admin");
+      effective.computeIfPresent(
+          "sasl.enabled.mechanisms",
+          (name, list) -> list.contains("SCRAM-SHA-512") ? list : list + ",SCRAM-SHA-512");
+    } else if (!settings.getOrDefault("authorizer.class.name", "").isEmpty()
+        && !settings.getOrDefault("super.users", "").contains("User:ANONYMOUS")
+        && !Boolean.parseBoolean(settings.get("allow.everyone.if.no.acl.found"))) {
+      throw new IllegalStateException(
+          "authorizer.class.name would deny all requests: use withSecurity(), or add User:ANONYMOUS"
+              + " to super.users");
+    }
+    return effective;
   }
 
   /** Returns the value for a client's {@code bootstrap.servers}, which lists all nodes. */
@@ -280,7 +303,7 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
     if (isClosed) {
       throw new IllegalStateException(
           "the cluster has been closed: call start() for a new one. If several test classes share"
-              + " it, start it in a static initializer instead of using @RegisterExtension");
+              + " it, declare its static field in their base class");
     }
     start();
     return running;

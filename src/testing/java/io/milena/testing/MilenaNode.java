@@ -3,6 +3,7 @@ package io.milena.testing;
 import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.LocalTime;
 
 /**
  * A node of a {@link MilenaCluster}. It is a separate process, and keeps its ID, its ports and its
@@ -69,6 +70,7 @@ public final class MilenaNode {
   public void kill() {
     cluster.disrupt(() -> {
       require(isRunning(), "kill", "it is not running");
+      note("kills");
       process.kill();
     });
   }
@@ -87,7 +89,12 @@ public final class MilenaNode {
         process.resume();
         isPaused = false;
       }
-      process.terminate();
+      note("stops");
+      try {
+        process.terminate();
+      } finally {
+        process.kill(); // After an interrupt, the node must not exit during a later test.
+      }
     });
   }
 
@@ -101,6 +108,7 @@ public final class MilenaNode {
   public void pause() {
     cluster.disrupt(() -> {
       require(isActive(), "pause", isRunning() ? "it is already paused" : "it is not running");
+      note("pauses");
       process.pause();
       isPaused = true;
     });
@@ -139,10 +147,12 @@ public final class MilenaNode {
   }
 
   /** Resumes or launches the process if necessary, without waiting. */
-  void activate() throws IOException, InterruptedException {
+  void activate() throws IOException {
     if (!isRunning()) {
+      note("starts");
       process.launch();
     } else if (isPaused) {
+      note("resumes");
       process.resume();
     }
     isPaused = false;
@@ -155,6 +165,10 @@ public final class MilenaNode {
 
   NodeProcess process() {
     return process;
+  }
+
+  private void note(String verb) throws IOException {
+    process.note("=== %s The test %s node %s".formatted(LocalTime.now(), verb, id));
   }
 
   private void require(boolean condition, String operation, String reason) {

@@ -13,6 +13,7 @@ import io.milena.testing.process.Polling;
 import io.milena.testing.process.Watchdog;
 import java.io.IOException;
 import java.io.Reader;
+import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +48,9 @@ final class RunningCluster {
   private boolean hasAllVoters;
   private boolean isClosed;
 
+  /** Whether a node has been out of service since all were last seen in sync. */
+  private boolean isDisrupted;
+
   private RunningCluster(boolean isSecured, int voters) throws IOException {
     this.directory = Watchdog.createDirectory("cluster-");
     this.isSecured = isSecured;
@@ -62,8 +66,7 @@ final class RunningCluster {
       Map<String, String> settings,
       Map<String, Integer> topics)
       throws IOException, InterruptedException {
-    int voters = Integer.parseInt(settings.getOrDefault("milena.metadata.voters", "3"));
-    RunningCluster cluster = new RunningCluster(isSecured, Math.min(size, voters));
+    RunningCluster cluster = new RunningCluster(isSecured, size);
     try {
       for (int id = 1; id <= size; id++) {
         cluster.addNode(jvm, id, settings);
@@ -86,6 +89,8 @@ final class RunningCluster {
     String httpAddress = HOST + ":" + reservePort();
     settings.forEach((name, value) -> process.setting(name + "=" + value));
     process.setting("node.id=" + id);
+    // With fewer voters, the loss of a minority of the nodes could stop the cluster.
+    process.setting("milena.metadata.voters=" + voters);
     process.setting("milena.http=" + httpAddress);
     process.setting("milena.secure=" + isSecured);
     nodes.add(
@@ -153,12 +158,20 @@ final class RunningCluster {
     String clusterId =
         captures("\"cluster_id\":\"(.*?)\"", await(first, "/cluster", "responds", body -> true))
             .get(0);
-    Response response =
-        http.post(
-            first.httpUrl() + "/v3/clusters/" + clusterId + "/topics",
-            "{\"topic_name\":\"%s\",\"partitions_count\":%s}".formatted(name, partitions));
-    if (!response.isSuccess()) {
-      throw new IllegalStateException("cannot create topic " + name + ": " + response.body());
+    String url = first.httpUrl() + "/v3/clusters/" + clusterId + "/topics";
+    String request = "{\"topic_name\":\"%s\",\"partitions_count\":%s}".formatted(name, partitions);
+    AtomicReference<Response> last = new AtomicReference<>();
+    Polling.until(
+        () -> {
+          last.set(http.post(url, request));
+          return last.get().status() < HttpURLConnection.HTTP_UNAVAILABLE;
+        },
+        TIMEOUT);
+    // A request that has timed out may still have created the topic.
+    if (!last.get().isSuccess() && !last.get().body().contains("already exists")) {
+      throw new IllegalStateException(
+          "cannot create topic %s: %s%nThe output of %s:%n%s"
+              .formatted(name, last.get().body(), first, first.log()));
     }
     await(
         first,
@@ -198,13 +211,13 @@ final class RunningCluster {
   synchronized void disrupt(Unchecked.Action action) {
     requireOpen();
     Unchecked.run(() -> {
-      // Node 1 starts as the only voter of the metadata quorum, and its loss would stop the
-      // cluster.
+      // Node 1 starts as the only voter of the metadata quorum, so the cluster depends on it.
       // Waiting here instead of at the start saves time in the tests that disrupt no node.
       if (!hasAllVoters) {
         await(anyActiveNode(), "/cluster", "reports " + voters + " voters", this::areVotersInSync);
         hasAllVoters = true;
       }
+      isDisrupted = true;
       action.run();
     });
   }
@@ -229,12 +242,12 @@ final class RunningCluster {
         await(node, "/health/ready", "is ready", body -> true);
       }
       if (active.size() == nodes.size()) {
-        // A node that has just been resumed reports that it is ready until it learns of its
-        // fencing.
+        // A resumed node reports that it is ready until it learns of its fencing.
         for (MilenaNode node : active) {
           await(
               node, "/cluster", "reports that all replicas are in sync", RunningCluster::isHealthy);
         }
+        isDisrupted = false;
       }
     });
   }
@@ -247,7 +260,7 @@ final class RunningCluster {
 
   /** Starts or resumes the nodes that are out of service, and waits for them. */
   synchronized void recoverAll() {
-    if (activeNodes().size() < nodes.size()) {
+    if (isDisrupted || activeNodes().size() < nodes.size()) {
       recover(() -> {
         for (MilenaNode node : nodes) {
           node.activate();

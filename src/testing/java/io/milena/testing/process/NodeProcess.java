@@ -196,22 +196,23 @@ public final class NodeProcess implements AutoCloseable {
   }
 
   /** Suspends the process with SIGSTOP. Its connections stay open. */
-  public void pause() throws IOException, InterruptedException {
+  public void pause() throws IOException {
     signal(process, "STOP");
   }
 
   /** Resumes the process with SIGCONT. */
-  public void resume() throws IOException, InterruptedException {
+  public void resume() throws IOException {
     signal(process, "CONT");
   }
 
   /** Sends a process a signal, such as STOP. */
-  public static void signal(Process process, String name) throws IOException, InterruptedException {
+  public static void signal(Process process, String name) throws IOException {
     // The shell's built-in command is used, because minimal images have no kill program.
     String command = "kill -" + name + " " + process.pid();
     Process shell = new ProcessBuilder("/bin/sh", "-c", command).redirectErrorStream(true).start();
     String message = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (shell.waitFor() != 0) {
+    // An interrupt must not hide from the caller that the signal was sent.
+    if (shell.onExit().join().exitValue() != 0) {
       throw new IOException(command + " failed: " + message.strip());
     }
   }
