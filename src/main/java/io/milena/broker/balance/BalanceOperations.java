@@ -100,18 +100,18 @@ public final class BalanceOperations {
     MetadataCommand.ChangeNodeMode command = new MetadataCommand.ChangeNodeMode(nodeId, mode);
     CompletionStage<?> checked =
         mode == NodeMode.DECOMMISSIONING && !before.balance().isDecommissioning(nodeId)
-            ? requireRoom(decide(before, command), nodeId)
+            ? requireCapacity(decide(before, command), nodeId)
             : CompletableFuture.completedStage(null);
     return checked.thenCompose(
         _ -> submit(caller, command, "set the mode of node " + nodeId + " to " + mode));
   }
 
-  private CompletionStage<?> requireRoom(MetadataImage image, int nodeId) {
+  private CompletionStage<?> requireCapacity(MetadataImage image, int nodeId) {
     return forecast(
             image,
             BalancePlanner.Goals.withoutRebalance(image, node.policy(image), node.outages(image)))
         .thenAccept(forecast -> {
-          String lack = forecast.lackOfRoom().get(nodeId);
+          String lack = forecast.lackOfCapacity().get(nodeId);
           if (lack != null) {
             throw Errors.INVALID_REQUEST.exception(lack);
           }

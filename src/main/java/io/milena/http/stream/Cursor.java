@@ -228,7 +228,7 @@ public final class Cursor {
     if (reader == null) {
       return null;
     }
-    requireRoomFor(reader.sizeBytes());
+    requireCapacityFor(reader.sizeBytes());
     next = reader.offset() + 1;
     return reader.read();
   }
@@ -290,13 +290,13 @@ public final class Cursor {
     long heldBytes = Math.max(READ_BYTES, batch.sizeInBytes()) + BatchReader.bufferBytes(batch);
     long windowBytes = Math.min(BatchReader.windowBytes(batch), COUNTED_WINDOW_BYTES_MAX);
     // The sum would make the smallest zstd batch count as large data.
-    requireRoomFor(Math.max(heldBytes, windowBytes));
+    requireCapacityFor(Math.max(heldBytes, windowBytes));
     memory.resize(heldBytes + windowBytes);
     records = BatchReader.openReserved(batch);
   }
 
-  private void requireRoomFor(long sizeBytes) {
-    if (!memory.hasRoomFor(sizeBytes)) {
+  private void requireCapacityFor(long sizeBytes) {
+    if (!memory.hasCapacityFor(sizeBytes)) {
       close();
       throw HttpFailure.noResponseMemory();
     }

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * One holder's share of the memory for records on their way to HTTP clients. This class is
  * thread-safe.
  *
- * <p>The size of a record's text is known only afterwards, so a reader checks {@link #hasRoomFor}
- * before each record, and then adds what it has produced.
+ * <p>The size of a record's text is known only afterwards, so a reader checks {@link
+ * #hasCapacityFor} before each record, and then adds what it has produced.
  */
 public final class ResponseMemory {
 
@@ -43,7 +43,7 @@ public final class ResponseMemory {
    * of the budget, so that the clients that do not read it cannot stop all others. The holder's own
    * share does not count, because no retry would free it, so the holder must limit that share.
    */
-  public synchronized boolean hasRoomFor(long sizeBytes) {
+  public synchronized boolean hasCapacityFor(long sizeBytes) {
     return budget.used.get() - bytes < (sizeBytes > SMALL_BYTES ? BYTES_MAX / 2 : BYTES_MAX);
   }
 

@@ -44,7 +44,7 @@ public final class RecordsBody {
    * @throws HttpFailure 503 if memory is short
    */
   public void reserve(long sizeBytes) {
-    if (sizeBytes > 0 && !memory.hasRoomFor(sizeBytes)) {
+    if (sizeBytes > 0 && !memory.hasCapacityFor(sizeBytes)) {
       throw HttpFailure.noResponseMemory();
     }
     hold(sizeBytes);

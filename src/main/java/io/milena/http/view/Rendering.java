@@ -28,7 +28,7 @@ public final class Rendering {
   public static WorkingMemory.Reservation admit(
       ResponseMemory share, int sizeBytes, boolean usesSchemas) {
     WorkingMemory.Reservation reservation = reserve(sizeBytes, usesSchemas);
-    if (!share.hasRoomFor(sizeBytes)) {
+    if (!share.hasCapacityFor(sizeBytes)) {
       reservation.close();
       throw HttpFailure.noResponseMemory();
     }

@@ -142,12 +142,12 @@ public final class BalancePlanner {
    * The result of planning to the end.
    *
    * @param runningBySet the progress of each set that Milena is moving
-   * @param lackOfRoom an explanation for each leaving node whose replicas do not fit elsewhere
+   * @param lackOfCapacity an explanation for each leaving node whose replicas do not fit elsewhere
    */
   public record Forecast(
       BalanceStatus status,
       Map<Integer, RunningMove> runningBySet,
-      Map<Integer, String> lackOfRoom) {}
+      Map<Integer, String> lackOfCapacity) {}
 
   /**
    * Estimates all remaining moves.
@@ -157,11 +157,12 @@ public final class BalancePlanner {
   public static Forecast forecast(
       ClusterUsage usage, BalancePolicy policy, Goals goals, Set<Integer> voters) {
     BalancePlanner planner = new BalancePlanner(usage, policy, goals, true);
-    Map<Integer, String> lackOfRoom =
+    Map<Integer, String> lackOfCapacity =
         goals.leaving().stream()
-            .filter(planner.evacuation::lacksRoomFor)
-            .collect(Collectors.toMap(node -> node, node -> Evacuation.noRoom(node, policy)));
-    return new Forecast(planner.status(voters), planner.runningBySet(), lackOfRoom);
+            .filter(planner.evacuation::lacksCapacityFor)
+            .collect(
+                Collectors.toMap(node -> node, node -> Evacuation.lackOfCapacity(node, policy)));
+    return new Forecast(planner.status(voters), planner.runningBySet(), lackOfCapacity);
   }
 
   /** Returns the reassignments in progress that no client requested. */

@@ -170,7 +170,7 @@ final class ClusterModel {
       NodeModel node = node(id);
       node.heldReplicas += partitions;
       node.heldBytes += bytes;
-      node.heapRoom -= partitions;
+      node.partitionHeadroom -= partitions;
       if (set.removingReplicas().contains(id)) {
         node.freedBytes += bytes;
       } else {
@@ -334,7 +334,7 @@ final class ClusterModel {
         NodeModel node = node(id);
         node.replicas.amount++;
         node.bytes.amount += sizeBytes;
-        node.heapRoom--;
+        node.partitionHeadroom--;
         addTransfer(group.leader, id, sizeBytes);
       }
     }

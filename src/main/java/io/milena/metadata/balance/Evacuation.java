@@ -17,7 +17,7 @@ final class Evacuation {
   private final ClusterModel model;
   private final Batches batches;
   private final Set<String> blockers = new LinkedHashSet<>();
-  private final Set<Integer> withoutRoom = new HashSet<>();
+  private final Set<Integer> withoutCapacity = new HashSet<>();
   private final Set<Integer> blockedNodes = new HashSet<>();
   private boolean isPostponed;
 
@@ -55,8 +55,8 @@ final class Evacuation {
   }
 
   /** Returns whether the other nodes are live, but too full for the replicas of a node. */
-  boolean lacksRoomFor(int nodeId) {
-    return withoutRoom.contains(nodeId);
+  boolean lacksCapacityFor(int nodeId) {
+    return withoutCapacity.contains(nodeId);
   }
 
   private boolean planBatch(PartitionGroup group, NodeModel from) {
@@ -124,7 +124,7 @@ final class Evacuation {
 
   private int largestFitting(PartitionGroup group, NodeModel to) {
     long room = to.room(model.policy.diskMaxPercent());
-    return to.heapRoom > 0 ? group.largest(size -> size <= room) : -1;
+    return to.partitionHeadroom > 0 ? group.largest(size -> size <= room) : -1;
   }
 
   private void explain(NodeModel from, List<NodeModel> candidates) {
@@ -138,8 +138,8 @@ final class Evacuation {
           "There are too few other nodes for the replicas of node %d: add a node, or lower the replication factor"
               .formatted(from.id));
     } else if (unavailable.isEmpty()) {
-      withoutRoom.add(from.id);
-      blockers.add(noRoom(from.id, model.policy));
+      withoutCapacity.add(from.id);
+      blockers.add(lackOfCapacity(from.id, model.policy));
     } else {
       blockers.add(
           "Replicas of node %d are waiting for node %d, which %s"
@@ -148,7 +148,7 @@ final class Evacuation {
     }
   }
 
-  static String noRoom(int nodeId, BalancePolicy policy) {
+  static String lackOfCapacity(int nodeId, BalancePolicy policy) {
     return "The other nodes lack the disk space or heap for the replicas of node %d: add a node, delete data, or raise %s (%d)"
         .formatted(nodeId, BalancePolicy.DISK_MAX, policy.diskMaxPercent());
   }

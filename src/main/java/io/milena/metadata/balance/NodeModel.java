@@ -53,18 +53,18 @@ final class NodeModel {
   long heldBytes;
 
   /** The number of further replicas that fit into the heap. */
-  long heapRoom;
+  long partitionHeadroom;
 
   /** The number of batches that the node is receiving. */
   int batches;
 
-  NodeModel(int id, String rack, Role role, List<Volume> volumes, long heapRoom) {
+  NodeModel(int id, String rack, Role role, List<Volume> volumes, long partitionHeadroom) {
     this.id = id;
     this.rack = rack;
     this.role = role;
     this.disk = Volume.sum(volumes);
     this.fullest = volumes.stream().mapToDouble(Volume::usedFraction).max().orElse(1);
-    this.heapRoom = heapRoom;
+    this.partitionHeadroom = partitionHeadroom;
   }
 
   /**

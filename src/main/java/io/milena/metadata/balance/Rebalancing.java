@@ -325,7 +325,7 @@ final class Rebalancing {
     return index >= 0
         && index < group.size()
         && !group.replicas.contains(to.id)
-        && to.heapRoom > 0
+        && to.partitionHeadroom > 0
         && group.sizeBytes(index) <= room(to);
   }
 

@@ -122,7 +122,7 @@ public final class ReplicationFactorChange {
     List<NodeImage> nodes =
         model.image.nodes().values().stream()
             .filter(node ->
-                set.replicas().contains(node.id()) || hasRoom(model.node(node.id()), sizeBytes))
+                set.replicas().contains(node.id()) || hasCapacity(model.node(node.id()), sizeBytes))
             .toList();
     List<Integer> target =
         new Placement(nodes).withMoreLive(set.replicas(), set.leader(), partition, factor);
@@ -139,9 +139,9 @@ public final class ReplicationFactorChange {
     return target;
   }
 
-  private boolean hasRoom(NodeModel node, long sizeBytes) {
+  private boolean hasCapacity(NodeModel node, long sizeBytes) {
     return node.role == Role.AVAILABLE
-        && node.heapRoom > 0
+        && node.partitionHeadroom > 0
         && ClusterModel.significant(sizeBytes) <= node.room(model.policy.diskMaxPercent());
   }
 

@@ -54,15 +54,15 @@ record LogLoss(String description, long firstLostOffset, LogSummary summary) {
         missing.orElse(Long.MAX_VALUE)
             < Math.max(log.logStartOffset(), log.compaction().compactedOffset());
     LogSummary summary = LogSummary.of(log, committed, isHidden ? Condition.INCOMPLETE : condition);
-    long firstDamaged =
+    long firstCorrupt =
         Math.min(
             missing.orElse(Long.MAX_VALUE),
             ranges.isEmpty() ? Long.MAX_VALUE : ranges.getFirst().firstOffset());
     if (summary.condition() == Condition.CORRUPT
-        && firstDamaged >= Math.max(committed.offset(), log.compaction().compactedOffset())
-        && firstDamaged <= log.logEndOffset()
+        && firstCorrupt >= Math.max(committed.offset(), log.compaction().compactedOffset())
+        && firstCorrupt <= log.logEndOffset()
         && !isAlone) {
-      summary = summary.validUpTo(firstDamaged);
+      summary = summary.validUpTo(firstCorrupt);
     }
     if (missing.isPresent()) {
       return new LogLoss(

@@ -91,19 +91,19 @@ final class BatchDecoder {
     bytes.ensureValid();
     List<LogRecord> kept = new ArrayList<>();
     long keptBytes = 0;
-    long keptThrough = batch.lastOffset();
+    long lastCachedOffset = batch.lastOffset();
     try (var _ = BLOCKS.reserve(BatchReader.bufferBytes(bytes));
         BatchReader records = BatchReader.openReserved(bytes)) {
       while (records.advanceTo(firstOffset)
-          && records.offset() <= Math.max(lastOffset, keptThrough)) {
+          && records.offset() <= Math.max(lastOffset, lastCachedOffset)) {
         try (var _ = MEMORY.reserve(records.workingBytes())) {
           LogRecord record = records.read();
           long sizeBytes = LogRecord.heapBytes(record);
-          if (record.offset() <= keptThrough && keptBytes + sizeBytes <= CACHED_BYTES_MAX) {
+          if (record.offset() <= lastCachedOffset && keptBytes + sizeBytes <= CACHED_BYTES_MAX) {
             kept.add(record);
             keptBytes += sizeBytes;
           } else {
-            keptThrough = Math.min(keptThrough, record.offset() - 1);
+            lastCachedOffset = Math.min(lastCachedOffset, record.offset() - 1);
           }
           if (record.offset() <= lastOffset) {
             action.accept(record);
@@ -112,7 +112,7 @@ final class BatchDecoder {
       }
     }
     // The records refer to their batch.
-    return new Cached(batch, firstOffset, keptThrough, kept, keptBytes + batch.sizeBytes());
+    return new Cached(batch, firstOffset, lastCachedOffset, kept, keptBytes + batch.sizeBytes());
   }
 
   void clear() {

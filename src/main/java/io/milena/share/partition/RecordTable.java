@@ -98,7 +98,7 @@ final class RecordTable {
       compact();
     }
     deferred.remove(offset, offset + 1);
-    int index = makeRoomBefore(-Arrays.binarySearch(offsets, first, end, offset) - 1);
+    int index = openSlotBefore(-Arrays.binarySearch(offsets, first, end, offset) - 1);
     locks[index] = null;
     initialize(index, offset, RecordState.BLOCKED, sizeBytes, key, expiresAtMs);
     return index;
@@ -108,7 +108,7 @@ final class RecordTable {
    * Shifts entries towards the nearest unused one, and returns the index that has become free. The
    * completed predecessors of a deferred record usually leave unused entries nearby.
    */
-  private int makeRoomBefore(int index) {
+  private int openSlotBefore(int index) {
     for (int left = index - 1, right = index; ; left--, right++) {
       if (left >= 0 && state(left) == RecordState.REMOVED) {
         for (int target = left; target < index - 1; target++) {

@@ -73,7 +73,7 @@ class ClientMetricsTest {
   }
 
   @Test
-  void aSampleWithLongLabelsTakesTheRoomOfSeveral() {
+  void aSampleWithLongLabelsTakesTheCapacityOfSeveral() {
     ClientSample large = new ClientSample("m", false, Map.of("topic", "t".repeat(600)), 1);
     for (int client = 0; client < 10; client++) {
       store.put(

@@ -368,7 +368,7 @@ class BalancePlannerTest {
     SimulatedBalancing cluster = withOrders(4, 1);
     cluster.fill(1, 60 * GIB);
     cluster.mode(0, NodeMode.DECOMMISSIONING);
-    assertThat(cluster.forecast().lackOfRoom().get(0)).contains("lack the disk space");
+    assertThat(cluster.forecast().lackOfCapacity().get(0)).contains("lack the disk space");
   }
 
   @Test

@@ -126,13 +126,13 @@ final class StickyAssignor {
     // In this order, a member that must give up tasks keeps some of each subtopology.
     for (Task task : tasks.stream().sorted(Comparator.comparingInt(Task::partition)).toList()) {
       previousHolders(task)
-          .filter(slot -> slot.member().previous().contains(task) && hasRoom(slot))
+          .filter(slot -> slot.member().previous().contains(task) && hasCapacity(slot))
           .findFirst()
           .ifPresent(slot -> addActive(slot, task));
     }
     for (Task task : unassigned().filter(isStateful).toList()) {
       current()
-          .filter(slot -> slot.stateOf(task) >= 0 && hasRoom(slot))
+          .filter(slot -> slot.stateOf(task) >= 0 && hasCapacity(slot))
           .min(
               Comparator.<Slot>comparingLong(slot -> -slot.stateOf(task))
                   .thenComparing(slot -> !slot.had(task))
@@ -141,14 +141,14 @@ final class StickyAssignor {
     }
     // Only stale members can leave the others without room.
     Comparator<Slot> order =
-        Comparator.<Slot, Boolean>comparing(slot -> !hasRoom(slot)).thenComparing(LEAST_LOADED);
+        Comparator.<Slot, Boolean>comparing(slot -> !hasCapacity(slot)).thenComparing(LEAST_LOADED);
     for (Task task : unassigned().toList()) {
       current().min(order).ifPresent(slot -> addActive(slot, task));
     }
   }
 
   /** The tasks that remain after an even division are shared among the processes by size. */
-  private boolean hasRoom(Slot slot) {
+  private boolean hasCapacity(Slot slot) {
     int minimum = tasks.size() / slots.size();
     long remainder = tasks.size() % slots.size();
     return slot.load() < minimum
