@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(300)
 @Isolated
+@Tag("extended")
 class SlowDiskIT {
 
   private static final String WHOLE_LIST = "whole-list";

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(600)
 @Isolated
+@Tag("extended")
 class ExactlyOnceIT {
 
   @RegisterExtension static final FaultExtension CLUSTER = FaultExtension.secured(3, Disks.REAL);

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  */
 @Timeout(600)
 @Isolated
+@Tag("extended")
 class PowerLossIT {
 
   private static final int PARTITIONS = 3;
