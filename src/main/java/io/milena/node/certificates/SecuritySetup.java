@@ -8,6 +8,7 @@ import io.milena.node.settings.StartupException;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.ClusterSecret;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -189,9 +190,10 @@ public final class SecuritySetup {
   }
 
   private static StartupException unusable(IOException failure) {
+    String problem =
+        failure.getMessage() + (failure instanceof NoSuchFileException ? " is missing" : "");
     return new StartupException(
-        "the node's certificates cannot be used: " + failure.getMessage() + SecuredDefaults.REMEDY,
-        failure);
+        "the node's certificates cannot be used: " + problem + SecuredDefaults.REMEDY, failure);
   }
 
   /**
