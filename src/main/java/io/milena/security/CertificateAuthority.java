@@ -56,7 +56,11 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
   public boolean hasIssued(Identity identity) {
     try {
       for (X509Certificate each : identity.chain()) {
-        each.verify(certificate.getPublicKey());
+        if (each.getIssuerX500Principal().equals(certificate.getSubjectX500Principal())) {
+          each.verify(certificate.getPublicKey());
+        } else if (!each.getPublicKey().equals(certificate.getPublicKey())) {
+          return false; // Only the certificate of an intermediate CA has another issuer.
+        }
       }
       Signature signature = Signature.getInstance("SHA256withECDSA");
       signature.initSign(identity.key());

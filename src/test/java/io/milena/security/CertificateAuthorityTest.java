@@ -145,4 +145,18 @@ final class CertificateAuthorityTest {
             CertificateFactory.getInstance("X.509").generateCertPath(issued.chain().subList(0, 1)),
             parameters);
   }
+
+  @Test
+  void recognizesItsCertificatesEvenIfItIsNotSelfSigned() {
+    Instant now = Instant.now();
+    Duration day = Duration.ofDays(1);
+    CertificateAuthority root = CertificateAuthority.create("root", now, day);
+    var signed = root.issue("intermediate", Set.of("localhost"), now, day);
+    var intermediate = new CertificateAuthority(signed.chain().getFirst(), signed.key());
+    var node = intermediate.issue("node", Set.of("localhost"), now, day);
+
+    assertThat(intermediate.isIntact()).isTrue();
+    assertThat(intermediate.hasIssued(node)).isTrue();
+    assertThat(root.hasIssued(node)).isFalse();
+  }
 }
