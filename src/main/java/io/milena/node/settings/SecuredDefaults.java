@@ -36,7 +36,8 @@ public final class SecuredDefaults {
   /** The end of an error message about one of these files. */
   public static final String REMEDY =
       ". If a file is missing or corrupt, copy ca.key, ca.pem and trusted.pem from another node or"
-          + " a backup, and delete node.pem and listener.pem, which the node then issues again";
+          + " a backup, and move node.pem and listener.pem away, so that the node issues new ones."
+          + " If you have installed your own certificate, repeat 'bin/milena certs use'";
 
   /**
    * The JDK's cipher suites that security scanners do not flag: first for TLS 1.3, then for TLS
