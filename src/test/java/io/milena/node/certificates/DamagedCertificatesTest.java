@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Damages the credentials of a stopped node that is alone in its cluster. */
+/** Corrupts or deletes the credentials of a stopped node that is alone in its cluster. */
 class DamagedCertificatesTest {
   @TempDir Path data;
   private NodeCertificates certificates;
