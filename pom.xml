@@ -79,6 +79,7 @@
     <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, the others in the profile of their name. -->
     <excludedTags>extended,whole-list,connect,sql,kubernetes,tier,link</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
+    <clientsDirectory/>
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
 
@@ -886,6 +887,7 @@
           <systemPropertyVariables>
             <milena.build>${maven.build.timestamp}</milena.build>
             <milena.test.log>${testReports}/test-logs/integration-tests.log</milena.test.log>
+            <milena.clients>${clientsDirectory}</milena.clients>
           </systemPropertyVariables>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <includes>
@@ -1405,6 +1407,7 @@
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <integrationTests>io/milena/clients/*IT.java</integrationTests>
+        <clientsDirectory>${project.build.directory}/clients</clientsDirectory>
       </properties>
       <build>
         <plugins>
@@ -1419,7 +1422,7 @@
                 <configuration>
                   <executable>${project.basedir}/src/multi-jvm/clients/install</executable>
                   <arguments>
-                    <argument>${project.build.directory}/clients</argument>
+                    <argument>${clientsDirectory}</argument>
                   </arguments>
                 </configuration>
               </execution>

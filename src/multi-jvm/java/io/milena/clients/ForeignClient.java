@@ -1,6 +1,7 @@
 package io.milena.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -20,8 +21,8 @@ public final class ForeignClient {
   /** The directory of the client scripts. Tests run in the project directory. */
   static final Path SCRIPTS = Path.of("src/multi-jvm/clients").toAbsolutePath();
 
-  /** The directory into which {@code mvn verify -Pclients} installs the clients. */
-  static final Path INSTALLED = Path.of("target/clients").toAbsolutePath();
+  /** The directory of the installed clients, which only {@code mvn verify -Pclients} sets. */
+  private static final String INSTALLED = System.getProperty("milena.clients", "");
 
   public static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -41,13 +42,20 @@ public final class ForeignClient {
     assumeTrue(installed, "not installed, so not tried: " + whatToInstall);
   }
 
+  /** Skips the test unless it runs in {@code mvn verify -Pclients}. */
+  static void assumeClientsProfile() {
+    assumeFalse(INSTALLED.isEmpty(), "runs only in mvn verify -Pclients");
+  }
+
   /**
-   * Returns the path that {@code clients/install} created for a name, or skips the test if it is
-   * missing.
+   * Returns the path that {@code clients/install} created for a name. Skips the test if the path is
+   * missing, or outside {@code mvn verify -Pclients}.
    */
   static Path installed(String name) {
-    assumeTrue(Files.exists(INSTALLED.resolve(name)), "mvn verify -Pclients installs " + name);
-    return INSTALLED.resolve(name);
+    assumeClientsProfile();
+    Path path = Path.of(INSTALLED, name);
+    assumeTrue(Files.exists(path), "clients/install did not create " + name);
+    return path;
   }
 
   /** Runs the command, asserts that it exits with status 0 and returns its output. */

@@ -1,9 +1,8 @@
 package io.milena.clients;
 
-import static io.milena.clients.ForeignClient.INSTALLED;
 import static io.milena.clients.ForeignClient.JAVA;
+import static io.milena.clients.ForeignClient.installed;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.NodeProcesses;
 import io.milena.testing.process.NodeProcess;
@@ -36,7 +35,7 @@ class NewestClientsIT {
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(Files.isDirectory(INSTALLED), "mvn verify -Pclients installs them");
+    ForeignClient.assumeClientsProfile();
     node =
         NodeProcesses.start(
             data, "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=4");
@@ -50,10 +49,8 @@ class NewestClientsIT {
   }
 
   static List<String> javaClients() throws IOException {
-    if (!Files.isDirectory(INSTALLED)) {
-      return List.of("none");
-    }
-    try (var jars = Files.list(INSTALLED.resolve("clients"))) {
+
+    try (var jars = Files.list(installed("clients"))) {
       return jars.map(jar -> jar.getFileName().toString()).sorted().toList();
     }
   }
@@ -61,12 +58,12 @@ class NewestClientsIT {
   @ParameterizedTest
   @MethodSource("javaClients")
   void everyReleaseOfTheJavaClient(String jar) throws Exception {
-    runSource("FirstSteps.java", INSTALLED.resolve("clients").resolve(jar));
+    runSource("FirstSteps.java", installed("clients").resolve(jar));
   }
 
   @Test
   void whatNobodyUsesIsSaidToBeUnused() throws Exception {
-    runSource("FeatureProbes.java", INSTALLED.resolve("kafka/*"));
+    runSource("FeatureProbes.java", installed("kafka").resolve("*"));
   }
 
   private static void runSource(String source, Path client) throws Exception {
@@ -75,7 +72,7 @@ class NewestClientsIT {
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
         "-cp",
-        client + ":" + INSTALLED.resolve("slf4j") + "/*",
+        client + ":" + installed("slf4j") + "/*",
         STEPS.resolve(source).toString(),
         node.bootstrap());
   }
@@ -87,7 +84,7 @@ class NewestClientsIT {
     "kafka-javascript, @confluentinc/kafka-javascript, librdkafka.js"
   })
   void clientsForNode(String directory, String name, String script) throws Exception {
-    Path modules = INSTALLED.resolve(directory).resolve("node_modules");
+    Path modules = installed(directory).resolve("node_modules");
     Map<String, String> environment = Map.of("NODE_PATH", modules.toString());
     ForeignClient.assumeInstalled(
         name, "env", "NODE_PATH=" + modules, "node", "-e", "require('" + name + "')");

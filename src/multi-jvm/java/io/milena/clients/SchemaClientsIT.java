@@ -1,5 +1,6 @@
 package io.milena.clients;
 
+import static io.milena.clients.ForeignClient.installed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -44,14 +45,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(240)
 class SchemaClientsIT {
 
-  private static final Path INSTALLED = Path.of("target/clients").toAbsolutePath();
-
   @TempDir static Path data;
   private static NodeProcess node;
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(Files.isDirectory(INSTALLED), "mvn verify -Pclients installs them");
+    ForeignClient.assumeClientsProfile();
     node = NodeProcesses.start(data, "milena.http=127.0.0.1:0");
   }
 
@@ -71,12 +70,12 @@ class SchemaClientsIT {
         "-ea",
         "-XX:TieredStopAtLevel=1",
         "-cp",
-        "%1$s/flink/*:%1$s/slf4j/*".formatted(INSTALLED));
+        installed("flink") + "/*:" + installed("slf4j") + "/*");
   }
 
   @Test
   void confluentsPythonSerializers() throws Exception {
-    String python = INSTALLED.resolve("python/bin/python").toString();
+    String python = installed("python/bin/python").toString();
     ForeignClient.assumeInstalled("python-confluent-kafka", python, "--version");
     check("confluent.py", 6, python);
   }
@@ -84,7 +83,7 @@ class SchemaClientsIT {
   @ParameterizedTest
   @CsvSource({"confluent.js, 3", "kafkajs.js, 2"})
   void clientsForNode(String script, int records) throws Exception {
-    Path modules = INSTALLED.resolve("registry/node_modules");
+    Path modules = installed("registry/node_modules");
     assumeTrue(Files.isDirectory(modules), "not installed, so not tried: npm's registry clients");
     check(script, records, "env", "NODE_PATH=" + modules, "node");
   }
