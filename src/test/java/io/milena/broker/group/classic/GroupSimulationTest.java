@@ -17,10 +17,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -81,6 +83,9 @@ class GroupSimulationTest {
 
     /** The owner of each partition in each generation. A partition must never have two owners. */
     private final Map<String, String> owners = new HashMap<>();
+
+    /** The times for which a wake-up has been scheduled. */
+    private final Set<Long> timersMs = new HashSet<>();
 
     private final List<Client> clients = new ArrayList<>();
     private Group group = TestGroups.kind(config).create("g");
@@ -178,7 +183,7 @@ class GroupSimulationTest {
       while (group.wakeAtMs() <= nowMs) {
         apply(group.onTimer(now()));
       }
-      if (group.wakeAtMs() != Long.MAX_VALUE) {
+      if (group.wakeAtMs() != Long.MAX_VALUE && timersMs.add(group.wakeAtMs())) {
         after(group.wakeAtMs() - nowMs, () -> {});
       }
     }
@@ -246,7 +251,7 @@ class GroupSimulationTest {
     /** Checks that the in-memory state equals the result of replaying the log. */
     void check() {
       group.checkInvariants();
-      if (random.nextInt(50) == 0) {
+      if (random.nextInt(5) == 0) {
         Group replayed = TestGroups.kind(config).create("g");
         log.forEach(replayed::replay);
         for (int partition = 0; partition < PARTITIONS; partition++) {
