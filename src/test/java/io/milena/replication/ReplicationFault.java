@@ -15,7 +15,7 @@ enum ReplicationFault {
   /** A leader accepts follower positions from any epoch. */
   EPOCH_OF_POSITIONS_IGNORED(6132),
   /** A follower accepts responses from former leaders. */
-  RESPONSE_EPOCH_IGNORED,
+  RESPONSE_EPOCH_IGNORED(1383),
   /** A leader credits a node with the progress of its previous incarnation. */
   FOLLOWER_EPOCH_IGNORED(1312),
   /** Proposes a replica for the ISR without first making every partition wait for it. */

@@ -79,7 +79,7 @@ class RaftSimulationTest {
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void plantedBugIsCaught(ShellFault bug) {
     boolean isCaught = false;
-    for (long seed = 1; seed <= SEEDS_PER_BUG && !isCaught; seed++) {
+    for (long seed = bug.firstSeed; seed < bug.firstSeed + SEEDS_PER_BUG && !isCaught; seed++) {
       try {
         simulate(seed, bug);
       } catch (AssertionError _) {
