@@ -45,6 +45,8 @@ class ZonesIT {
           .withRoundTrip(ROUND_TRIP)
           .preparing(node -> {
             node.setting("broker.rack=zone-of-" + node.data().getFileName());
+            // Otherwise the random ID of a topic would choose its share coordinator.
+            node.setting("share.coordinator.state.topic.num.partitions=1");
             node.setting(
                 "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector");
           });
