@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.Await;
 import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,6 +89,6 @@ final class Kdc implements AutoCloseable {
   /** Stops the KDC, which can be started again. */
   @Override
   public void close() {
-    process.destroyForcibly().onExit().join();
+    NodeProcess.kill(process);
   }
 }

@@ -2,6 +2,7 @@ package io.milena.link;
 
 import io.milena.clients.ForeignClient;
 import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -169,7 +170,7 @@ final class KafkaCluster implements AutoCloseable {
   }
 
   void kill(int id) {
-    processes.remove("" + id).destroyForcibly().onExit().join();
+    NodeProcess.kill(processes.remove("" + id));
   }
 
   static Path write(Path file, Map<String, String> settings) throws IOException {
@@ -181,6 +182,6 @@ final class KafkaCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    processes.values().forEach(process -> process.destroyForcibly().onExit().join());
+    processes.values().forEach(NodeProcess::kill);
   }
 }

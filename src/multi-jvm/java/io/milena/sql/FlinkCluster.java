@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.node.Await;
 import io.milena.testing.process.FreePorts;
+import io.milena.testing.process.NodeProcess;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -185,7 +186,7 @@ final class FlinkCluster implements AutoCloseable {
 
   /** Sends SIGKILL to the JobManager or a TaskManager, and waits for it to exit. */
   void kill(String name) {
-    processes.remove(name).destroyForcibly().onExit().join();
+    NodeProcess.kill(processes.remove(name));
   }
 
   @Override

@@ -150,7 +150,7 @@ public final class S3Server implements AutoCloseable {
   }
 
   void kill() {
-    process.destroyForcibly().onExit().join();
+    NodeProcess.kill(process);
   }
 
   @Override

@@ -186,8 +186,32 @@ public final class NodeProcess implements AutoCloseable {
 
   /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
+    kill(process);
+  }
+
+  /** Sends any process SIGKILL and waits for it to exit. */
+  public static void kill(Process process) {
     // This wait ignores interrupts, so that a test that has timed out still releases its ports.
-    process.destroyForcibly().onExit().join();
+    awaitExit(process.destroyForcibly());
+  }
+
+  /**
+   * Returns the exit code, and preserves an interrupt for the caller. {@link Process#onExit} needs
+   * a thread of the common pool, all of which the test's own tasks may occupy.
+   */
+  private static int awaitExit(Process process) {
+    boolean wasInterrupted = false;
+    while (process.isAlive()) {
+      try {
+        process.waitFor();
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      }
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return process.exitValue();
   }
 
   /** Returns whether the process is running. A paused process counts as running. */
@@ -212,7 +236,7 @@ public final class NodeProcess implements AutoCloseable {
     Process shell = new ProcessBuilder("/bin/sh", "-c", command).redirectErrorStream(true).start();
     String message = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     // An interrupt must not hide from the caller that the signal was sent.
-    if (shell.onExit().join().exitValue() != 0) {
+    if (awaitExit(shell) != 0) {
       throw new IOException(command + " failed: " + message.strip());
     }
   }

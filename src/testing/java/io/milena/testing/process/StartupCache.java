@@ -119,7 +119,7 @@ public final class StartupCache {
             "a step failed or timed out. Its output:\n" + Files.readString(output));
       }
     } finally {
-      process.destroyForcibly().onExit().join();
+      NodeProcess.kill(process);
     }
   }
 }
