@@ -46,6 +46,12 @@ class ClusterSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
+  /** In this seed, a follower crashes between a truncation and the next checkpoint. */
+  @Test
+  void truncatedRecordsAreNotReportedAsLost() {
+    new ClusterSimulation(50_268_699_393_404L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>An undamaged node never discards a committed record, unless the loss was accepted.
  *   <li>A client receives the committed records or an error.
+ *   <li>A replica on an undamaged node is never offline.
  * </ol>
  *
  * <p>The second invariant cannot hold if {@code min.insync.replicas} nodes have lost data in one
@@ -51,6 +52,9 @@ final class SafetyChecker {
   /** The nodes whose files were damaged in this round, or that lost acknowledged writes. */
   private final Set<Integer> faulty = new HashSet<>();
 
+  /** The nodes that were faulty in any round. */
+  private final Set<Integer> everFaulty = new HashSet<>();
+
   private boolean isLossAccepted;
   long acknowledged;
 
@@ -70,6 +74,7 @@ final class SafetyChecker {
   }
 
   void onDamage(int nodeId) {
+    everFaulty.add(nodeId);
     faulty.add(nodeId);
   }
 
@@ -78,7 +83,7 @@ final class SafetyChecker {
       // The node has lost only what it had not acknowledged.
       logs.keySet().removeIf(copy -> copy.nodeId() == nodeId);
     } else {
-      faulty.add(nodeId);
+      onDamage(nodeId);
     }
   }
 
@@ -112,6 +117,7 @@ final class SafetyChecker {
       ReplicaSetImage old = cluster.setOf(before, partition);
       ReplicaSetImage set = cluster.setOf(after, partition);
       checkElection(history(partition), old, set);
+      checkOffline(partition, set);
       for (int removed : old.replicas()) {
         if (!set.replicas().contains(removed)) {
           boolean isNeeded =
@@ -127,6 +133,12 @@ final class SafetyChecker {
           logs.remove(new Copy(removed, partition));
         }
       }
+    }
+  }
+
+  private void checkOffline(TopicPartition partition, ReplicaSetImage set) {
+    if (!everFaulty.containsAll(set.offline()) && !hasLoss()) {
+      time.violate("an undamaged replica of %s is offline: %s", partition, set);
     }
   }
 

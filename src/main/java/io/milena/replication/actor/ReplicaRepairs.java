@@ -166,7 +166,7 @@ final class ReplicaRepairs {
    */
   OpenState openState(ReplicaHandle handle, StartCheckpoints atStart) {
     Repair repair = repairs.get(handle);
-    ReplicaHandle.Offsets last = handle.offsets();
+    ReplicaHandle.Offsets last = expectedOffsets(handle, atStart);
     if (repair == null) {
       return new OpenState(
           last.recoveryPoint(),
@@ -177,6 +177,24 @@ final class ReplicaRepairs {
     }
     return new OpenState(
         Math.min(last.recoveryPoint(), repair.firstLostOffset()), last.logStartOffset(), false);
+  }
+
+  /**
+   * Returns the offsets that an undamaged log must have. A follower truncates uncommitted records
+   * before it lowers the checkpoint, so after a crash its recovery point holds only up to the high
+   * watermark.
+   */
+  private static ReplicaHandle.Offsets expectedOffsets(
+      ReplicaHandle handle, StartCheckpoints atStart) {
+    ReplicaHandle.Offsets last = handle.offsets();
+    if (atStart.cleanShutdown() || handle.hasHadLog() || !handle.hasOthers()) {
+      return last;
+    }
+    return new ReplicaHandle.Offsets(
+        Math.min(last.recoveryPoint(), last.highWatermark()),
+        last.logStartOffset(),
+        last.highWatermark(),
+        last.highWatermarkEpoch());
   }
 
   /**
@@ -253,7 +271,11 @@ final class ReplicaRepairs {
       return;
     }
     LogLoss loss =
-        LogLoss.of(opened, handle.offsets(), atStart.mayHaveLostUnflushed(), !handle.hasOthers());
+        LogLoss.of(
+            opened,
+            expectedOffsets(handle, atStart),
+            atStart.mayHaveLostUnflushed(),
+            !handle.hasOthers());
     if (loss == null) {
       return;
     }

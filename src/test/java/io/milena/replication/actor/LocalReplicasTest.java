@@ -1021,6 +1021,25 @@ class LocalReplicasTest {
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
   }
 
+  /** The node crashed after it had truncated offsets 4 to 8, and before the next checkpoint. */
+  @Test
+  void recoveryPointOfTruncatedRecordsIsNoLoss() throws Exception {
+    appendFourBatches();
+    caughtUp(0, 2);
+    awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
+    restart(() -> {
+      try (LogDirectory crashed = LogDirectory.open(directory)) {
+        crashed.writeRecoveryPoints(Map.of(PARTITION, 9L));
+        crashed.markInUse();
+      }
+    });
+    joinAfterRecovery(withOnlyThisNodeInSync());
+
+    awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
+    assertThat(setOfPartition().resetReplicas()).isEmpty();
+    assertThat(replicas.find(PARTITION).view().highWatermark()).isEqualTo(4);
+  }
+
   @Test
   void lastInSyncReplicaStaysOfflineIfNoMachineCrashExplainsItsLoss() throws Exception {
     try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
