@@ -15,6 +15,7 @@ import io.milena.storage.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,9 @@ final class LogState {
 
   /** The number of truncations. */
   int truncations;
+
+  /** Shared by the views since the last truncation. The next truncation sets and replaces it. */
+  AtomicBoolean areViewsOutdated = new AtomicBoolean();
 
   /** All records below this offset are flushed. */
   volatile long recoveryPoint;
@@ -129,7 +133,8 @@ final class LogState {
         active.heapTimeIndex(),
         epochs,
         compaction,
-        firstLostOffset);
+        firstLostOffset,
+        areViewsOutdated);
   }
 
   /** Durably stores a compaction state, unless it is the current one. Does not publish. */

@@ -9,6 +9,7 @@ import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Truncates the end of a log. */
 final class LogTruncation {
@@ -59,7 +60,9 @@ final class LogTruncation {
         end = Math.min(offset, first.header().baseOffset());
         position = first.positionBytes();
       }
+      log.areViewsOutdated.set(true);
       active.truncate(position, end);
+      log.areViewsOutdated = new AtomicBoolean();
       log.logEndOffset = end;
       log.recoveryPoint = Math.min(log.recoveryPoint, end);
       log.epochs = log.epochs.truncatedToEnd(end);

@@ -24,6 +24,7 @@ import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,9 @@ final class PublishedView implements LogView {
   private final CompactionState compaction;
   private final long firstLostOffset;
 
+  /** Whether a segment has been truncated since this view was published. */
+  private final AtomicBoolean isOutdated;
+
   PublishedView(
       Segment[] segments,
       long sealedBytes,
@@ -55,7 +59,9 @@ final class PublishedView implements LogView {
       SegmentIndex activeTimes,
       LeaderEpochHistory epochs,
       CompactionState compaction,
-      long firstLostOffset) {
+      long firstLostOffset,
+      AtomicBoolean isOutdated) {
+    this.isOutdated = isOutdated;
     this.firstLostOffset = firstLostOffset;
     this.segments = segments;
     this.sealedBytes = sealedBytes;
@@ -196,7 +202,7 @@ final class PublishedView implements LogView {
       int size = Math.min(available, wanted);
       if (size == available) {
         // The next read will most likely continue from here.
-        reader.segment().hints().add(Math.min(bound, endOffset(i)), limit);
+        reader.hints().add(Math.min(bound, endOffset(i)), limit);
       }
       // A reader that keeps up with the log gets one batch, and is spared this system call.
       if (i < segments.length - 1 || size > first.header().sizeBytes()) {
@@ -480,9 +486,25 @@ final class PublishedView implements LogView {
     BatchVerifier.Expected expected =
         new BatchVerifier.Expected(epochs, compaction.compactedOffset(), endOffset(i));
     return i == segments.length - 1
-        ? new SegmentReader(segment, activeSizeBytes, activeOffsets, activeTimes, expected)
+        ? new SegmentReader(
+            segment, activeSizeBytes, activeOffsets, activeTimes, hints(i), expected)
         : new SegmentReader(
-            segment, segment.sizeBytes(), segment.offsetIndex(), segment.timeIndex(), expected);
+            segment,
+            segment.sizeBytes(),
+            segment.offsetIndex(),
+            segment.timeIndex(),
+            hints(i),
+            expected);
+  }
+
+  /**
+   * Returns the hints of a segment. An outdated view gets private ones, because its offsets may
+   * have other positions by now.
+   */
+  private PositionHints hints(int i) {
+    // The order matters: a truncation marks the views first, and then replaces the hints.
+    PositionHints shared = segments[i].hints();
+    return isOutdated.get() ? new PositionHints() : shared;
   }
 
   private int sizeBytes(int i) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that one faulty node never harms the others.
@@ -46,10 +47,14 @@ class ClusterSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
-  /** In this seed, a follower crashes between a truncation and the next checkpoint. */
-  @Test
-  void truncatedRecordsAreNotReportedAsLost() {
-    new ClusterSimulation(50_268_699_393_404L, PlantedBug.NONE).run();
+  /**
+   * In the first seed, a follower crashes between a truncation and the next checkpoint. In the
+   * second, a view from before a truncation is read afterwards.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {50_268_699_393_404L, 50_268_699_395_167L})
+  void truncationLeavesNoOutdatedState(long seed) {
+    new ClusterSimulation(seed, PlantedBug.NONE).run();
   }
 
   private static void assertInvariantsAndRecovery(List<Long> seeds) {

@@ -159,6 +159,25 @@ class PartitionLogTest {
         NOW_MS);
   }
 
+  /** The new batches are smaller or larger than the truncated ones, and end at the same offset. */
+  @ParameterizedTest
+  @CsvSource({"40", "60"})
+  void readOfAViewFromBeforeATruncationDoesNotAffectLaterViews(int valueBytes) throws Exception {
+    log = open("follower", Map.of());
+    append(0);
+    append(0);
+    LogView outdated = log.view();
+    log.truncateTo(3);
+    log.appendAsLeader(LogFixtures.batch(NOW_MS, 3, valueBytes), 1, AppendOrigin.CLIENT, NOW_MS);
+    int committedBytes = (int) log.view().sizeBytes();
+    append(1);
+
+    var _ = outdated.read(0, 1 << 20, Long.MAX_VALUE, true);
+
+    assertThat(log.view().read(0, 1 << 20, 6, true).sizeInBytes()).isEqualTo(committedBytes);
+    assertThat(log.view().read(6, 1 << 20, 9, true).firstBatchBaseOffset()).isEqualTo(6);
+  }
+
   /** A follower whose disk is full must still be able to truncate to match the next leader. */
   @Test
   void aLogIsTruncatedWhileItsDiskIsFull() throws Exception {

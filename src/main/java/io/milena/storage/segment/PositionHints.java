@@ -42,10 +42,4 @@ public final class PositionHints {
     next = (slot + 1) & (HINTS_MAX - 1);
     hints[slot] = new Hint(offset, position);
   }
-
-  void clear() {
-    for (int i = 0; i < HINTS_MAX; i++) {
-      hints[i] = null;
-    }
-  }
 }

@@ -202,7 +202,8 @@ public final class Segment {
     // A scan would report an accepted loss again. Readers verify the batches in either case.
     boolean hasKnownCorruption = stored.headerChecksum() == SegmentSummary.UNKNOWN;
     return (hasKnownCorruption
-            || new SegmentReader(this, sizeBytes, offsets, times, expected).hasValidEnd())
+            || new SegmentReader(this, sizeBytes, offsets, times, new PositionHints(), expected)
+                .hasValidEnd())
         && restoreCounters() == stored.nextOffset();
   }
 
@@ -730,8 +731,9 @@ public final class Segment {
     resetIndexes();
   }
 
+  /** Replaces the caches, so that a read that is still running adds only to the old ones. */
   private void clearPositionCaches() {
-    hints().clear();
+    hints = null;
     verifiedRanges = null;
   }
 
@@ -769,6 +771,7 @@ public final class Segment {
     indexesDirty = true;
     nextOffset = restoreCounters();
     channel().truncate(position);
+    clearPositionCaches(); // Until now, a reader could still verify the removed batches.
   }
 
   private void shortenSummaries(int position) throws IOException {

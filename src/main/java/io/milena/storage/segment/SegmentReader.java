@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Performs lookups in one segment as of a view. This lightweight value is created for each lookup.
  *
  * @param sizeBytes the size of the segment in the view
+ * @param hints the cached positions, to which lookups add
  * @param expected what the batches are verified against
  */
 public record SegmentReader(
@@ -20,6 +21,7 @@ public record SegmentReader(
     int sizeBytes,
     SegmentIndex offsets,
     SegmentIndex times,
+    PositionHints hints,
     BatchVerifier.Expected expected) {
 
   /** The most that {@link #replicaBytes} verifies at once, apart from a larger first batch. */
@@ -42,7 +44,7 @@ public record SegmentReader(
     int uncheckedBytes = uncheckedBytes();
     int inheritedBytes = inheritedBytes();
 
-    PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes);
+    PositionHints.Hint hint = hints.floor(offset, sizeBytes);
     int from = hint == null ? 0 : hint.position();
     if (from < uncheckedBytes && !segment.verifiedRanges().contains(from, from + 1)) {
       from = 0; // Nothing confirms the offset of the batch there.
@@ -61,7 +63,7 @@ public record SegmentReader(
       }
       if (batch.lastOffset() >= offset) {
         if (batch.baseOffset() >= offset) {
-          segment.hints().add(offset, (int) scanner.position());
+          hints.add(offset, (int) scanner.position());
         }
         return new Located((int) scanner.position(), batch);
       }
@@ -157,7 +159,7 @@ public record SegmentReader(
    * Returns the position of the first batch that ends at or after an offset, or the segment's size.
    */
   public int positionOf(long offset) throws IOException {
-    PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes);
+    PositionHints.Hint hint = hints.floor(offset, sizeBytes);
     if (hint != null && hint.offset() == offset) {
       return hint.position();
     }
