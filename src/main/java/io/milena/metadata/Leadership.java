@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
 
+import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.util.Comparator;
@@ -91,14 +92,14 @@ public final class Leadership {
   /**
    * Applies the result of a comparison of logs to a set without a leader. A winner whose replica is
    * offline only becomes eligible, and is elected when it has opened its log.
-   *
-   * @param mayLoseRecords whether the other replicas may discard committed records
    */
   static ReplicaSetImage electCompared(
-      ReplicaSetImage set, int winner, boolean mayLoseRecords, int minIsr) {
+      ReplicaSetImage set, int winner, Completeness completeness, int minIsr) {
     ReplicaSetImage.Builder next =
         set.next().elr(with(set.elr(), winner)).lastKnownElr(without(set.lastKnownElr(), winner));
-    if (mayLoseRecords) {
+    if (completeness == Completeness.UNCONFIRMED) {
+      next.unconfirmedEpoch(set.leaderEpoch() + 1);
+    } else if (completeness == Completeness.LOSS_ACCEPTED) {
       // The other replicas may have records that the partition no longer has.
       next.elr(List.of(winner)).lastKnownElr(List.of()).lossAcceptedEpoch(set.leaderEpoch() + 1);
     }
@@ -252,6 +253,7 @@ public final class Leadership {
             set.next()
                 .leaderEpoch(Math.max(set.leaderEpoch(), detached.leaderEpoch() + 1))
                 .lossAcceptedEpoch(Math.min(set.lossAcceptedEpoch(), detached.lossAcceptedEpoch()))
+                .unconfirmedEpoch(Math.min(set.unconfirmedEpoch(), detached.unconfirmedEpoch()))
                 .build())
         : Optional.empty();
   }

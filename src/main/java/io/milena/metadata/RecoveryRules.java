@@ -134,7 +134,7 @@ final class RecoveryRules {
     int minIsr = minIsr(draft.image(), affected, context.nodeConfig());
     draft.change(
         affected,
-        Leadership.electCompared(affected, winner.nodeId(), winner.mayLoseRecords(), minIsr));
+        Leadership.electCompared(affected, winner.nodeId(), winner.completeness(), minIsr));
   }
 
   static Decision<MetadataReply.Done> dispute(MetadataImage image, DisputeLeader command) {

@@ -50,6 +50,7 @@ public final class ReplicaCore {
   private @Nullable LeaderProgress progress;
   private long highWatermark;
   private int lossAcceptedEpoch = LOSS_UNKNOWN;
+  private int unconfirmedEpoch = -1;
 
   /**
    * Creates an idle replica.
@@ -228,6 +229,14 @@ public final class ReplicaCore {
    */
   public void onLossAccepted(int epoch) {
     lossAcceptedEpoch = epoch;
+  }
+
+  /**
+   * Sets the latest leader epoch whose election could not compare enough logs, or -1. As a
+   * follower, this replica quarantines the records of earlier epochs that it truncates.
+   */
+  public void onUnconfirmedElection(int epoch) {
+    unconfirmedEpoch = epoch;
   }
 
   /**
@@ -636,7 +645,9 @@ public final class ReplicaCore {
           leaderEpoch, target, before, response.highWatermark() > target);
     }
     // The high watermark of a follower lags, so later records may have been committed too.
-    if (losesCommitted || (isLossAccepted && lossAcceptedEpoch != LOSS_UNKNOWN)) {
+    if (losesCommitted
+        || (isLossAccepted && lossAcceptedEpoch != LOSS_UNKNOWN)
+        || unconfirmedEpoch > log.view().latestLeaderEpoch()) {
       log.quarantineFrom(target);
     }
     if (isLeadersEmpty || log.logStartOffset() == end) {

@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LogComparison;
@@ -50,10 +51,11 @@ public final class HealthyNodes {
                   set,
                   new LogComparison.Responses(
                       logs, Set.copyOf(set.offline()), Set.copyOf(usable), true))
-              instanceof LogComparison.Elected(List<Integer> candidates, boolean mayLoseRecords)) {
+              instanceof
+              LogComparison.Elected(List<Integer> candidates, Completeness completeness)) {
         var winner =
             new MetadataCommand.ElectComparedLeaders.Winner(
-                candidates.getFirst(), mayLoseRecords, List.of());
+                candidates.getFirst(), completeness, List.of());
         return Optional.of(
             new MetadataCommand.ElectComparedLeaders(
                 set.id(), set.partitionEpoch(), List.of(winner)));

@@ -1,5 +1,7 @@
 package io.milena.metadata;
 
+import static io.milena.metadata.image.Completeness.CONFIRMED;
+import static io.milena.metadata.image.Completeness.LOSS_ACCEPTED;
 import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -74,7 +76,7 @@ class RecoveryRulesTest {
                 .error())
         .isEqualTo(Errors.INELIGIBLE_REPLICA);
 
-    assertThat(elect(set(0), new Winner(2, false, List.of()))).isEqualTo(Errors.NONE);
+    assertThat(elect(set(0), new Winner(2, CONFIRMED, List.of()))).isEqualTo(Errors.NONE);
     assertThat(set(0).isr()).containsExactly(2);
     assertThat(set(0).lastKnownElr()).as("nothing is committed without it yet").containsExactly(1);
     assertThat(set(0).lossAcceptedEpoch()).isEqualTo(ReplicaSetImage.NO_EPOCH);
@@ -92,14 +94,15 @@ class RecoveryRulesTest {
     restartAll();
     ReplicaSetImage compared = set(0);
     group.start(2, Optional.empty());
-    assertThat(elect(compared, new Winner(2, false, List.of())))
+    assertThat(elect(compared, new Winner(2, CONFIRMED, List.of())))
         .isEqualTo(Errors.INVALID_UPDATE_VERSION);
   }
 
   @Test
   void partitionsWithDifferentWinnersGetDifferentSets() {
     restartAll();
-    elect(set(0), new Winner(2, false, partition(0)), new Winner(1, true, partition(1)));
+    elect(
+        set(0), new Winner(2, CONFIRMED, partition(0)), new Winner(1, LOSS_ACCEPTED, partition(1)));
     assertThat(set(0).leader()).isEqualTo(2);
     assertThat(set(0).lossAcceptedEpoch()).isEqualTo(ReplicaSetImage.NO_EPOCH);
     assertThat(set(1).leader()).isEqualTo(1);
@@ -157,7 +160,8 @@ class RecoveryRulesTest {
   @Test
   void lossThatOnePartitionHasAcceptedDoesNotApplyToItsSetAfterAMerge() {
     restartAll();
-    elect(set(0), new Winner(0, true, partition(0)), new Winner(0, false, partition(1)));
+    elect(
+        set(0), new Winner(0, LOSS_ACCEPTED, partition(0)), new Winner(0, CONFIRMED, partition(1)));
     assertThat(set(0).lossAcceptedEpoch()).isEqualTo(set(0).leaderEpoch());
 
     group.catchUp(set(1), 1, 2);

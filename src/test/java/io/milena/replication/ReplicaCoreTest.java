@@ -267,6 +267,23 @@ class ReplicaCoreTest {
     assertThat(log.quarantinedFrom).isEqualTo(2);
   }
 
+  /** Offsets 2 and 3 may have been committed without the follower learning of it. */
+  @ParameterizedTest
+  @CsvSource({"-1, false", "1, false", "4, true"})
+  void followerQuarantinesWhatALaterUnconfirmedLeaderLacks(int epoch, boolean isQuarantined) {
+    append(log, 1, 4);
+    append(leaderLog, 1, 2);
+    append(leaderLog, 4, 1);
+    core = core(Map.of(), 2);
+    core.onLossAccepted(-1);
+    core.onUnconfirmedElection(epoch);
+    core.follow(4, 2);
+
+    assertThat(core.onLeaderResponse(response(4, 3), 0))
+        .isEqualTo(new FollowerAppendResult.Truncated(4, 2, 2));
+    assertThat(log.quarantinedFrom == 2).isEqualTo(isQuarantined);
+  }
+
   @Test
   void aFollowerFindsTheCommonEndThroughSeveralEpochsOfBoth() {
     // KIP-279: several leaders failed in quick succession, and each log has some of their records.

@@ -8,8 +8,13 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,8 +22,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +33,10 @@ import org.jspecify.annotations.Nullable;
  * Checks the safety invariants after every change of a replica and every response to a client.
  *
  * <ol>
- *   <li>An undamaged node never discards a committed record, unless the loss was accepted.
+ *   <li>An undamaged node never discards a committed record, unless the loss was accepted. It may
+ *       quarantine one that was lost while an election did not wait for the node.
  *   <li>A client receives the committed records or an error.
- *   <li>A replica on an undamaged node is never offline.
+ *   <li>The crash of a process never takes a replica offline.
  * </ol>
  *
  * <p>The second invariant cannot hold if {@code min.insync.replicas} nodes have lost data in one
@@ -52,7 +60,10 @@ final class SafetyChecker {
   /** The nodes whose files were damaged in this round, or that lost acknowledged writes. */
   private final Set<Integer> faulty = new HashSet<>();
 
-  /** The nodes that were faulty in any round. */
+  /**
+   * The nodes that were damaged or lost power in any round. The latter can leave a gap between
+   * unflushed segments.
+   */
   private final Set<Integer> everFaulty = new HashSet<>();
 
   private boolean isLossAccepted;
@@ -79,11 +90,12 @@ final class SafetyChecker {
   }
 
   void onPowerFailure(int nodeId) {
+    everFaulty.add(nodeId);
     if (cluster.settings.isFsync()) {
       // The node has lost only what it had not acknowledged.
       logs.keySet().removeIf(copy -> copy.nodeId() == nodeId);
     } else {
-      onDamage(nodeId);
+      faulty.add(nodeId);
     }
   }
 
@@ -228,10 +240,30 @@ final class SafetyChecker {
             && (history.endIn(before) < history.purgedTo
                 || before.compaction().isPartial(before.logEndOffset()));
     long had = history.endIn(before);
-    if (history.endIn(log) < had && had > dispensableTo(copy) && !isRebuilt) {
+    if (history.endIn(log) < had
+        && had > dispensableTo(copy)
+        && !isRebuilt
+        && !(history.hasLoss && history.hasTimedOut && isQuarantined(copy, had - 1))) {
       time.violate(
           "undamaged %s discarded committed records: it had %d, and now ends at %d",
           copy, had, log.logEndOffset());
+    }
+  }
+
+  private boolean isQuarantined(Copy copy, long offset) {
+    String segment = ".*/" + copy.partition() + "\\..*" + LogFiles.STRAY_DIRECTORY + "/.*";
+    try (Stream<Path> files = Files.walk(cluster.node(copy.nodeId()).disk.root())) {
+      for (Path file : files.filter(path -> path.toString().matches(segment)).toList()) {
+        for (RecordBatch batch :
+            MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(file))).batches()) {
+          if (batch.lastOffset() == offset) {
+            return true;
+          }
+        }
+      }
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

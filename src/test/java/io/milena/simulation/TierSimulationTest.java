@@ -31,6 +31,12 @@ class TierSimulationTest {
     simulate(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
+  /** In this seed, an old copy of a log is elected while the only complete replica is down. */
+  @Test
+  void absentReplicaQuarantinesTheRecordsThatItsLeaderLacks() {
+    simulate(List.of(7_001_177L));
+  }
+
   private static void simulate(List<Long> seeds) {
     long remoteBatches = 0;
     long restores = 0;

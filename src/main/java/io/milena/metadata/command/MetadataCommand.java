@@ -1,6 +1,7 @@
 package io.milena.metadata.command;
 
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.Link;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.Mirror;
@@ -332,10 +333,9 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
     /**
      * The replica that is to lead some partitions.
      *
-     * @param mayLoseRecords whether the other replicas may discard committed records
      * @param partitions the partitions, or an empty list for all those of the set
      */
-    public record Winner(int nodeId, boolean mayLoseRecords, List<TopicPartitions> partitions) {}
+    public record Winner(int nodeId, Completeness completeness, List<TopicPartitions> partitions) {}
   }
 
   /**

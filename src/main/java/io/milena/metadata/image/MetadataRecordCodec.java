@@ -438,6 +438,7 @@ public final class MetadataRecordCodec {
     if (version >= RELEASE_0_3) {
       out.number(set.lossAcceptedEpoch());
       out.ints(set.verifiedReplicas());
+      out.number(set.unconfirmedEpoch());
     }
   }
 
@@ -468,7 +469,8 @@ public final class MetadataRecordCodec {
         in.version() >= 4 ? in.int32() : ReplicaSetImage.NO_LEADER,
         in.version() >= RELEASE_0_2 ? in.ints() : List.of(),
         in.version() >= RELEASE_0_3 ? in.int32() : ReplicaSetImage.NO_EPOCH,
-        in.version() >= RELEASE_0_3 ? in.ints() : List.of());
+        in.version() >= RELEASE_0_3 ? in.ints() : List.of(),
+        in.version() >= RELEASE_0_3 ? in.int32() : ReplicaSetImage.NO_EPOCH);
   }
 
   private static MetadataRecord readMoves(BytesReader in) {

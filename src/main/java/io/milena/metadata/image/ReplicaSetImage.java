@@ -37,6 +37,9 @@ import java.util.stream.Stream;
  *     exceeds {@code leaderEpoch} while an unclean election is pending. Format level 9 added it.
  * @param verifiedReplicas the replicas that have verified their logs for a reassignment that
  *     removes others; always empty below format level 9
+ * @param unconfirmedEpoch the latest leader epoch that began with an {@linkplain
+ *     Completeness#UNCONFIRMED unconfirmed} election, or {@link #NO_EPOCH}. Followers quarantine
+ *     the records of earlier epochs that they truncate. Format level 9 added it.
  */
 public record ReplicaSetImage(
     int id,
@@ -54,12 +57,16 @@ public record ReplicaSetImage(
     int placedLeader,
     List<Integer> resetReplicas,
     int lossAcceptedEpoch,
-    List<Integer> verifiedReplicas) {
+    List<Integer> verifiedReplicas,
+    int unconfirmedEpoch) {
 
   /** The node ID that means that there is no leader. */
   public static final int NO_LEADER = -1;
 
-  /** The value of {@link #lossAcceptedEpoch} if no loss has ever been accepted. */
+  /**
+   * The value of {@link #lossAcceptedEpoch} or {@link #unconfirmedEpoch} if there was no such
+   * election.
+   */
   public static final int NO_EPOCH = -1;
 
   public ReplicaSetImage {
@@ -104,7 +111,8 @@ public record ReplicaSetImage(
         NO_LEADER,
         List.of(),
         NO_EPOCH,
-        List.of());
+        List.of(),
+        NO_EPOCH);
   }
 
   /** Creates a set without offline replicas or a placed leader. */
@@ -210,6 +218,7 @@ public record ReplicaSetImage(
     private int placedLeader;
     private List<Integer> resetReplicas;
     private int lossAcceptedEpoch;
+    private int unconfirmedEpoch;
     private List<Integer> verifiedReplicas;
     private List<Integer> replicas;
     private List<Integer> addingReplicas;
@@ -228,6 +237,7 @@ public record ReplicaSetImage(
       placedLeader = set.placedLeader;
       resetReplicas = set.resetReplicas;
       lossAcceptedEpoch = set.lossAcceptedEpoch;
+      unconfirmedEpoch = set.unconfirmedEpoch;
       verifiedReplicas = set.verifiedReplicas;
       replicas = set.replicas;
       addingReplicas = set.addingReplicas;
@@ -294,6 +304,11 @@ public record ReplicaSetImage(
       return this;
     }
 
+    public Builder unconfirmedEpoch(int value) {
+      unconfirmedEpoch = value;
+      return this;
+    }
+
     public Builder verifiedReplicas(List<Integer> value) {
       verifiedReplicas = value;
       return this;
@@ -339,7 +354,8 @@ public record ReplicaSetImage(
           placedLeader,
           resetReplicas,
           lossAcceptedEpoch,
-          verifiedReplicas);
+          verifiedReplicas,
+          unconfirmedEpoch);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.milena.metadata.placement;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.metadata.placement.LogSummary.Position;
@@ -48,9 +49,8 @@ public final class LogComparison {
    * A leader can be elected.
    *
    * @param candidates the nodes whose logs are equally good, in order of preference; not empty
-   * @param mayLoseRecords whether a replica may have committed records that the candidates lack
    */
-  public record Elected(List<Integer> candidates, boolean mayLoseRecords) implements Outcome {}
+  public record Elected(List<Integer> candidates, Completeness completeness) implements Outcome {}
 
   /** No leader can be elected yet. */
   public enum Undecided implements Outcome {
@@ -103,14 +103,23 @@ public final class LogComparison {
     if (!isComplete && !set.awaitsUncleanElection()) {
       return Undecided.LACKS_RECORDS;
     }
+    return new Elected(
+        qualified.stream().filter(node -> compare(node, best) == 0).toList(), completeness(best));
+  }
+
+  private Completeness completeness(int winner) {
+    if (witnesses.size() > 1) {
+      return Completeness.CONFIRMED;
+    }
     // Without a witness, all machines with the committed records have crashed, which only
     // durability=fsync promises to survive. Two committed histories are left to the operator.
-    boolean mayLoseRecords =
-        set.awaitsUncleanElection()
-            ? witnesses.size() < 2
-            : witnesses.isEmpty() && responded.stream().allMatch(node -> covers(best, node));
-    return new Elected(
-        qualified.stream().filter(node -> compare(node, best) == 0).toList(), mayLoseRecords);
+    if (set.awaitsUncleanElection()
+        || (witnesses.isEmpty() && responded.stream().allMatch(node -> covers(winner, node)))) {
+      return Completeness.LOSS_ACCEPTED;
+    }
+    return responded.containsAll(set.replicas())
+        ? Completeness.CONFIRMED
+        : Completeness.UNCONFIRMED;
   }
 
   private boolean hasEnoughResponses() {

@@ -107,7 +107,8 @@ final class ReplicaRoles {
               set.leader(),
               ClusterFeatures.comparesLogs(image)
                   ? set.lossAcceptedEpoch()
-                  : ReplicaCore.LOSS_UNKNOWN);
+                  : ReplicaCore.LOSS_UNKNOWN,
+              set.unconfirmedEpoch());
     }
     handle.assign(role);
   }

@@ -128,7 +128,8 @@ class MetadataRecordCodecTest {
               200,
               List.of(),
               -1,
-              List.of()));
+              List.of(),
+              -1));
 
   /** A record with a reset replica, which version 7 cannot represent. */
   private static final MetadataRecord RESET =
@@ -149,7 +150,8 @@ class MetadataRecordCodecTest {
               -1,
               List.of(200),
               -1,
-              List.of()));
+              List.of(),
+              -1));
 
   /** A record that version 4 cannot represent. */
   private static final MetadataRecord SINCE_VERSION_5 =
@@ -266,6 +268,17 @@ class MetadataRecordCodecTest {
 
   private static byte[] encode(List<MetadataRecord> records) {
     return MetadataRecordCodec.encode(records, MetadataRecordCodec.NEWEST);
+  }
+
+  @Test
+  void resultsOfElectionsAndVerificationsRoundTrip() {
+    var set = ((MetadataRecord.ReplicaSetChanged) RESET).set().next();
+    List<MetadataRecord> records =
+        List.of(
+            new MetadataRecord.ReplicaSetChanged(
+                set.lossAcceptedEpoch(4).unconfirmedEpoch(7).verifiedReplicas(List.of(3)).build()));
+
+    assertThat(MetadataRecordCodec.decode(encode(records))).isEqualTo(records);
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.milena.metadata.placement;
 
+import static io.milena.metadata.image.Completeness.CONFIRMED;
+import static io.milena.metadata.image.Completeness.LOSS_ACCEPTED;
+import static io.milena.metadata.image.Completeness.UNCONFIRMED;
 import static io.milena.metadata.placement.LogComparison.Undecided.AWAITS_REPLICAS;
 import static io.milena.metadata.placement.LogComparison.Undecided.LACKS_RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -74,7 +77,7 @@ class LogComparisonTest {
   }
 
   private static Elected clean(Integer... candidates) {
-    return new Elected(List.of(candidates), false);
+    return new Elected(List.of(candidates), CONFIRMED);
   }
 
   @Test
@@ -98,7 +101,7 @@ class LogComparisonTest {
   void oneWitnessWaitsForAbsentReplicaUntilTheTimeout() {
     var logs = Map.of(1, log("111|"), 2, log("1|"));
     assertThat(decide(ONE_DOWN, logs, false)).isEqualTo(AWAITS_REPLICAS);
-    assertThat(decide(ONE_DOWN, logs, true)).isEqualTo(clean(1));
+    assertThat(decide(ONE_DOWN, logs, true)).isEqualTo(new Elected(List.of(1), UNCONFIRMED));
   }
 
   @Test
@@ -109,7 +112,8 @@ class LogComparisonTest {
 
   @Test
   void replicaThatExtendsAWitnessWinsWithoutBeingEligible() {
-    assertThat(decide(ONE_DOWN, Map.of(1, log("11|"), 2, log("1|12")), true)).isEqualTo(clean(2));
+    assertThat(decide(ONE_DOWN, Map.of(1, log("11|"), 2, log("1|12")), true))
+        .isEqualTo(new Elected(List.of(2), UNCONFIRMED));
   }
 
   @Test
@@ -129,7 +133,7 @@ class LogComparisonTest {
   void longestLogLeadsAfterAllMachinesHaveCrashed() {
     ReplicaSetImage set = RESTARTED.next().resetReplicas(List.of(1, 3)).build();
     assertThat(decide(set, Map.of(1, log("1|"), 2, log("1|11"), 3, log("11|")), false))
-        .isEqualTo(new Elected(List.of(2), true));
+        .isEqualTo(new Elected(List.of(2), LOSS_ACCEPTED));
   }
 
   @Test
@@ -141,7 +145,7 @@ class LogComparisonTest {
             1, with(log("1"), new Position(5, 1), Condition.VALID), 2, log("11|"), 3, log("111|"));
     assertThat(decide(set, logs, true)).isEqualTo(LACKS_RECORDS);
     assertThat(decide(set.next().lossAcceptedEpoch(10).build(), logs, false))
-        .isEqualTo(new Elected(List.of(3), true));
+        .isEqualTo(new Elected(List.of(3), LOSS_ACCEPTED));
   }
 
   @Test
@@ -156,7 +160,7 @@ class LogComparisonTest {
             log("11|"),
             3,
             log("1|11"));
-    assertThat(decide(set, logs, false)).isEqualTo(new Elected(List.of(3), true));
+    assertThat(decide(set, logs, false)).isEqualTo(new Elected(List.of(3), LOSS_ACCEPTED));
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders.Winner;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
@@ -85,7 +86,7 @@ public final class LogElections {
   }
 
   /** The properties that the partitions of one {@link Winner} share. */
-  private record Choice(int nodeId, boolean mayLoseRecords) {}
+  private record Choice(int nodeId, Completeness completeness) {}
 
   private final int nodeId;
   private final MetadataService metadata;
@@ -301,7 +302,7 @@ public final class LogElections {
         groups
             .computeIfAbsent(
                 new Choice(
-                    Collections.min(outcome.candidates(), preference), outcome.mayLoseRecords()),
+                    Collections.min(outcome.candidates(), preference), outcome.completeness()),
                 _ -> new ArrayList<>())
             .add(partition));
     List<Winner> winners = new ArrayList<>();
@@ -309,7 +310,7 @@ public final class LogElections {
         winners.add(
             new Winner(
                 choice.nodeId(),
-                choice.mayLoseRecords(),
+                choice.completeness(),
                 partitions.size() == size ? List.of() : byTopic(partitions))));
     return winners;
   }
@@ -374,7 +375,8 @@ public final class LogElections {
   }
 
   private static void logResult(ReplicaSetImage set, List<Winner> winners, Set<Integer> responded) {
-    boolean mayLoseRecords = winners.stream().anyMatch(Winner::mayLoseRecords);
+    boolean mayLoseRecords =
+        winners.stream().anyMatch(winner -> winner.completeness() == Completeness.LOSS_ACCEPTED);
     LOG.atLevel(mayLoseRecords ? Level.WARN : Level.INFO)
         .log(
             "Compared the logs of replica set {} on nodes {} and elected {}{}",

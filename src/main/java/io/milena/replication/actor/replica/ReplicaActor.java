@@ -180,8 +180,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         case ReplicaCommand.LeaderResponded response -> onLeaderResponded(response);
         case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
         case ReplicaCommand.Lead lead -> onLead(lead);
-        case ReplicaCommand.Follow(int epoch, int leader, int lossAcceptedEpoch) -> {
-          core.onLossAccepted(lossAcceptedEpoch);
+        case ReplicaCommand.Follow(int epoch, int leader, int lossAccepted, int unconfirmed) -> {
+          core.onLossAccepted(lossAccepted);
+          core.onUnconfirmedElection(unconfirmed);
           LOG.debug("Replica {} follows node {} in epoch {}", handle.partition(), leader, epoch);
           core.follow(epoch, leader);
           onChange();

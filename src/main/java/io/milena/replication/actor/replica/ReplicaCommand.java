@@ -67,8 +67,11 @@ public sealed interface ReplicaCommand {
    * The metadata quorum made another node the leader.
    *
    * @param leaderId the ID of that node
+   * @param lossAcceptedEpoch see {@link io.milena.replication.ReplicaCore#onLossAccepted}
+   * @param unconfirmedEpoch see {@link io.milena.replication.ReplicaCore#onUnconfirmedElection}
    */
-  record Follow(int leaderEpoch, int leaderId, int lossAcceptedEpoch) implements ReplicaCommand {}
+  record Follow(int leaderEpoch, int leaderId, int lossAcceptedEpoch, int unconfirmedEpoch)
+      implements ReplicaCommand {}
 
   /** See {@link io.milena.replication.Replica#onFollowerPosition}. */
   record FollowerFetched(FollowerPosition position) implements ReplicaCommand {}

@@ -209,7 +209,7 @@ class ReplicaActorTest {
         new ReplicaHandle(
             partition, Uuid.randomUuid(), 0, () -> ReplicaHandle.Offsets.NONE, Clock.system());
     open(Map.of(), 1);
-    handle.tell(new ReplicaCommand.Follow(3, 2, ReplicaCore.LOSS_UNKNOWN));
+    handle.tell(new ReplicaCommand.Follow(3, 2, ReplicaCore.LOSS_UNKNOWN, -1));
     MemoryRecords corrupt = batch("a");
     corrupt.buffer().put(corrupt.sizeInBytes() - 2, (byte) 'b');
     LeaderResponse response =
@@ -265,7 +265,7 @@ class ReplicaActorTest {
   @Test
   void batchesThatArriveBeforeLeadershipWaitBriefly() {
     open(Map.of(), 1);
-    handle.tell(new ReplicaCommand.Follow(0, 2, ReplicaCore.LOSS_UNKNOWN));
+    handle.tell(new ReplicaCommand.Follow(0, 2, ReplicaCore.LOSS_UNKNOWN, -1));
     List<CompletionStage<AppendOutcome>> early = new ArrayList<>();
     for (int sequence = 0; sequence < 5; sequence++) {
       early.add(inSequence(sequence));
@@ -275,9 +275,9 @@ class ReplicaActorTest {
       assertThat(await(early.get(i))).isEqualTo(new AppendOutcome.Appended(i, i, -1));
     }
 
-    handle.tell(new ReplicaCommand.Follow(2, 2, ReplicaCore.LOSS_UNKNOWN));
+    handle.tell(new ReplicaCommand.Follow(2, 2, ReplicaCore.LOSS_UNKNOWN, -1));
     assertRejected(await(inSequence(5)), Errors.NOT_LEADER_OR_FOLLOWER);
-    handle.tell(new ReplicaCommand.Follow(3, 3, ReplicaCore.LOSS_UNKNOWN));
+    handle.tell(new ReplicaCommand.Follow(3, 3, ReplicaCore.LOSS_UNKNOWN, -1));
     assertRejected(await(inSequence(5)), Errors.NOT_LEADER_OR_FOLLOWER);
   }
 
