@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>An undamaged node never discards a committed record, unless the loss was accepted. It may
  *       quarantine one that was lost while an election did not wait for the node.
  *   <li>A client receives the committed records or an error.
- *   <li>The crash of a process never takes a replica offline.
+ *   <li>The crash of a process takes a replica offline only if it was discarding its whole log.
  * </ol>
  *
  * <p>The second invariant cannot hold if {@code min.insync.replicas} nodes have lost data in one
@@ -129,7 +129,11 @@ final class SafetyChecker {
       ReplicaSetImage old = cluster.setOf(before, partition);
       ReplicaSetImage set = cluster.setOf(after, partition);
       checkElection(history(partition), old, set);
-      checkOffline(partition, set);
+      for (int nodeId : set.offline()) {
+        if (!old.offline().contains(nodeId)) {
+          checkOffline(new Copy(nodeId, partition), set);
+        }
+      }
       for (int removed : old.replicas()) {
         if (!set.replicas().contains(removed)) {
           boolean isNeeded =
@@ -148,9 +152,16 @@ final class SafetyChecker {
     }
   }
 
-  private void checkOffline(TopicPartition partition, ReplicaSetImage set) {
-    if (!everFaulty.containsAll(set.offline()) && !hasLoss()) {
-      time.violate("an undamaged replica of %s is offline: %s", partition, set);
+  private void checkOffline(Copy copy, ReplicaSetImage set) {
+    // A follower discards its whole log if it has missed a purge, or if the leader's log starts
+    // after its end. After a crash during that, it has really lost what its checkpoints describe.
+    LogView last = logs.get(copy);
+    boolean mayHaveDiscardedLog =
+        cluster.settings.isCompacted()
+            || last == null
+            || history(copy.partition()).endIn(last) <= dispensableTo(copy);
+    if (!everFaulty.contains(copy.nodeId()) && !mayHaveDiscardedLog && !hasLoss()) {
+      time.violate("undamaged %s is offline: %s", copy, set);
     }
   }
 
