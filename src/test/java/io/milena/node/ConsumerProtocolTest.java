@@ -31,6 +31,7 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupSubscribedToTopicException;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -109,6 +110,16 @@ class ConsumerProtocolTest {
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
       partitions.forEach(owned::remove);
+    }
+
+    /** A cooperative member may still have to poll for the end of a rebalance of a stable group. */
+    boolean tryCommit() {
+      try {
+        consumer.commitSync();
+        return true;
+      } catch (RebalanceInProgressException _) {
+        return false;
+      }
     }
 
     void close() {
@@ -267,7 +278,8 @@ class ConsumerProtocolTest {
     awaitBalance(GroupType.CONSUMER);
     join("classic", classic);
     awaitBalance(GroupType.CONSUMER);
-    members.forEach(member -> member.consumer.commitSync());
+    pollUntil("every member has committed", () -> members.stream().allMatch(Member::tryCommit));
+
     modern.close();
 
     awaitBalance(GroupType.CLASSIC);
