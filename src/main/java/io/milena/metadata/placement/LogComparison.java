@@ -144,7 +144,9 @@ public final class LogComparison {
     if (witnesses.isEmpty()) {
       List<Integer> usable =
           responded.stream().filter(node -> log(node).condition() != Condition.INCOMPLETE).toList();
-      return usable.isEmpty() ? responded : usable;
+      return usable.isEmpty()
+          ? responded
+          : usable.stream().filter(this::continuesShortenedLogs).toList();
     }
     return responded.stream()
         .filter(node -> log(node).condition() == Condition.VALID)
@@ -152,6 +154,24 @@ public final class LogComparison {
             witnesses.stream().anyMatch(witness -> log(node).contains(log(witness).end()))
                 || (witnesses.size() == 1 && !covers(witnesses.getFirst(), node)))
         .toList();
+  }
+
+  /**
+   * Returns whether a node may have the committed records, judging by the eligible replicas that
+   * have lost only the end of their logs. Committed records never diverge from what those have
+   * left.
+   */
+  private boolean continuesShortenedLogs(int node) {
+    List<Integer> shortened =
+        responded.stream()
+            .filter(other -> isEligible(other) && set.offline().contains(other))
+            .filter(
+                other -> log(other).condition() == Condition.VALID && hasCommitted(other, other))
+            .toList();
+    return shortened.isEmpty()
+        || isEligible(node)
+        || shortened.stream()
+            .anyMatch(other -> log(node).contains(log(other).end()) || !covers(other, node));
   }
 
   /** Returns a positive number if the first log is better, and 0 if both are equally good. */

@@ -116,6 +116,20 @@ class LogComparisonTest {
         .isEqualTo(new Elected(List.of(2), UNCONFIRMED));
   }
 
+  /** Node 3 was the last in-sync replica, and may have committed all records of node 1. */
+  @Test
+  void laterEpochDoesNotWinIfItDivergesFromWhatAnEligibleReplicaHasLeft() {
+    List<Integer> last = List.of(3);
+    ReplicaSetImage set =
+        LEADERLESS.next().lastKnownElr(last).offline(last).resetReplicas(last).build();
+
+    assertThat(decide(set, Map.of(1, log("1|111"), 2, log("1|2"), 3, log("1|1")), false))
+        .isEqualTo(new Elected(List.of(1), LOSS_ACCEPTED));
+    assertThat(decide(set, Map.of(1, log("1|111"), 2, log("12|"), 3, log("1|1")), false))
+        .as("a committed record shows that node 3 has an old copy")
+        .isEqualTo(new Elected(List.of(2), LOSS_ACCEPTED));
+  }
+
   @Test
   void uncommittedRecordsOfALaterEpochDoNotWin() {
     var logs = Map.of(1, log("1|22"), 2, log("1|3"), 3, log("1|22"));
