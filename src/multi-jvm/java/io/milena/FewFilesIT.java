@@ -65,6 +65,7 @@ class FewFilesIT {
   }
 
   @Test
+  @Tag("extended")
   void connectionsDoNotExhaustFileDescriptors() throws Exception {
     try (NodeProcess node = start();
         Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {

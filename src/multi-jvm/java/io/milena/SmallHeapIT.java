@@ -48,6 +48,7 @@ class SmallHeapIT {
   }
 
   @Test
+  @Tag("extended")
   void rejectsPartitionsBeyondHeapCapacityAndKeepsServing() throws Exception {
     try (NodeProcess node = node("32m")) {
       node.start();

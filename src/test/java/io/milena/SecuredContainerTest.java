@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that are configured by the variables of secured compose files for Kafka's images. */
 @Timeout(180)
+@Tag("extended")
 class SecuredContainerTest {
 
   private static final String SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule";
@@ -228,7 +229,6 @@ class SecuredContainerTest {
   }
 
   @Test
-  @Tag("extended")
   void bitnamiStyleBrokerJoinsADedicatedControllerWithItsCredentials() throws Exception {
     String address = "127.0.0.1:" + FreePorts.next();
     Map<String, String> variables =
@@ -259,7 +259,6 @@ class SecuredContainerTest {
   }
 
   @Test
-  @Tag("extended")
   void secureModeWorksWithADedicatedController() throws Exception {
     Path authority = root.resolve("ca");
     Commands.run(0, "certs", "init", "--export", authority.toString());

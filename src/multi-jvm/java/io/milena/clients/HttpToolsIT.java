@@ -31,12 +31,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP port with common tools: curl, wget, wrk, a REST Proxy client and a browser. */
 @Timeout(240)
+@Tag("extended")
 class HttpToolsIT {
 
   private static final String V2 = "Content-Type: application/vnd.kafka.json.v2+json";

@@ -6,12 +6,14 @@ import io.milena.node.TestNode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console of a node that was started with {@code --secure}. */
 @Timeout(240)
+@Tag("extended")
 class SecuredConsoleIT {
 
   private static void logIn(Visitor visitor, String user, String password) throws Exception {

@@ -25,6 +25,7 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,6 +81,7 @@ class CliOnNodeTest {
     "3, groups describe unknown",
     "5, topics create known",
   })
+  @Tag("extended")
   void rejectedCommandsExitWithDocumentedCode(int exitCode, String arguments) {
     assertThat(run("topics create known --partitions 1 --if-not-exists")).isEqualTo(ExitCode.OK);
     if (exitCode == ExitCode.NOT_FOUND) {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 @Tag("slow")
+@Tag("extended")
 class StartScriptTest {
 
   private static final String NODE =

@@ -421,6 +421,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void nodeRejoinsInTheSameIncarnationAfterItIsFencedOrRemovedFromTheAkkaCluster()
       throws Exception {
     TestNode first = start(1);

@@ -10,6 +10,7 @@ import io.milena.metadata.membership.SimulatedQuorum.Fault;
 import io.milena.metadata.membership.SimulatedQuorum.Node;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -61,6 +62,7 @@ class LivenessSimulationTest {
 
   @ParameterizedTest
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @Tag("extended")
   void nodeWithoutProgressIsFencedOnceKnowsItAndRejoinsAfterwards(Fault fault) {
     for (long seed : SEEDS) {
       SplittableRandom random = new SplittableRandom(seed);

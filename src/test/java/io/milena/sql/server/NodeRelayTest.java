@@ -45,6 +45,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -317,6 +318,7 @@ class NodeRelayTest {
   }
 
   @Test
+  @Tag("extended")
   void clientsNoticeThatServerHasStopped() throws Exception {
     Server server = new Server("admin", "stopped");
     var streaming =

@@ -230,6 +230,7 @@ class LogCompactorTest {
   @Test
   @Tag("slow")
   @Tag("too-slow-to-mutate")
+  @Tag("extended")
   void killAtAnyStepPreservesContentsAndAllowsRecompaction() throws Exception {
     int kills = 0;
     for (long seed = 1; seed <= 2; seed++) {
@@ -298,6 +299,7 @@ class LogCompactorTest {
 
   @Test
   @Tag("too-slow-to-mutate")
+  @Tag("extended")
   void smallOffsetMapCompactsIncrementally() throws Exception {
     int full = 0;
     for (long seed = 100; seed < 114; seed++) {

@@ -47,6 +47,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * ones. The seed determines the entire run.
  */
 @Tag("slow")
+@Tag("extended")
 class GroupSimulationTest {
 
   private static final int PARTITIONS = 6;
