@@ -171,7 +171,7 @@ public final class LogComparison {
     return shortened.isEmpty()
         || isEligible(node)
         || shortened.stream()
-            .anyMatch(other -> log(node).contains(log(other).end()) || !covers(other, node));
+            .anyMatch(prefix -> log(node).contains(log(prefix).end()) || !covers(prefix, node));
   }
 
   /** Returns a positive number if the first log is better, and 0 if both are equally good. */
