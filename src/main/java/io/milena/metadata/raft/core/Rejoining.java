@@ -194,8 +194,13 @@ final class Rejoining {
 
   private void noteRuns(int from, MemberReport report) {
     boolean isOldCopy = Marker.isOldCopy(run, report.seenRun());
+    // A server that has rejoined other voters since its start has caught up with them, although a
+    // removed voter may still remember a later run.
+    boolean isUncheckedCopy = isOldCopy && finished.isEmpty();
     // A log that is catching up may pass through a time when this server was the sole voter.
-    if (isSoleVoter() && !isBehindFloor() && (isOldCopy || server.log.lacks(report.committed()))) {
+    if (isSoleVoter()
+        && !isBehindFloor()
+        && (isUncheckedCopy || server.log.lacks(report.committed()))) {
       throw new LostEntriesException(from);
     }
     runSeenByOthers = Math.max(runSeenByOthers, report.seenRun());

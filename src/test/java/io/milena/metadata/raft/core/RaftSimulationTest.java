@@ -57,6 +57,14 @@ class RaftSimulationTest {
     simulate(252_493_051_719_742L, ShellFault.NONE);
   }
 
+  /**
+   * In this seed, an old copy catches up and becomes the sole voter, and a removed voter returns.
+   */
+  @Test
+  void removedVoterDoesNotStopARecoveredServer() {
+    simulate(52_934_190_238_393L, ShellFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {
