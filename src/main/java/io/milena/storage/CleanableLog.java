@@ -6,11 +6,13 @@ import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.compaction.LogCompactor;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentSummary;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,6 +47,7 @@ public final class CleanableLog {
   private final long purgeLimit;
 
   private final long highWatermark;
+  private final long recoveryPoint;
   private final boolean compactable;
   private final CompactionPlanner.Candidate candidate;
   private final Map<Long, ProducerStates.LastBatch> producers;
@@ -60,6 +63,7 @@ public final class CleanableLog {
     this.truncations = log.truncations();
     this.purgeLimit = log.purgeLimit();
     this.highWatermark = highWatermark;
+    this.recoveryPoint = log.recoveryPoint();
     this.compactable = log.isCompactable() && log.knowsUnreplicatedMarkers(highWatermark);
     this.candidate = candidate;
     this.producers = producers;
@@ -143,6 +147,7 @@ public final class CleanableLog {
     if (!view.verifySealed(candidate.firstUncleanableOffset(), pace)) {
       return new Result(candidate.firstDirtyOffset(), false, 0, 0);
     }
+    flushCommitted(owner);
     List<TransactionIndex.Entry> aborted = new ArrayList<>();
     for (Segment segment : view.segments()) {
       aborted.addAll(segment.abortedTransactions());
@@ -171,6 +176,35 @@ public final class CleanableLog {
             && change(owner, state -> state.cleanedTo(outcome.cleanedToOffset()), 0, _ -> true);
     return new Result(
         outcome.cleanedToOffset(), completed, outcome.bytesRead(), outcome.bytesWritten());
+  }
+
+  /**
+   * Flushes the records and markers that may supersede others. Otherwise a power failure could lose
+   * the new value of a key after compaction has durably removed the old one.
+   */
+  private void flushCommitted(Owner owner) throws IOException, InterruptedException {
+    Segment[] segments = view.segments();
+    for (int i = 0; i < segments.length && segments[i].baseOffset() < highWatermark; i++) {
+      if (view.endOffset(i) > recoveryPoint) {
+        force(segments[i], owner);
+      }
+    }
+  }
+
+  /** The kernel reports a failed write-back only once, so the log's owner must learn of it. */
+  private void force(Segment segment, Owner owner) throws IOException, InterruptedException {
+    try {
+      segment.channel().force(false);
+    } catch (IOException e) {
+      if (!segment.isRemoved()
+          && !(e instanceof ClosedChannelException)
+          && ForceFailedException.of(segment.file(), e) instanceof ForceFailedException failed) {
+        owner.run(_ -> {
+          throw LogFailedException.of(directory, "flushing it before compaction", failed);
+        });
+      }
+      throw e;
+    }
   }
 
   /**

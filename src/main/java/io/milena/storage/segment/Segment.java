@@ -388,7 +388,7 @@ public final class Segment {
    * Returns whether the segment is no longer part of its log, so that there is nothing to flush. A
    * later segment with the same base offset can then replace its files when it is removed too.
    */
-  private boolean isRemoved() {
+  public boolean isRemoved() {
     return suffix.equals(LogFiles.DELETED);
   }
 
