@@ -57,12 +57,6 @@ class ClusterSimulationTest {
     new ClusterSimulation(seed, PlantedBug.NONE).run();
   }
 
-  /** In this seed, the last in-sync replica loses power while it compacts unflushed segments. */
-  @Test
-  void compactionDependsOnlyOnFlushedRecords() {
-    new ClusterSimulation(9_000_690, PlantedBug.NONE).run();
-  }
-
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

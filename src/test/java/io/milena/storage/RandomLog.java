@@ -144,7 +144,6 @@ final class RandomLog {
         CleanableLog.snapshot(
             log, log.firstUnstableOffset().orElse(highWatermark), highWatermark, NOW_MS);
     if (config.compact() && cleanable.isDue()) {
-      log.flush(highWatermark); // The records that supersede others must not be lost.
       cleanable.compact(1 << 12, _ -> true, NOW_MS, change -> change.accept(log));
     }
   }

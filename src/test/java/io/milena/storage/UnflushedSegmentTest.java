@@ -3,10 +3,12 @@ package io.milena.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a power failure that keeps a new segment, but loses whole batches of the previous one. */
+/** Tests power failures that lose the unflushed batches of a sealed segment. */
 class UnflushedSegmentTest {
 
   private static final OpenState CRASHED = new OpenState(0, 0, false);
@@ -101,5 +104,50 @@ class UnflushedSegmentTest {
     crashKeeping(1);
     assertThat(open(new OpenState(0, 4, false))).isEmpty();
     assertThat(log.logEndOffset()).isEqualTo(6);
+  }
+
+  /** The power fails at each step of the compaction in turn. */
+  @Test
+  void compactionNeverLosesAFlushedValueTogetherWithItsSuccessor() throws Exception {
+    boolean isCompacted = false;
+    for (int steps = 0; !isCompacted; steps++) {
+      MemoryDisk disk = new MemoryDisk();
+      PartitionLog compacted = openCompacted(disk);
+      appendSegment(compacted, "old");
+      compacted.flush(1);
+      disk.flushAll();
+      appendSegment(compacted, "new");
+      CleanableLog cleanable = CleanableLog.snapshot(compacted, 2, 2, 1);
+      disk.crashAfter(steps);
+      try {
+        cleanable.compact(1 << 12, _ -> true, 1, change -> change.accept(compacted));
+        isCompacted = true;
+        assertThat(compacted.view().compaction().compactedOffset()).isEqualTo(2);
+      } catch (MemoryDisk.ProcessKilled _) {
+        // The log is recovered below.
+      }
+      disk.losePower(new Random(steps));
+
+      LogView view = openCompacted(disk).view();
+      assertThat(view.compaction().isPartial(view.logEndOffset())).as("step %d", steps).isFalse();
+      assertThat(view.sizeBytes()).as("step %d", steps).isPositive();
+    }
+  }
+
+  private static PartitionLog openCompacted(MemoryDisk disk) {
+    return PartitionLog.open(
+            disk.root().resolve("t-0"),
+            new TopicPartition("t", 0),
+            Optional.empty(),
+            LogConfig.of(Map.of("cleanup.policy", "compact", "segment.bytes", "100")),
+            Clock.system(),
+            CRASHED)
+        .log();
+  }
+
+  private static void appendSegment(PartitionLog to, String value) {
+    to.appendAsLeader(
+        Batches.batch().of(Batches.record(1, "key", value)), 0, AppendOrigin.CLIENT, 1);
+    to.roll(1);
   }
 }
