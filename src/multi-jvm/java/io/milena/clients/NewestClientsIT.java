@@ -49,7 +49,6 @@ class NewestClientsIT {
   }
 
   static List<String> javaClients() throws IOException {
-
     try (var jars = Files.list(installed("clients"))) {
       return jars.map(jar -> jar.getFileName().toString()).sorted().toList();
     }

@@ -2,7 +2,6 @@ package io.milena.clients;
 
 import static io.milena.clients.ForeignClient.installed;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,7 +12,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
@@ -84,7 +82,7 @@ class SchemaClientsIT {
   @CsvSource({"confluent.js, 3", "kafkajs.js, 2"})
   void clientsForNode(String script, int records) throws Exception {
     Path modules = installed("registry/node_modules");
-    assumeTrue(Files.isDirectory(modules), "not installed, so not tried: npm's registry clients");
+
     check(script, records, "env", "NODE_PATH=" + modules, "node");
   }
 

@@ -61,8 +61,8 @@ final class SafetyChecker {
   private final Set<Integer> faulty = new HashSet<>();
 
   /**
-   * The nodes that were damaged or lost power in any round. The latter can leave a gap between
-   * unflushed segments.
+   * The nodes that had corrupt files or lost power in any round. A power failure can leave a gap
+   * between unflushed segments.
    */
   private final Set<Integer> everFaulty = new HashSet<>();
 
