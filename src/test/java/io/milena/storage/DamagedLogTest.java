@@ -81,7 +81,12 @@ class DamagedLogTest {
         assertThat(lost)
             .as("%s", opened.report())
             .isGreaterThanOrEqualTo(subject.state.recoveryPoint());
-        opened.log().truncateTo(lost);
+        // Only a truncation of the whole log clears a loss that begins before its start.
+        if (firstLostOffset(opened.report()) < lost) {
+          opened.log().truncateFullyAndStartAt(lost);
+        } else {
+          opened.log().truncateTo(lost);
+        }
         subject.resume(opened.log());
         continue;
       }
