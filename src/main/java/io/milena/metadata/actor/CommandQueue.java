@@ -98,7 +98,12 @@ final class CommandQueue {
       if (request.replyTarget() == ReplyTarget.NoReply.INSTANCE) {
         continue; // Drop the old leader's own commands; the new one issues its own.
       }
-      if (request.hops() == 0) {
+      if (request.hops() == 0 && epoch == Forwarding.ANY_EPOCH) {
+        reject(
+            request,
+            "No metadata quorum leader is known: a majority of the voters must be running and"
+                + " connected");
+      } else if (request.hops() == 0) {
         reject(request, "The metadata quorum leader is changing too often: retry the request");
       } else if (forwarding.isFull()) {
         reject(

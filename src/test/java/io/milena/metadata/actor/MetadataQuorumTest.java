@@ -454,7 +454,8 @@ class MetadataQuorumTest {
   void commandsBeforeElectionAreQueuedUpToLimitAndServedAsOneBatch() throws Exception {
     Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     Node first = new Node(0);
-    first.start(ofTwo(0), peers(0, members));
+    // Only node 0 can be elected, and it keeps its commands however long that takes.
+    first.start(ofTwo(0), withoutContacts(peers(0, members)));
     List<CompletableFuture<MetadataReply.NodeRegistered>> parked = new ArrayList<>();
     for (int id = 0; id < CommandQueue.SIZE_MAX; id++) {
       parked.add(first.metadata.submit(registration(id, new Uuid(1, id))).toCompletableFuture());
@@ -468,19 +469,10 @@ class MetadataQuorumTest {
     assertThat(parked).noneMatch(CompletableFuture::isDone);
 
     Node second = new Node(1);
-    second.start(ofTwo(1), peers(1, members));
+    second.start(ofTwo(1), without(Message.PreVoteRequest.class, peers(1, members)));
     members.put(0, first.group);
     members.put(1, second.group);
     TestProbe<Object> probe = first.testKit.createTestProbe();
-    probe.awaitAssert(
-        DEADLINE,
-        () -> {
-          if (second.status().leaderId() == 1) {
-            second.group.tell(new MetadataQuorum.TransferLeadership(0));
-          }
-          assertThat(first.status().leaderId()).isEqualTo(0);
-          return null;
-        });
     for (var reply : parked) {
       assertThat(reply.get(20, TimeUnit.SECONDS).error()).isEqualTo(Errors.NONE);
     }
@@ -500,7 +492,7 @@ class MetadataQuorumTest {
     Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     List<Node> nodes = List.of(new Node(0), new Node(1));
     for (Node node : nodes) {
-      node.start(ofTwo(node.id), withoutTransfers(peers(node.id, members)));
+      node.start(ofTwo(node.id), without(Message.TimeoutNow.class, peers(node.id, members)));
       members.put(node.id, node.group);
     }
     Node leader = nodes.get(awaitLeader(nodes.getFirst()));
@@ -511,11 +503,26 @@ class MetadataQuorumTest {
     }
   }
 
-  private static Peers withoutTransfers(Peers peers) {
+  private static Peers withoutContacts(Peers peers) {
     return new Peers() {
       @Override
       public void send(int to, MetadataQuorum.Remote message) {
-        if (!(message instanceof MetadataQuorum.Receive(_, _, Message.TimeoutNow _))) {
+        peers.send(to, message);
+      }
+
+      @Override
+      public List<Integer> contacts() {
+        return List.of();
+      }
+    };
+  }
+
+  private static Peers without(Class<? extends Message> dropped, Peers peers) {
+    return new Peers() {
+      @Override
+      public void send(int to, MetadataQuorum.Remote message) {
+        if (!(message instanceof MetadataQuorum.Receive(_, _, Message sent)
+            && dropped.isInstance(sent))) {
           peers.send(to, message);
         }
       }
@@ -564,6 +571,21 @@ class MetadataQuorumTest {
     assertThatThrownBy(() -> reply.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(TimeoutException.class)
         .hasMessageContaining("majority of the voters [0, 1]");
+  }
+
+  /** Each node forwards the command to the other one, in case that one knows a leader. */
+  @Test
+  void minorityReportsTheMissingMajority() {
+    Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
+    List<Node> nodes = List.of(new Node(0), new Node(1));
+    for (Node node : nodes) {
+      node.start(of(node.id, 0, 1, 2, 3, 4), peers(node.id, members));
+      members.put(node.id, node.group);
+    }
+
+    assertThatThrownBy(() -> nodes.getFirst().create("orders", 1))
+        .hasCauseInstanceOf(TimeoutException.class)
+        .hasMessageContaining("a majority of the voters");
   }
 
   @Test
