@@ -50,7 +50,9 @@ final class ReplicaRepairs {
    *     if there is none so far
    * @param isFileMissing whether a segment file disappeared while the log was open
    * @param source where the lost records come from, or null until that is known
-   * @param lossAcceptedEpoch see {@link ReplicaSetImage#lossAcceptedEpoch}
+   * @param possibleLossEpoch the latest leader epoch whose leader may have lacked committed records
+   *     (see {@link ReplicaSetImage#lossAcceptedEpoch} and {@link
+   *     ReplicaSetImage#unconfirmedEpoch})
    * @param hasEndedOffline whether an {@link OfflineRepair} has ended
    */
   private record Repair(
@@ -58,7 +60,7 @@ final class ReplicaRepairs {
       long firstLostOffset,
       boolean isFileMissing,
       @Nullable RepairSource source,
-      int lossAcceptedEpoch,
+      int possibleLossEpoch,
       boolean hasEndedOffline) {
 
     Repair(LogSummary summary, long firstLostOffset, boolean isFileMissing) {
@@ -157,7 +159,7 @@ final class ReplicaRepairs {
                 repair.firstLostOffset(),
                 repair.isFileMissing(),
                 source,
-                set.lossAcceptedEpoch(),
+                Math.max(set.lossAcceptedEpoch(), set.unconfirmedEpoch()),
                 false));
   }
 
@@ -237,7 +239,7 @@ final class ReplicaRepairs {
                 Math.min(repair.firstLostOffset(), ended.truncationOffset()),
                 repair.isFileMissing(),
                 repair.source(),
-                repair.lossAcceptedEpoch(),
+                repair.possibleLossEpoch(),
                 true));
   }
 
@@ -326,7 +328,7 @@ final class ReplicaRepairs {
 
   private static void prepareCopy(PartitionLog log, Repair repair, PartitionLog.Opened opened) {
     long offset = repair.truncationOffset(opened);
-    if (repair.lossAcceptedEpoch() > log.view().latestLeaderEpoch()) {
+    if (repair.possibleLossEpoch() > log.view().latestLeaderEpoch()) {
       log.quarantineFrom(offset); // The leader may lack these records.
     }
     truncate(log, offset);
