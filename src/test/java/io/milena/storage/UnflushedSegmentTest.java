@@ -1,18 +1,23 @@
 package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -132,6 +137,25 @@ class UnflushedSegmentTest {
       assertThat(view.compaction().isPartial(view.logEndOffset())).as("step %d", steps).isFalse();
       assertThat(view.sizeBytes()).as("step %d", steps).isPositive();
     }
+  }
+
+  @Test
+  void failedFlushBeforeCompactionIsThrownOnTheOwnerOfTheLog() {
+    MemoryDisk disk = new MemoryDisk();
+    PartitionLog compacted = openCompacted(disk);
+    appendSegment(compacted, "old");
+    appendSegment(compacted, "new");
+    CleanableLog cleanable = CleanableLog.snapshot(compacted, 2, 2, 1);
+    List<Throwable> seenByOwner = new ArrayList<>();
+    CleanableLog.Owner owner =
+        change -> seenByOwner.add(catchThrowable(() -> change.accept(compacted)));
+    disk.failNextFlush();
+
+    assertThatThrownBy(() -> cleanable.compact(1 << 12, _ -> true, 1, owner))
+        .hasMessageContaining("Input/output error");
+
+    assertThat(seenByOwner).singleElement().isInstanceOf(LogFailedException.class);
+    assertThat(compacted.view().compaction().compactedOffset()).isZero();
   }
 
   private static PartitionLog openCompacted(MemoryDisk disk) {

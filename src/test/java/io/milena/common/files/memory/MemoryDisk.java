@@ -51,6 +51,7 @@ public final class MemoryDisk {
   private int boot;
   private long changesUntilCrash = Long.MAX_VALUE;
   private BooleanSupplier isFull = () -> false;
+  private boolean failsNextFlush;
 
   /** Creates an empty disk whose clock reads 0. */
   public MemoryDisk() {
@@ -77,6 +78,11 @@ public final class MemoryDisk {
    */
   public void fillWhen(BooleanSupplier condition) {
     isFull = condition;
+  }
+
+  /** Makes the next flush fail with EIO. Later ones succeed, as they do on Linux. */
+  public void failNextFlush() {
+    failsNextFlush = true;
   }
 
   /**
@@ -318,8 +324,12 @@ public final class MemoryDisk {
         to);
   }
 
-  void flush(Inode inode) {
+  void flush(Inode inode) throws IOException {
     beforeChange();
+    if (failsNextFlush) {
+      failsNextFlush = false;
+      throw new IOException("Input/output error");
+    }
     if (inode instanceof Inode.File file) {
       file.flush();
     }
