@@ -53,7 +53,10 @@ final class MarkerFile {
     return isIntact;
   }
 
-  /** Returns the newest valid slot, or empty if there is none or the file does not exist. */
+  /**
+   * Returns the newest valid slot, or empty if there is none or the file does not exist. The result
+   * is durable, even if the process that wrote it was killed before its flush.
+   */
   Optional<Content> read() throws IOException {
     byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
     Optional<Content> newest = Optional.empty();
@@ -70,6 +73,12 @@ final class MarkerFile {
       }
     }
     isIntact = valid == SLOTS;
+    if (newest.isPresent()) {
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        channel.force(false);
+      }
+      AtomicFileWriter.syncDirectory(file.getParent());
+    }
     return newest;
   }
 

@@ -118,7 +118,7 @@ final class EventJournal implements Closeable {
   private boolean hasWriter;
 
   /**
-   * Opens a journal. Reads its segments and truncates a torn final write.
+   * Opens a journal. Reads its segments, truncates a torn final write, and makes the rest durable.
    *
    * @param segmentBytes the size at which a new segment is rolled
    * @throws JournalCorruptedException if acknowledged data is corrupt
@@ -561,17 +561,23 @@ final class EventJournal implements Closeable {
             segment.file(),
             segment.sizeBytes() - intactBytes);
         segment.truncate(intactBytes);
-        disk.force(segment.channel());
       }
       if (isLast) {
+        // A killed process may have left its last write, or this segment, in the page cache only.
+        disk.force(segment.channel());
+        flushDirectories();
         return sealed.removeLast();
       }
     }
     checkComplete(acknowledged, directory + " has no segment");
     JournalSegment first = JournalSegment.open(directory, 1);
+    flushDirectories();
+    return first;
+  }
+
+  private void flushDirectories() throws IOException {
     disk.forceDirectory(directory);
     AtomicFileWriter.syncDirectory(directory.getParent());
-    return first;
   }
 
   private void checkComplete(Map<String, Long> acknowledged, String damage) {

@@ -8,6 +8,7 @@ import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.HardState;
+import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Marker;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Persist;
@@ -18,9 +19,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 class RaftStorageTest {
@@ -56,6 +59,39 @@ class RaftStorageTest {
 
       DurableState state = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState();
       assertThat(state.marker().isRecovering()).as("after %d changes", changes).isTrue();
+    }
+  }
+
+  /** A killed process leaves its last write in the page cache, where the next one reads it. */
+  @Test
+  void stateThatAStartHasReadSurvivesAPowerFailure() {
+    var hardState = new HardState(2, 3);
+    var change =
+        new Persist(
+            1,
+            Optional.of(hardState),
+            OptionalLong.empty(),
+            Optional.empty(),
+            List.of(),
+            Optional.of(new Marker(hardState, LogPosition.START, false, true, false, 5, Map.of())));
+    for (int seed = 0; seed < 200; seed++) {
+      var random = new SplittableRandom(seed);
+      MemoryDisk disk = bootstrap(Membership.ofVoters(1, 2, 3));
+      var killed = new SimulatedStorage(disk.root(), WITH_OTHERS);
+      disk.crashAfter(random.nextInt(8));
+      try {
+        killed.persist(change);
+      } catch (MemoryDisk.ProcessKilled | CompletionException _) {
+        assertThat(disk.hasCrashed()).isTrue();
+      }
+      disk.killProcess();
+      DurableState read = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState();
+
+      disk.losePower(random);
+
+      DurableState kept = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState();
+      assertThat(kept.hardState()).as("seed %d", seed).isEqualTo(read.hardState());
+      assertThat(kept.marker()).as("seed %d", seed).isEqualTo(read.marker());
     }
   }
 

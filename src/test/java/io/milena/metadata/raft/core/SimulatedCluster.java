@@ -30,7 +30,7 @@ final class SimulatedCluster {
   /** Two hundred election timeouts: far more than any healed group needs. */
   private static final int HEALING_TIME_MAX = 200 * 20 * TICK;
 
-  private static final int TRACE_LENGTH = 60;
+  private static final int TRACE_LENGTH = Integer.getInteger("milena.simulation.trace", 60);
 
   final SafetyChecker checker = new SafetyChecker();
   final ShellFault fault;
@@ -325,7 +325,10 @@ final class SimulatedCluster {
     if (chance(rates.damage)) {
       injector
           .damage(server)
-          .ifPresent(damage -> damages.add("node " + server.nodeId + ": " + damage));
+          .ifPresent(damage -> {
+            damages.add("node " + server.nodeId + ": " + damage);
+            note(damage);
+          });
     }
     note("start of node " + server.nodeId);
     server.start();
