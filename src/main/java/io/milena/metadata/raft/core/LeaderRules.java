@@ -144,7 +144,7 @@ final class LeaderRules {
     }
     peer.recordResponse(server.nowTick);
     long possibleMatch = server.log.lastPossibleMatch(rejected.hint()).index();
-    if (peer.rejected(rejected.rejectedIndex(), possibleMatch)) {
+    if (peer.rejected(rejected.rejectedIndex(), possibleMatch, server.log.commitIndex())) {
       sendAppend(from, peer, true);
     }
   }

@@ -103,6 +103,18 @@ final class Poll {
         || reports.keySet().containsAll(electorate.learners());
   }
 
+  /** Returns whether the most up-to-date log has this server as its only voter. */
+  boolean hasNoOtherVoter() {
+    return electorate().isSoleVoter(self);
+  }
+
+  LogPosition highestCommitted() {
+    return reports.values().stream()
+        .map(MemberReport::committed)
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+
   /** Returns whether the leader of the highest reported epoch has responded. */
   boolean hasLeader() {
     int epoch = highestEpoch();

@@ -111,9 +111,13 @@ final class Progress {
   /**
    * Records that the peer's log does not match at {@code rejectedIndex}.
    *
+   * <p>A peer that rejects a probe at its match index may run on an old copy of its disk. Its
+   * uncommitted acknowledgements are then forgotten. The committed ones remain, so that the next
+   * heartbeat makes the peer recover if it lacks them.
+   *
    * @return false if the rejection is stale
    */
-  boolean rejected(long rejectedIndex, long possibleMatch) {
+  boolean rejected(long rejectedIndex, long possibleMatch, long commitIndex) {
     return switch (state) {
       case REPLICATE -> {
         boolean hasChanged = rejectedIndex > match;
@@ -126,6 +130,9 @@ final class Progress {
       case PROBE -> {
         boolean hasChanged = next - 1 == rejectedIndex;
         if (hasChanged) {
+          if (rejectedIndex == match) {
+            match = Math.min(match, commitIndex);
+          }
           next = Math.max(Math.min(rejectedIndex, possibleMatch + 1), match + 1);
           waiting = false;
         }

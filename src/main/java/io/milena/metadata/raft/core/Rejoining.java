@@ -142,8 +142,17 @@ final class Rejoining {
     current.add(from, report);
     if (poll.isPresent()) {
       finishIfPossible(current);
-    } else if (current.isComplete() && floorOf(current).compareTo(server.electionFloor) < 0) {
-      server.electionFloor = floorOf(current);
+    } else if (current.isComplete()) {
+      lowerFloor(floorOf(current));
+    } else if (current.hasNoOtherVoter()) {
+      // The last other voter has resigned since, so its uncommitted entries will never arrive.
+      lowerFloor(max(floorOf(current), current.highestCommitted()));
+    }
+  }
+
+  private void lowerFloor(LogPosition floor) {
+    if (floor.compareTo(server.electionFloor) < 0) {
+      server.electionFloor = floor;
     }
   }
 

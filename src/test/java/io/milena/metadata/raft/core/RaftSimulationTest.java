@@ -65,6 +65,19 @@ class RaftSimulationTest {
     simulate(52_934_190_238_393L, ShellFault.NONE);
   }
 
+  /** In these seeds, the leader demotes itself while the other voter catches up after a restart. */
+  @ParameterizedTest
+  @ValueSource(longs = {1_007_268, 1_010_082, 1_056_758})
+  void lastVoterDoesNotWaitForTheLogOfADemotedLeader(long seed) {
+    simulate(seed, ShellFault.NONE);
+  }
+
+  /** In this seed, one of two voters loses entries that it has acknowledged before their commit. */
+  @Test
+  void leaderResendsUncommittedEntriesToAnOldCopy() {
+    simulate(1_011_010, ShellFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {
