@@ -123,7 +123,7 @@ final class SimulatedTier {
             metadata,
             replicas,
             transactions.newPause(nodeId, process),
-            transactions,
+            transactions.coordinatorOf(nodeId),
             process::execute,
             process));
     BackupLeader leader =

@@ -3,6 +3,7 @@ package io.milena.simulation;
 import io.milena.broker.transaction.actor.CommitPause;
 import io.milena.common.Clock;
 import io.milena.replication.Replica;
+import io.milena.replication.ReplicaRole;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.tier.backup.CutParticipant;
@@ -26,7 +27,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  * Commits one transaction after another, each of which writes its number to every partition. The
  * leader of the first partition acts as their coordinator.
  */
-final class SpanningTransactions implements CutParticipant.CoordinatorState {
+final class SpanningTransactions {
   /** The key of the records, which no other producer uses. */
   static final byte KEY = 99;
 
@@ -57,14 +58,24 @@ final class SpanningTransactions implements CutParticipant.CoordinatorState {
     return pause;
   }
 
-  @Override
-  public Map<Integer, Integer> loadedEpochs() {
-    return Map.of();
-  }
+  /** Returns the state of a node's coordinator, which is loaded while the node leads. */
+  CutParticipant.CoordinatorState coordinatorOf(int nodeId) {
+    return new CutParticipant.CoordinatorState() {
+      @Override
+      public Map<Integer, Integer> loadedEpochs() {
+        SimulatedBroker.Incarnation serving = cluster.node(nodeId).serving();
+        Replica replica =
+            serving == null ? null : serving.replica(cluster.settings.allPartitions().getFirst());
+        return replica != null && replica.view().role() == ReplicaRole.LEADER
+            ? Map.of(0, replica.view().leaderEpoch())
+            : Map.of();
+      }
 
-  @Override
-  public OptionalLong oldestCommitMs() {
-    return pausesCommits ? decidedMs : OptionalLong.empty();
+      @Override
+      public OptionalLong oldestCommitMs() {
+        return pausesCommits ? decidedMs : OptionalLong.empty();
+      }
+    };
   }
 
   void begin() {

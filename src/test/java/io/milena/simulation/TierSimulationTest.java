@@ -37,6 +37,12 @@ class TierSimulationTest {
     simulate(List.of(7_001_177L));
   }
 
+  /** In this seed, a node outside the round briefly becomes the coordinator, and commits. */
+  @Test
+  void changeOfTheCoordinatorInvalidatesARestorePoint() {
+    simulate(List.of(12_002_552L));
+  }
+
   private static void simulate(List<Long> seeds) {
     long remoteBatches = 0;
     long restores = 0;
