@@ -235,7 +235,9 @@ final class LeaderRules {
     // 8).
     boolean isProgress =
         index > server.log.commitIndex() && server.log.epochAt(index) == server.epoch();
-    if (!isProgress) {
+    // A new voter counts only once it has its promotion. Otherwise, the loss of this server's disk
+    // would leave committed entries only on a server that everyone takes for a learner.
+    if (!isProgress || index < server.log.membershipIndex()) {
       return;
     }
     for (long i = server.log.commitIndex() + 1; i <= index; i++) {

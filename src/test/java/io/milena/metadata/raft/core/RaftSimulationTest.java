@@ -78,6 +78,12 @@ class RaftSimulationTest {
     simulate(1_011_010, ShellFault.NONE);
   }
 
+  /** In this seed, the leader loses its disk while only it knows of a learner's promotion. */
+  @Test
+  void promotedLearnerCountsOnlyOnceItHasItsPromotion() {
+    simulate(9_691_085_832_850L, ShellFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {
