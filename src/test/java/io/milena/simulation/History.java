@@ -36,6 +36,12 @@ final class History {
   /** Whether an election of this round has stopped waiting for an absent replica. */
   boolean hasTimedOut;
 
+  /**
+   * Whether a leader of this round has other records in place of committed ones. No election can
+   * tell which of two such logs was committed if the last in-sync replica cannot be trusted.
+   */
+  boolean hasForked;
+
   List<RecordBatch> batches() {
     return batches;
   }

@@ -81,7 +81,10 @@ final class SafetyChecker {
   /** Must be called while every node is healthy and in sync. */
   void beginRound() {
     faulty.clear();
-    histories.values().forEach(history -> history.hasTimedOut = false);
+    for (History history : histories.values()) {
+      history.hasTimedOut = false;
+      history.hasForked = false;
+    }
   }
 
   void onDamage(int nodeId) {
@@ -254,7 +257,9 @@ final class SafetyChecker {
     if (history.endIn(log) < had
         && had > dispensableTo(copy)
         && !isRebuilt
-        && !(history.hasLoss && history.hasTimedOut && isQuarantined(copy, had - 1))) {
+        && !(history.hasLoss
+            && (history.hasTimedOut || history.hasForked)
+            && isQuarantined(copy, had - 1))) {
       time.violate(
           "undamaged %s discarded committed records: it had %d, and now ends at %d",
           copy, had, log.logEndOffset());
@@ -287,6 +292,7 @@ final class SafetyChecker {
       if (mayHaveLostLastCopy()) {
         time.trace("{} leads without committed records, which the faults explain", copy);
         history.hasLoss = true;
+        history.hasForked = history.endIn(log) < view.epochStartOffset();
       } else {
         time.violate(
             "%s leads with offsets %d to %d, of which those below %d are committed, but the"
