@@ -31,7 +31,6 @@ final class MetadataMaintenance {
   private final MetadataQuorumSettings settings;
   private final NodeLiveness liveness;
   private int leaderId = HardState.NO_NODE;
-  private int lastOtherLeader = HardState.NO_NODE;
   private int epoch;
 
   MetadataMaintenance(MetadataQuorumSettings settings) {
@@ -81,14 +80,11 @@ final class MetadataMaintenance {
       return false;
     }
     boolean isFirst = leaderId == HardState.NO_NODE;
-    if (leaderId != raft.nodeId()) {
-      lastOtherLeader = leaderId;
-    }
     leaderId = now;
     epoch = raft.epoch();
     settings.events().countElection();
     if (raft.isLeader()) {
-      liveness.becomeLeader(lastOtherLeader);
+      liveness.becomeLeader();
     }
     boolean isAlone = raft.isLeader() && raft.membership().members().size() == 1;
     if (!isAlone) {

@@ -3,6 +3,7 @@ package io.milena.metadata.membership;
 import io.milena.metadata.command.MetadataCommand.FenceNode;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.core.RaftCore;
 import java.util.ArrayList;
@@ -67,6 +68,9 @@ public final class NodeLiveness {
   /** This node's commit index after the previous request from a leader. */
   private long ownCommitIndex;
 
+  /** The last other leader, unless it has followed this node since. */
+  private int previousLeader = HardState.NO_NODE;
+
   private long nowNanos;
 
   /**
@@ -118,12 +122,16 @@ public final class NodeLiveness {
     Stored now = new Stored(raft.matchIndex(from), snapshotBytes);
     stored.put(from, now);
     lastResponseNanos.put(from, nowNanos);
+    if (from == previousLeader) {
+      previousLeader = HardState.NO_NODE;
+    }
     if (now.matchIndex() >= raft.commitIndex() || !now.equals(before)) {
       lastProgressNanos.put(from, nowNanos);
     }
   }
 
   private boolean onMessageFromLeader(int from, Message message, RaftCore raft) {
+    previousLeader = from;
     // A leader makes progress only while a majority responds to it.
     lastProgressNanos.put(from, nowNanos - raft.ticksSinceQuorumContact() * tickNanos);
     if (raft.epoch() != announcedEpoch) {
@@ -185,8 +193,9 @@ public final class NodeLiveness {
    * timeouts restart now. The previous leader's timeout keeps running, because its missed
    * heartbeats caused the election.
    */
-  public void becomeLeader(int lastLeader) {
-    lastProgressNanos.replaceAll((node, at) -> node == lastLeader ? at : Long.valueOf(nowNanos));
+  public void becomeLeader() {
+    lastProgressNanos.replaceAll(
+        (node, at) -> node == previousLeader ? at : Long.valueOf(nowNanos));
     lastResponseNanos.clear();
     stored.clear();
     fenceRequestedNanos.clear();

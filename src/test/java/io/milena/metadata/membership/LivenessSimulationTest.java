@@ -31,17 +31,28 @@ class LivenessSimulationTest {
 
   @Test
   void pausesOfUpToThreeSecondsFenceAndIsolateNoNode() {
-    for (long seed : SEEDS) {
+    assertPausesAreHarmless(SEEDS);
+  }
+
+  /** In this seed, a leader is elected again while its predecessor, now a follower, is paused. */
+  @Test
+  void reelectedLeaderRestartsTheTimeoutOfItsPredecessor() {
+    assertPausesAreHarmless(List.of(9_691_085_806_283L));
+  }
+
+  private static void assertPausesAreHarmless(List<Long> seeds) {
+    for (long seed : seeds) {
       SplittableRandom random = new SplittableRandom(seed);
       SimulatedQuorum quorum = started(random);
       int changeOneIn = random.nextInt(3) * 4;
       for (int pause = 0; pause < 10; pause++) {
         Node victim = quorum.nodes.get(random.nextInt(quorum.nodes.size()));
+        boolean isElecting = quorum.leader().isEmpty();
         victim.fault = Fault.PAUSED;
         quorum.run(random.nextBoolean() ? 3_000 : random.nextInt(500, 3_000), changeOneIn);
         victim.fault = Fault.NONE;
-        // The pause may have begun during an election, whose result is then in the node's inbox.
-        quorum.run(TICK_MS, changeOneIn);
+        // A node that has missed an election needs some round trips to match the leader's log.
+        quorum.run(isElecting ? 10 * TICK_MS : TICK_MS, changeOneIn);
         assertThat(quorum.nodes).as("seed %d", seed).allMatch(Node::believesItIsLive);
         quorum.run(random.nextInt(1_000, 3_000), changeOneIn);
       }

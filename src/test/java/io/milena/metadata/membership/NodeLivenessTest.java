@@ -5,6 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.metadata.MetadataFixture;
 import io.milena.metadata.command.MetadataCommand.FenceNode;
 import io.milena.metadata.membership.NodeLiveness.FenceDecision;
+import io.milena.metadata.raft.DurableState;
+import io.milena.metadata.raft.Input;
+import io.milena.metadata.raft.Membership;
+import io.milena.metadata.raft.Message;
+import io.milena.metadata.raft.RaftConfig;
+import io.milena.metadata.raft.core.RaftCore;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -69,9 +75,15 @@ class NodeLivenessTest {
 
   @Test
   void newLeaderRestartsTheTimeoutsOfAllButThePreviousLeader() {
+    var raft =
+        new RaftCore(RaftConfig.defaults(0), DurableState.initial(Membership.ofVoters(0, 1, 2)), 1);
+    var heartbeat = new Message.Heartbeat(1, 0, 0, 0);
+    raft.start();
+    raft.step(new Input.Receive(1, heartbeat));
+    liveness.onMessage(1, heartbeat, raft);
     assertThat(fencedAfter(0)).isEmpty();
     assertThat(fencedAfter(3_000)).isEmpty();
-    liveness.becomeLeader(1);
+    liveness.becomeLeader();
     assertThat(fencedAfter(601)).containsExactly(1);
     group.fence(1);
     assertThat(fencedAfter(3_000)).containsExactly(2);

@@ -110,7 +110,6 @@ final class SimulatedQuorum {
     private final Rejoin rejoin;
     private final ArrayDeque<InFlight> inbox = new ArrayDeque<>();
     private final ArrayDeque<Effects> unwritten = new ArrayDeque<>();
-    private int otherLeader = -1;
     private int ledEpoch;
     private long contactMs;
     private long appliedIndex;
@@ -187,10 +186,8 @@ final class SimulatedQuorum {
         renewContact();
         if (ledEpoch != raft.epoch()) {
           ledEpoch = raft.epoch();
-          liveness.becomeLeader(otherLeader);
+          liveness.becomeLeader();
         }
-      } else if (raft.leaderId() >= 0) {
-        otherLeader = raft.leaderId();
       }
       unwritten.addLast(effects);
       write();
