@@ -92,6 +92,6 @@ final class MetadataApplication {
   private static <T> Set<T> union(Set<T> one, Set<T> other) {
     Set<T> all = new HashSet<>(one);
     all.addAll(other);
-    return Set.copyOf(all);
+    return all;
   }
 }

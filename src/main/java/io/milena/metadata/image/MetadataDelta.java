@@ -1,5 +1,7 @@
 package io.milena.metadata.image;
 
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -14,4 +16,17 @@ import org.apache.kafka.common.config.ConfigResource;
  * @param configs the resources whose overrides changed, and the topics whose {@link Mirror} changed
  */
 public record MetadataDelta(
-    Set<Uuid> topics, Set<Integer> replicaSets, Set<Integer> nodes, Set<ConfigResource> configs) {}
+    Set<Uuid> topics, Set<Integer> replicaSets, Set<Integer> nodes, Set<ConfigResource> configs) {
+
+  public MetadataDelta {
+    topics = copy(topics);
+    replicaSets = copy(replicaSets);
+    nodes = copy(nodes);
+    configs = copy(configs);
+  }
+
+  /** The order of {@link Set#copyOf} differs between JVMs, which breaks simulation replay. */
+  private static <T> Set<T> copy(Set<T> keys) {
+    return keys.isEmpty() ? Set.of() : Collections.unmodifiableSet(new LinkedHashSet<>(keys));
+  }
+}

@@ -84,9 +84,7 @@ public final class MetadataReplay {
       next = replay(next, record);
     }
     return new Applied(
-        next.withIndex(index),
-        new MetadataDelta(
-            Set.copyOf(topics), Set.copyOf(replicaSets), Set.copyOf(nodes), Set.copyOf(configs)));
+        next.withIndex(index), new MetadataDelta(topics, replicaSets, nodes, configs));
   }
 
   /** Returns the delta from {@link MetadataImage#EMPTY} to the given image. */
@@ -96,10 +94,10 @@ public final class MetadataReplay {
       configs.add(topicResource(existing(image, topicId).name()));
     }
     return new MetadataDelta(
-        Set.copyOf(image.topicsById().keySet()),
-        Set.copyOf(image.replicaSets().keySet()),
-        Set.copyOf(image.members().keySet()),
-        Set.copyOf(configs));
+        image.topicsById().keySet(),
+        image.replicaSets().keySet(),
+        image.members().keySet(),
+        configs);
   }
 
   /**
