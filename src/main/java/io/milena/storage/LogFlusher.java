@@ -30,7 +30,9 @@ final class LogFlusher {
       }
       for (int i = first; i < log.segments.count(); i++) {
         Segment segment = log.segments.get(i);
-        if (segment.baseOffset() < offset) {
+        // Retention may have deleted all unflushed records, but the recovery point must still
+        // advance.
+        if (segment.baseOffset() < offset || i == 0) {
           behind.add(segment);
         }
         // Recovery restores the producer state from the snapshot that was taken at the last roll.

@@ -158,6 +158,19 @@ class UnflushedSegmentTest {
     assertThat(compacted.view().compaction().compactedOffset()).isZero();
   }
 
+  /** With durability=fsync, a follower joins the ISR only when its recovery point has advanced. */
+  @Test
+  void flushAdvancesTheRecoveryPointOverSegmentsThatRetentionHasDeleted() {
+    PartitionLog emptied = openCompacted(new MemoryDisk());
+    appendSegment(emptied, "expired");
+    emptied.advanceLogStartOffset(1);
+    assertThat(emptied.enforceLocalRetention(1, 1)).isOne();
+
+    emptied.flush(1);
+
+    assertThat(emptied.recoveryPoint()).isOne();
+  }
+
   private static PartitionLog openCompacted(MemoryDisk disk) {
     return PartitionLog.open(
             disk.root().resolve("t-0"),
