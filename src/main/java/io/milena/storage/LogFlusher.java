@@ -30,8 +30,7 @@ final class LogFlusher {
       }
       for (int i = first; i < log.segments.count(); i++) {
         Segment segment = log.segments.get(i);
-        // Retention may have deleted all unflushed records, but the recovery point must still
-        // advance.
+        // The recovery point must advance even if retention has deleted all unflushed records.
         if (segment.baseOffset() < offset || i == 0) {
           behind.add(segment);
         }

@@ -38,7 +38,7 @@ final class History {
 
   /**
    * Whether a leader of this round has other records in place of committed ones. No election can
-   * tell which of two such logs was committed if the last in-sync replica cannot be trusted.
+   * determine which of two such logs was committed if the last in-sync replica cannot be trusted.
    */
   boolean hasForked;
 
