@@ -1,8 +1,10 @@
 package io.milena.metadata.raft.core;
 
 import io.milena.metadata.raft.Entry;
+import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.LogPosition;
+import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.Snapshot;
 import java.util.Optional;
@@ -78,6 +80,14 @@ final class FollowerRules {
       return;
     }
     for (Entry entry : request.entries()) {
+      if (entry.index() <= request.commitIndex()
+          && entry.payload() instanceof EntryPayload.MembershipChanged(Membership membership)
+          && revealsLoss(new LogPosition(entry.index(), entry.epoch()), membership)) {
+        rejoining.recover();
+        return;
+      }
+    }
+    for (Entry entry : request.entries()) {
       if (log.covers(entry.index())) {
         if (log.epochAt(entry.index()) == entry.epoch()) {
           continue;
@@ -115,6 +125,10 @@ final class FollowerRules {
       server.send(from, new Message.AppendResponse(server.epoch(), server.log.commitIndex()));
       return;
     }
+    if (revealsLoss(chunk.position(), chunk.membership())) {
+      rejoining.recover();
+      return;
+    }
     var transfer =
         incoming.filter(known -> known.accepts(chunk)).orElseGet(() -> new IncomingSnapshot(chunk));
     transfer.add(chunk);
@@ -129,6 +143,17 @@ final class FollowerRules {
     incoming = Optional.empty();
     install(transfer.toSnapshot());
     server.send(from, new Message.AppendResponse(server.epoch(), server.log.commitIndex()));
+  }
+
+  /**
+   * Returns whether this server lacks a committed position at which it was the sole voter, and is
+   * not recovering yet. It must store that evidence before the membership, because it would
+   * otherwise elect itself after a restart.
+   */
+  private boolean revealsLoss(LogPosition committed, Membership membership) {
+    return membership.isSoleVoter(server.self())
+        && server.log.lacks(committed)
+        && !rejoining.isRecovering();
   }
 
   private void install(Snapshot snapshot) {

@@ -367,7 +367,9 @@ final class LeaderRules {
     }
     LogPosition previous = server.log.positionAt(peer.next() - 1);
     server.send(
-        to, new Message.AppendRequest(server.epoch(), previous, entries, server.log.commitIndex()));
+        to,
+        new Message.AppendRequest(
+            server.epoch(), previous, entries, server.log.impliedCommitIndex()));
     peer.sent(previous.index() + entries.size(), !entries.isEmpty());
   }
 

@@ -123,6 +123,15 @@ final class RaftLog {
         .anyMatch(membership -> membership.voters().contains(nodeId));
   }
 
+  /**
+   * Returns the highest index that is certainly committed. It can exceed the commit index after a
+   * restart, because a membership change proves that the previous one was committed.
+   */
+  long impliedCommitIndex() {
+    Long previousChange = memberships.lowerKey(membershipIndex());
+    return previousChange == null ? commitIndex : Math.max(commitIndex, previousChange);
+  }
+
   /** Returns the index at which the current membership took effect. */
   long membershipIndex() {
     return memberships.lastKey();

@@ -171,6 +171,12 @@ final class CheckedServer implements SimulatedServer.Host {
     }
     if (running.membership().isSoleVoter(nodeId)) {
       mayBeSoleVoter = true;
+      // Such a server would elect itself after a restart, without polling the others.
+      if (running.condition() != RaftStatus.Condition.RECOVERING
+          && running.status().last().index() < cluster.checker.committedIndex()) {
+        throw new SafetyChecker.SafetyViolation(
+            "A sole voter lacks committed entries: " + running.status());
+      }
     } else if (!running.isMembershipChanging() && !server.isFlushing()) {
       mayBeSoleVoter = false;
     }

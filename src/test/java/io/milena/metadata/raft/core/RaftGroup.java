@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 
 /** A Raft group with fault-free disks and a network that the test controls. */
 final class RaftGroup {
@@ -127,7 +128,22 @@ final class RaftGroup {
    * servers.
    */
   void deliverAll() {
-    while (!network.isEmpty()) {
+    deliverUntil(() -> false);
+  }
+
+  /** Ticks and delivers, and stops directly after the message that makes the condition true. */
+  void runUntil(BooleanSupplier condition) {
+    for (int i = 0; !condition.getAsBoolean(); i++) {
+      if (i == TICKS_MAX) {
+        throw new AssertionError("The condition does not become true");
+      }
+      cores.keySet().forEach(nodeId -> tick(nodeId, 1));
+      deliverUntil(condition);
+    }
+  }
+
+  private void deliverUntil(BooleanSupplier condition) {
+    while (!network.isEmpty() && !condition.getAsBoolean()) {
       Sent sent = network.removeFirst();
       boolean isThrough =
           !cutOff.contains(sent.from())

@@ -84,6 +84,12 @@ class RaftSimulationTest {
     simulate(9_691_085_832_850L, ShellFault.NONE);
   }
 
+  /** In this seed, an old copy catches up to its time as the sole voter, and restarts. */
+  @Test
+  void oldCopyDoesNotBecomeTheSoleVoterByCatchingUp() {
+    simulate(79_135_033_668_778L, ShellFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {

@@ -34,10 +34,8 @@ class RejoiningTest {
     asSoleVoter = group.disk(1).copy();
     for (int nodeId : List.of(2, 3)) {
       group.restart(nodeId, DurableState.initial(Membership.EMPTY));
-      group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddLearner(nodeId)));
-      group.run(4);
-      group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddVoter(nodeId)));
-      group.run(4);
+      change(new MembershipChange.AddLearner(nodeId));
+      change(new MembershipChange.AddVoter(nodeId));
     }
     commit(1);
   }
@@ -82,10 +80,8 @@ class RejoiningTest {
 
   @Test
   void lostVoterWaitsForALearnerThatItMayHavePromoted() {
-    group.step(1, new Input.ChangeMembership(0, new MembershipChange.Remove(3)));
-    group.run(4);
-    group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddLearner(3)));
-    group.run(4);
+    change(new MembershipChange.Remove(3));
+    change(new MembershipChange.AddLearner(3));
     group.stop(2);
     group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddVoter(3)));
     commit(2);
@@ -133,6 +129,42 @@ class RejoiningTest {
     group.run(A_LONG_TIME);
 
     assertAllHave(1, 2);
+  }
+
+  @Test
+  void oldCopyThatRestartsWhileItReplaysItsTimeAsSoleVoterDoesNotLead() {
+    DurableState copy = group.disk(1).copy();
+    change(new MembershipChange.Remove(3));
+    change(new MembershipChange.Remove(2));
+    for (int i = 0; i < 200; i++) {
+      group.propose(1, 2);
+    }
+    change(new MembershipChange.AddLearner(2));
+    change(new MembershipChange.AddVoter(2));
+    commit(3);
+    stopAll();
+    group.restart(1, copy);
+    start(2);
+    group.runUntil(() -> group.core(1).membership().isSoleVoter(1));
+
+    start(1);
+
+    assertThat(group.core(1).condition()).isEqualTo(RECOVERING);
+    group.run(A_LONG_TIME);
+    assertThat(group.applied(1)).hasSize(202).endsWith(3);
+  }
+
+  @Test
+  void snapshotFromItsOwnTimeAsSoleVoterIsEvidenceOfLostEntries() {
+    int epoch = group.core(1).epoch();
+    var chunk =
+        new Message.SnapshotChunk(
+            epoch, new LogPosition(99, epoch), Membership.ofVoters(2), 1, 0, new byte[1]);
+
+    group.step(2, new Input.Receive(1, HISTORY_ID, chunk));
+
+    assertThat(group.disk(2).marker().isRecovering()).isTrue();
+    assertThat(group.core(2).membership().voters()).hasSize(3);
   }
 
   @Test
@@ -268,6 +300,11 @@ class RejoiningTest {
   private static DurableState lost() {
     DurableState empty = DurableState.initial(Membership.EMPTY);
     return empty.with(empty.marker().withUnknownRun().recovering());
+  }
+
+  private void change(MembershipChange change) {
+    group.step(1, new Input.ChangeMembership(0, change));
+    group.run(4);
   }
 
   private void commit(int value) {
