@@ -168,6 +168,19 @@ class RejoiningTest {
   }
 
   @Test
+  void newNodeWithTheIdOfTheRemovedFounderCatchesUp() {
+    change(new MembershipChange.Remove(1));
+    group.restart(1, DurableState.initial(Membership.EMPTY));
+    group.run(A_WHILE);
+
+    change(new MembershipChange.AddLearner(1));
+    group.run(A_LONG_TIME);
+    commit(2);
+
+    assertAllHave(1, 2);
+  }
+
+  @Test
   void allVotersCanBeRestoredFromOneBackup() {
     var backup = List.of(group.disk(1).copy(), group.disk(2).copy(), group.disk(3).copy());
     start(1, 2, 3);
@@ -303,7 +316,7 @@ class RejoiningTest {
   }
 
   private void change(MembershipChange change) {
-    group.step(1, new Input.ChangeMembership(0, change));
+    group.step(group.leaders().getFirst(), new Input.ChangeMembership(0, change));
     group.run(4);
   }
 
