@@ -57,6 +57,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(seed, PlantedBug.NONE).run();
   }
 
+  /** In this seed, a follower crashes while it truncates records that a later leader commits. */
+  @Test
+  void interruptedTruncationOfUncommittedRecordsIsNoLoss() {
+    new ClusterSimulation(133_726_504_682_424L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

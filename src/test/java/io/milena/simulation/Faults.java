@@ -175,6 +175,9 @@ final class Faults {
     if (node.running() == null && !node.disk.hasCrashed()) {
       return;
     }
+    if (node.disk.hasCrashed()) {
+      cluster.checker.onInterruptedWrite(node.id);
+    }
     node.kill();
     stopped.add(node.id);
     if (losingPower.remove(node.id)) {

@@ -57,6 +57,11 @@ final class SafetyChecker {
   /** The last view of each replica. */
   private final Map<Copy, LogView> logs = new HashMap<>();
 
+  /**
+   * The committed offset when a write was interrupted. A truncation may have removed what followed.
+   */
+  private final Map<Copy, Long> committedAtCrash = new HashMap<>();
+
   /** The nodes whose files were damaged in this round, or that lost acknowledged writes. */
   private final Set<Integer> faulty = new HashSet<>();
 
@@ -90,6 +95,12 @@ final class SafetyChecker {
   void onDamage(int nodeId) {
     everFaulty.add(nodeId);
     faulty.add(nodeId);
+  }
+
+  /** Notes a crash inside a disk operation, whose effect becomes visible only after the restart. */
+  void onInterruptedWrite(int nodeId) {
+    histories.forEach((partition, history) ->
+        committedAtCrash.put(new Copy(nodeId, partition), history.endOffset()));
   }
 
   void onPowerFailure(int nodeId) {
@@ -223,6 +234,7 @@ final class SafetyChecker {
         && !history.isLossAccepted) {
       checkNothingDiscarded(copy, history, before, log);
     }
+    committedAtCrash.remove(copy);
     if (view.role() == ReplicaRole.LEADER && !history.hasLoss) {
       checkLeader(copy, history, view, view.leaderEpoch() == set.leaderEpoch());
     }
@@ -253,7 +265,7 @@ final class SafetyChecker {
         log.logStartOffset() == log.logEndOffset()
             && (history.endIn(before) < history.purgedTo
                 || before.compaction().isPartial(before.logEndOffset()));
-    long had = history.endIn(before);
+    long had = Math.min(history.endIn(before), committedAtCrash.getOrDefault(copy, Long.MAX_VALUE));
     if (history.endIn(log) < had
         && had > dispensableTo(copy)
         && !isRebuilt
