@@ -1,5 +1,6 @@
 package io.milena.storage;
 
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LeaderEpochHistory;
@@ -49,6 +50,7 @@ final class LogTruncation {
       log.manifest.beforeTruncating(
           last, first == null ? segments.get(last).sizeBytes() : first.positionBytes());
       log.truncations++;
+      boolean removesSegments = last < segments.count() - 1;
       // The newest segments go first, so that a crash leaves no gap.
       for (int index = segments.count() - 1; index > last; index--) {
         log.removeSegments(index, index + 1, 0);
@@ -69,6 +71,10 @@ final class LogTruncation {
       log.truncateProducers();
       log.publish();
       log.trySaveEpochs();
+      if (removesSegments) {
+        // Otherwise a power failure could restore them after the records that are appended next.
+        AtomicFileWriter.syncDirectory(log.directory);
+      }
       return end;
     } catch (CorruptSegmentException e) {
       LogFiles.requireRescan(log.directory, e.baseOffset()); // Otherwise every attempt fails.
