@@ -34,14 +34,14 @@ public record SegmentIdentity(long crc, boolean isFinal) {
     return !batch.control() || position >= SKIPPED_BYTES_MAX;
   }
 
-  /** Returns the identity after a truncation. */
+  /** Returns the identity after a truncation, which may have removed the corruption that hid it. */
   SegmentIdentity truncated(FileChannel log, int sizeBytes) throws IOException {
     SegmentIdentity remaining = EMPTY;
     BatchScanner scanner = BatchScanner.sharingBuffer(log, 0, sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       remaining = remaining.with(batch, scanner.position());
       if (remaining.isFinal) {
-        return this;
+        return equals(UNKNOWN) ? remaining : this;
       }
     }
     return scanner.fault() == null ? remaining : UNKNOWN;
