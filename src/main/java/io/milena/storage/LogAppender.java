@@ -137,8 +137,9 @@ final class LogAppender {
           break;
         }
         if (at > start
-            && log.segments.active().sizeBytes() + (at - start)
-                > log.config.segmentBytes() - batch.sizeBytes()) {
+            && (log.segments.active().sizeBytes() + (at - start)
+                    > log.config.segmentBytes() - batch.sizeBytes()
+                || !fitsSegment(BatchLayout.baseOffset(bytes, start), batch.lastOffset()))) {
           append(bytes, start, at, last, maxTimestamp, nowMs);
           start = at;
           maxTimestamp = Long.MIN_VALUE;
@@ -208,7 +209,8 @@ final class LogAppender {
         partialWrite = false;
       }
       if (mustRoll(end - start, lastOffset, maxTimestamp, nowMs)) {
-        rollAt(bytes.getLong(start), nowMs);
+        // A gap before the batches becomes part of the new segment, so that the roll needs no sync.
+        rollAt(fitsSegment(previousEnd, lastOffset) ? previousEnd : bytes.getLong(start), nowMs);
       }
       active = log.segments.active();
       if (Math.abs(nowMs - checkedMs) >= CHECK_INTERVAL_MS) {
@@ -282,11 +284,13 @@ final class LogAppender {
       throws IOException {
     Segment active = log.segments.active();
     int size = active.sizeBytes();
+    if (!fitsSegment(active.baseOffset(), lastOffset)) {
+      return true;
+    }
     if (size == 0) {
       return false;
     }
     if (size > log.config.segmentBytes() - appendBytes
-        || lastOffset - active.baseOffset() > Integer.MAX_VALUE
         || full(active.offsetIndex())
         || full(active.timeIndex())) {
       return true;
@@ -318,15 +322,24 @@ final class LogAppender {
     log.publish();
   }
 
+  /** An index stores an offset as a 32-bit distance from the base offset of its segment. */
+  private static boolean fitsSegment(long baseOffset, long lastOffset) {
+    return lastOffset - baseOffset <= Integer.MAX_VALUE;
+  }
+
   private void rollAt(long baseOffset, long nowMs) throws IOException {
     log.snapshots.take(log.producers, false);
     if (log.recoveryPoint >= log.logEndOffset) {
       // Recovery will not scan this segment, so it must not find index files from an earlier run.
       log.segments.active().deleteIndexFiles();
     }
+    boolean leavesGap = baseOffset > log.segments.active().nextOffset();
     Segment next = Segment.create(log.directory, baseOffset, nowMs);
     log.directoryChanges++;
     log.segments.roll(next);
     log.manifest.onNewSummary();
+    if (leavesGap) {
+      log.storeSummaries(); // Recovery takes an unlisted gap between segments for a loss.
+    }
   }
 }

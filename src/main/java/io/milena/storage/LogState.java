@@ -153,6 +153,16 @@ final class LogState {
     compaction = state;
   }
 
+  /** Flushes the segments that the manifest does not describe yet, and durably adds them to it. */
+  void storeSummaries() throws IOException {
+    for (Segment segment : segments.array()) {
+      if (segment.hasUnflushedSummary()) {
+        segment.flush();
+      }
+    }
+    manifest.store(compaction);
+  }
+
   /** Durably forgets the loss, after its records have been truncated or the loss was accepted. */
   void clearLoss() throws IOException {
     if (firstLostOffset != LogManifest.NO_LOSS) {

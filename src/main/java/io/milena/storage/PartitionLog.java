@@ -139,20 +139,18 @@ public final class PartitionLog implements ReplicatedLog {
     }
     LogManifest before = loader.manifest;
     long lostBefore = before == null ? LogManifest.NO_LOSS : before.firstLostOffset();
+    // A scanned segment counts as unflushed, but the manifest must keep listing the gaps of
+    // compaction.
+    long oldEnd = Math.max(log.recoveryPoint, log.compaction.compactedOffset());
     boolean hasScannedOldSegments =
-        loader.scanFrom < log.segments.get(log.view.floor(log.recoveryPoint)).baseOffset();
+        loader.scanFrom < log.segments.get(log.view.floor(oldEnd)).baseOffset();
     try {
       // Otherwise the next flush updates the manifest, so that a restart needs no sync.
       if (log.firstLostOffset != lostBefore
           || (before != null && loader.report.deletedSegments > 0)
           || !loader.report.corruptRanges.isEmpty()
           || hasScannedOldSegments) {
-        for (Segment segment : log.segments.array()) {
-          if (segment.hasUnflushedSummary()) {
-            segment.flush();
-          }
-        }
-        log.manifest.store(log.compaction);
+        log.storeSummaries();
       }
       if (loader.hasOutdatedCompactionFile) {
         CompactionStateFile.write(log.directory, log.compaction);

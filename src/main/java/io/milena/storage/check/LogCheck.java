@@ -106,7 +106,7 @@ public final class LogCheck {
     long knownEndOffset = Math.max(endOffset, flushedEnd);
     for (long baseOffset : baseOffsets) {
       if (corruptOffset == Long.MAX_VALUE) {
-        checkGap(endOffset, baseOffset);
+        checkGap(endOffset, baseOffset, listed);
       }
       SegmentCheck segment =
           checkSegment(baseOffset, baseOffsets.higher(baseOffset), listed, epochScan);
@@ -260,9 +260,9 @@ public final class LogCheck {
     return baseOffsets;
   }
 
-  private void checkGap(long endOffset, long nextBase) {
+  private void checkGap(long endOffset, long nextBase, ManifestCheck listed) {
     if (!segments.isEmpty() && nextBase > endOffset) {
-      if (nextBase <= compactedOffset) {
+      if (listed.allowsGapBefore(nextBase, compactedOffset)) {
         note(
             "",
             "no segment has offsets "

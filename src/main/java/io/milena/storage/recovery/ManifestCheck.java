@@ -23,6 +23,7 @@ public final class ManifestCheck {
 
   private final NavigableMap<Long, SegmentSummary> listed = new TreeMap<>();
   private final long firstLostOffset;
+  private final long cleanOffset;
 
   /**
    * Creates a check.
@@ -31,6 +32,7 @@ public final class ManifestCheck {
    */
   public ManifestCheck(@Nullable LogManifest manifest) {
     firstLostOffset = manifest == null ? LogManifest.NO_LOSS : manifest.firstLostOffset();
+    cleanOffset = manifest == null ? 0 : manifest.compaction().cleanOffset();
     for (SegmentSummary summary :
         manifest == null ? List.<SegmentSummary>of() : manifest.segments()) {
       listed.put(summary.baseOffset(), summary);
@@ -51,6 +53,19 @@ public final class ManifestCheck {
   public boolean areNeighbors(long baseOffset, long nextBaseOffset) {
     return listed.containsKey(baseOffset)
         && Long.valueOf(nextBaseOffset).equals(listed.higherKey(baseOffset));
+  }
+
+  /**
+   * Returns whether compaction explains a gap between a segment and its predecessor. Such a gap is
+   * listed when it arises, so the segments that were rolled after the listed ones are contiguous
+   * even below the compacted offset. An interrupted truncation can leave unlisted segments in the
+   * cleaned part of the log.
+   *
+   * @param compactedOffset the offset up to which compaction may have left gaps
+   */
+  public boolean allowsGapBefore(long baseOffset, long compactedOffset) {
+    return baseOffset <= compactedOffset
+        && (listed.isEmpty() || baseOffset <= Math.max(listed.lastKey(), cleanOffset));
   }
 
   /** Returns whether the manifest lists a segment, and a size is possible for its file. */

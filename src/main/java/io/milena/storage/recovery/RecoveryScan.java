@@ -222,8 +222,8 @@ public final class RecoveryScan {
   /** Returns whether records are missing after a segment, unless the manifest has the same gap. */
   private boolean isFollowedByNewGap(Segment segment) {
     long next = offsetOfNext(segment);
-    long explainedUpTo = Math.max(known.compactedOffset(), known.logStartOffset());
-    return next > Math.max(segment.nextOffset(), explainedUpTo)
+    return next > Math.max(segment.nextOffset(), known.logStartOffset())
+        && !known.manifest().allowsGapBefore(next, known.compactedOffset())
         && !known.manifest().areNeighbors(segment.baseOffset(), next);
   }
 
