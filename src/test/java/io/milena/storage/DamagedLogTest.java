@@ -36,6 +36,8 @@ import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Stops a log at a random point, damages one of its files, and opens it again. The log must return
@@ -64,6 +66,16 @@ class DamagedLogTest {
     }
   }
 
+  @ParameterizedTest(name = "{1}")
+  @CsvSource({
+    "133726504681902, a segment that ends at the compacted offset loses its last batch",
+    "253954379704611, a segment is replaced after its corrupt end was truncated",
+    "1002817, a power failure follows a truncation that removed a segment"
+  })
+  void seedThatOnceFailed(long seed, String description) throws Exception {
+    run(new Random(seed), new ArrayList<>(List.of(description)));
+  }
+
   private static void run(Random random, List<String> history) throws Exception {
     RandomLog subject = new RandomLog(random);
     subject.disk.flushAll();
@@ -72,7 +84,7 @@ class DamagedLogTest {
       history.add(stop.toString());
       List<MutableRecordBatch> written = runAndStop(subject, stop, random);
       MemoryDisk stopped = subject.disk.copy();
-      boolean hasManifest = Files.exists(subject.log.directory().resolve(LogManifest.NAME));
+      LogManifest manifest = LogManifest.read(subject.log.directory().resolve(LogManifest.NAME));
       PartitionLog.Opened opened = subject.open(subject.disk);
       if (hasLoss(opened.report())) {
         // A power failure can keep records that follow lost ones, but only among unflushed records.
@@ -101,10 +113,9 @@ class DamagedLogTest {
         MemoryDisk damaged = stopped.copy();
         DiskDamage damage = DiskDamage.inflict(damaged, subject.backups, random);
         // Only other replicas can show that a whole directory is missing or outdated.
-        // Without the manifest, an interrupted operation may be completed instead of rolled back.
         if (damage != null
             && damage.path().getNameCount() > 1
-            && (written != null || (hasManifest && !damage.path().endsWith(LogManifest.NAME)))) {
+            && (written != null || !hidesInterruption(damage, manifest))) {
           history.add(damage.toString());
           assertSurvives(subject, damaged, damage, opened.log(), batches);
           history.removeLast();
@@ -115,6 +126,20 @@ class DamagedLogTest {
       subject.resume(opened.log());
     }
     subject.log.discard();
+  }
+
+  /**
+   * Returns whether an interrupted operation cannot be rolled back exactly. That needs a manifest
+   * which still lists segments, as it does not during a full truncation, and the originals of a
+   * compaction.
+   */
+  private static boolean hidesInterruption(DiskDamage damage, LogManifest manifest) {
+    Path file = damage.path();
+    return manifest == null
+        || manifest.segments().isEmpty()
+        || file.endsWith(LogManifest.NAME)
+        || (Files.notExists(file)
+            && Files.exists(file.resolveSibling(file.getFileName() + LogFiles.SWAP)));
   }
 
   /** Corrupts or deletes a file other than a segment while the log is open. */
@@ -248,6 +273,14 @@ class DamagedLogTest {
     LogView view = log.view();
     if (isSegment && view.logEndOffset() < subject.state.recoveryPoint()) {
       log.discard(); // The caller finds this loss by comparing the log with its checkpoints.
+      return;
+    }
+    if (damage.kind() == DiskDamage.Kind.ROLL_BACK
+        && damage.path().endsWith(LogManifest.NAME)
+        && log.verify().isPresent()) {
+      // The old manifest lists other batches of the same size, so the segment counts as corrupt.
+      assertThat(checked.isValid()).as("log check found nothing").isFalse();
+      log.discard();
       return;
     }
     if (subject.state.mayHaveLostUnflushed() && isAfterManifest) {
