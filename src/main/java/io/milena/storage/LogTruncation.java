@@ -85,6 +85,7 @@ final class LogTruncation {
   /** See {@link PartitionLog#truncateFullyAndStartAt}. */
   static void truncateFully(LogState log, long offset) {
     try {
+      boolean hadSealedSegments = log.segments.count() > 1;
       log.manifest.beforeDeletingAll();
       log.truncations++;
       // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
@@ -109,6 +110,8 @@ final class LogTruncation {
         log.clearLoss();
         if (offset > 0) {
           log.manifest.store(); // Otherwise a power failure makes the first segments seem lost.
+        } else if (hadSealedSegments) {
+          AtomicFileWriter.syncDirectory(log.directory); // A power failure must not restore them.
         }
         log.manifest.onNewSummary();
       } finally {
