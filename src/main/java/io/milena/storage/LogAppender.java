@@ -208,6 +208,9 @@ final class LogAppender {
         log.segments.active().discardPartialWrite();
         partialWrite = false;
       }
+      if (log.compaction.isPartial(previousEnd) && !log.manifest.exists()) {
+        log.storeSummaries(); // Without a manifest, recovery would accept any gap in the copy.
+      }
       if (mustRoll(end - start, lastOffset, maxTimestamp, nowMs)) {
         // A gap before the batches becomes part of the new segment, so that the roll needs no sync.
         rollAt(fitsSegment(previousEnd, lastOffset) ? previousEnd : bytes.getLong(start), nowMs);

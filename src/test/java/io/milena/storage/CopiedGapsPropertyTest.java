@@ -3,7 +3,9 @@ package io.milena.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.Seeds;
+import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.CompactionState;
@@ -51,7 +53,7 @@ class CopiedGapsPropertyTest {
     RandomLog subject = new RandomLog(random);
     subject.disk.flushAll();
     PartitionLog log = subject.log;
-    List<Long> copied = copy(log, random);
+    List<Long> copied = copy(log, subject.disk, random);
     assertThat(offsets(log)).isEqualTo(copied);
     List<SegmentFile> files = log.view().segmentFiles(log.logEndOffset());
     long victimOffset = files.get(random.nextInt(files.size())).baseOffset();
@@ -68,7 +70,9 @@ class CopiedGapsPropertyTest {
       case DELETED_SEGMENT -> Files.delete(victim);
     }
     PartitionLog.Opened opened =
-        subject.open(subject.disk, new OpenState(0, 0, false, fault == Fault.POWER_FAILURE));
+        subject.open(
+            subject.disk,
+            new OpenState(0, log.logStartOffset(), false, fault == Fault.POWER_FAILURE));
 
     RecoveryReport report = opened.report();
     if (report.firstMissingOffset().isPresent() || !report.corruptRanges().isEmpty()) {
@@ -81,8 +85,11 @@ class CopiedGapsPropertyTest {
   }
 
   /** Returns the offsets of the batches. Some gaps exceed the range of offsets of one segment. */
-  private static List<Long> copy(PartitionLog log, Random random) {
+  private static List<Long> copy(PartitionLog log, MemoryDisk disk, Random random) {
     log.updateCompaction(CompactionState.of(1L << 50, 0, 0));
+    if (random.nextInt(3) == 0) {
+      loseManifest(log, disk);
+    }
     List<Long> offsets = new ArrayList<>();
     for (int left = 1 + random.nextInt(100); left > 0; left--) {
       boolean isWide = random.nextInt(offsets.isEmpty() ? 4 : 100) == 0;
@@ -95,6 +102,17 @@ class CopiedGapsPropertyTest {
       }
     }
     return offsets;
+  }
+
+  /** Retention deletes the manifest if the disk is too full to update it. */
+  private static void loseManifest(PartitionLog log, MemoryDisk disk) {
+    log.appendAsFollower(Batches.batch().ofCount(1), 0);
+    log.roll(0);
+    log.advanceLogStartOffset(1);
+    disk.fillWhen(() -> true);
+    log.enforceRetention(0, 1);
+    disk.fillWhen(() -> false);
+    assertThat(Files.exists(log.directory().resolve(LogManifest.NAME))).isFalse();
   }
 
   private static List<Long> offsets(PartitionLog log) throws IOException {
