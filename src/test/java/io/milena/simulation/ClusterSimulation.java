@@ -135,7 +135,7 @@ final class ClusterSimulation {
         time.setCalm(true);
         recover();
         if (tier != null) {
-          tier.checker.awaitRestorePoint();
+          tier.checker.awaitRestorePoint(tier.transactions);
         }
       }
       return new Counts(

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -111,35 +112,59 @@ final class SpanningTransactions {
         markersOf = number;
         markers =
             pause
-                .writeMarkers(() ->
-                    writeToAll(() ->
-                        MemoryRecords.withEndTransactionMarker(
-                            0,
-                            0,
-                            RecordBatch.NO_PARTITION_LEADER_EPOCH,
-                            PRODUCER_ID,
-                            (short) 0,
-                            new EndTransactionMarker(ControlRecordType.COMMIT, 0))))
+                .writeMarkers(() -> writeToAll(() -> marker(PRODUCER_ID, ControlRecordType.COMMIT)))
                 .thenRun(() -> decidedMs = OptionalLong.empty());
       }
       return markers.thenApply(_ -> true);
     });
   }
 
+  /** Aborts the open transactions that began in deleted records, as their timeout would. */
+  void abortPartlyDeleted() {
+    for (TopicPartition partition : cluster.settings.allPartitions()) {
+      History history = cluster.checker.history(partition);
+      Map<Long, Long> firstOffsets = new TreeMap<>();
+      for (RecordBatch batch : history.batches()) {
+        if (batch.isControlBatch()) {
+          firstOffsets.remove(batch.producerId());
+        } else if (batch.isTransactional() && batch.producerId() != PRODUCER_ID) {
+          firstOffsets.putIfAbsent(batch.producerId(), batch.baseOffset());
+        }
+      }
+      firstOffsets.values().removeIf(offset -> offset >= history.deletedTo);
+      for (long producerId : firstOffsets.keySet()) {
+        var _ = write(partition, () -> marker(producerId, ControlRecordType.ABORT));
+      }
+    }
+  }
+
+  private static MemoryRecords marker(long producerId, ControlRecordType type) {
+    return MemoryRecords.withEndTransactionMarker(
+        0,
+        0,
+        RecordBatch.NO_PARTITION_LEADER_EPOCH,
+        producerId,
+        (short) 0,
+        new EndTransactionMarker(type, 0));
+  }
+
   private CompletableFuture<Void> writeToAll(Supplier<MemoryRecords> batch) {
     return CompletableFuture.allOf(
         cluster.settings.allPartitions().stream()
-            .map(partition ->
-                untilDone(
-                    partition,
-                    (_, replica) -> {
-                      MemoryRecords records = batch.get();
-                      cluster.checker.history(partition).onSent(records);
-                      return replica
-                          .append(records, -1, AppendOrigin.COORDINATOR, (short) -1, 2_000)
-                          .thenApply(AppendOutcome.Appended.class::isInstance);
-                    }))
+            .map(partition -> write(partition, batch))
             .toArray(CompletableFuture[]::new));
+  }
+
+  private CompletableFuture<Void> write(TopicPartition partition, Supplier<MemoryRecords> batch) {
+    return untilDone(
+        partition,
+        (_, replica) -> {
+          MemoryRecords records = batch.get();
+          cluster.checker.history(partition).onSent(records);
+          return replica
+              .append(records, -1, AppendOrigin.COORDINATOR, (short) -1, 2_000)
+              .thenApply(AppendOutcome.Appended.class::isInstance);
+        });
   }
 
   /**

@@ -260,11 +260,15 @@ final class TierChecker {
   }
 
   /** Waits for a new restore point after the faults have ended. */
-  void awaitRestorePoint() {
+  void awaitRestorePoint(SpanningTransactions transactions) {
     long sinceMs = SimulatedProcess.EPOCH_MS + time.nowMs();
     for (int seconds = 0;
         cluster.quorum.image().tier().state().lastPointMs() < sinceMs && !cluster.checker.hasLoss();
         seconds++) {
+      if (seconds == 45) {
+        // A leader that never had the deleted records may have uploaded past such a transaction.
+        transactions.abortPartlyDeleted();
+      }
       if (seconds == 90) {
         throw new AssertionError("no restore point is written");
       }

@@ -43,6 +43,12 @@ class TierSimulationTest {
     simulate(List.of(12_002_552L));
   }
 
+  /** In this seed, only some replicas know an open transaction whose records were deleted. */
+  @Test
+  void restorePointsResumeWhenATransactionWithDeletedRecordsEnds() {
+    simulate(List.of(261_204_716_594_602L));
+  }
+
   private static void simulate(List<Long> seeds) {
     long remoteBatches = 0;
     long restores = 0;
