@@ -187,7 +187,9 @@ final class SafetyChecker {
     boolean hasTimedOut =
         time.nowMs() - history.ledUntilMs >= SimulatedBroker.ABSENT_REPLICA_WAIT.toMillis();
     if (set.lossAcceptedEpoch() > old.lossAcceptedEpoch() && !isLossAccepted) {
-      if (faulty.size() < cluster.settings.minInSyncReplicas()) {
+      // No witness remains after a dispute of a leader that was elected without an absent replica.
+      boolean followsLoss = hasLoss() && old.unconfirmedEpoch() >= 0;
+      if (faulty.size() < cluster.settings.minInSyncReplicas() && !followsLoss) {
         time.violate(
             "an election accepts a loss, although only nodes %s are faulty: %s", faulty, set);
       }
