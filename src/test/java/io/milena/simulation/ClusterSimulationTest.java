@@ -69,6 +69,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(120_058_774_180_627L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, a bit flips in the leader epoch of a log's last batch after a power failure. */
+  @Test
+  void corruptLeaderEpochDoesNotWinAnElection() {
+    new ClusterSimulation(216_217_342_486_524L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

@@ -184,6 +184,9 @@ public final class LogComparison {
     if (!covers(one, other) && isEligible(one) != isEligible(other)) {
       return isEligible(one) ? 1 : -1;
     }
+    if (endsInFutureEpoch(first, second) != endsInFutureEpoch(second, first)) {
+      return endsInFutureEpoch(first, second) ? -1 : 1;
+    }
     int byLength = Boolean.compare(first.contains(second.end()), second.contains(first.end()));
     if (byLength != 0) {
       return byLength;
@@ -197,6 +200,17 @@ public final class LogComparison {
     return byCondition != 0
         ? byCondition
         : Long.compare(first.logStartOffset(), second.logStartOffset());
+  }
+
+  /**
+   * Returns whether a log exceeds another only by a leader epoch that the metadata has not reached.
+   * No checksum covers the epoch of the last batch after a machine crash, and a leader would spread
+   * a corrupt one to all replicas.
+   */
+  private boolean endsInFutureEpoch(LogSummary log, LogSummary other) {
+    return log.end().epoch() > set.leaderEpoch()
+        && other.end().epoch() <= set.leaderEpoch()
+        && other.contains(log.validUpTo(log.epochs().getLast().startOffset()).end());
   }
 
   /** Returns whether electing a node gives up no record that is known to be committed. */

@@ -144,6 +144,30 @@ class LogComparisonTest {
   }
 
   @Test
+  void logThatEndsInAFutureEpochLosesUnlessItHasOtherRecords() {
+    ReplicaSetImage set =
+        new ReplicaSetImage(
+            0,
+            List.of(1, 3),
+            List.of(),
+            List.of(),
+            -1,
+            2,
+            List.of(),
+            List.of(),
+            List.of(1, 3),
+            0,
+            false);
+    assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|11")), false)).isEqualTo(clean(3));
+    assertThat(decide(set, Map.of(1, log("1|1"), 3, log("1|19")), false)).isEqualTo(clean(1));
+    assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|")), false)).isEqualTo(clean(1));
+    assertThat(decide(set, Map.of(1, log("1|12"), 3, log("1|11")), false)).isEqualTo(clean(1));
+    // Metadata that was restored from a backup is older than the committed records.
+    assertThat(decide(set, Map.of(1, log("119|"), 3, log("1|1")), false)).isEqualTo(clean(1));
+    assertThat(decide(set, Map.of(1, log("8|89"), 3, log("8|8")), false)).isEqualTo(clean(1));
+  }
+
+  @Test
   void longestLogLeadsAfterAllMachinesHaveCrashed() {
     ReplicaSetImage set = RESTARTED.next().resetReplicas(List.of(1, 3)).build();
     assertThat(decide(set, Map.of(1, log("1|"), 2, log("1|11"), 3, log("11|")), false))
