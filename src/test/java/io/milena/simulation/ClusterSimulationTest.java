@@ -63,7 +63,7 @@ class ClusterSimulationTest {
     new ClusterSimulation(133_726_504_682_424L, PlantedBug.NONE).run();
   }
 
-  /** In this seed, the only complete replica returns after a damaged one has been elected. */
+  /** In this seed, the only complete replica returns after a corrupt one has been elected. */
   @Test
   void absentReplicaReplacesAnUnconfirmedLeader() {
     new ClusterSimulation(120_058_774_180_627L, PlantedBug.NONE).run();
