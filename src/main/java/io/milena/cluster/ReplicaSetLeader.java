@@ -15,6 +15,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -63,7 +64,9 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
     /** The set has changed or has been removed from the image. */
     REVIEW,
     CLAIM_AGAIN,
-    /** The stop message of cluster sharding: resign, then stop. */
+    /** The node is handing over all of its entities. */
+    LEAVE,
+    /** The stop message of cluster sharding: resign if the entity moves, then stop. */
     STOP,
     /** The resignation was decided or timed out. */
     RESIGN_ENDED
@@ -116,6 +119,7 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
   private final TimerScheduler<Command> timers;
   private Phase phase = Phase.CLAIMING;
   private boolean claimInFlight;
+  private boolean isLeaving;
 
   static Behavior<Command> create(
       int setId, Environment node, ActorRef<ClusterSharding.ShardCommand> shard) {
@@ -149,6 +153,10 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
       }
       case ClaimDecided(MetadataReply.LeadershipDecided reply) -> onClaimDecided(reply);
       case ClaimFailed(Throwable failure) -> onClaimFailed(failure);
+      case Internal.LEAVE -> {
+        isLeaving = true;
+        yield this;
+      }
       case Internal.STOP -> onStop();
       case Internal.RESIGN_ENDED -> Behaviors.stopped();
     };
@@ -229,6 +237,7 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
     }
     if (set == null
         || set.leader() != node.nodeId()
+        || restartsHere()
         || LeaderPlacement.successor(node.metadata().image(), setId, node.nodeId()).isEmpty()) {
       return Behaviors.stopped();
     }
@@ -241,6 +250,17 @@ public final class ReplicaSetLeader extends AbstractOnMessageBehavior<ReplicaSet
     getContext().pipeToSelf(resigned, (_, _) -> Internal.RESIGN_ENDED);
     timers.startSingleTimer(Internal.RESIGN_ENDED, RESIGN_TIMEOUT);
     return this;
+  }
+
+  /**
+   * Returns whether sharding will start this entity on the same node again. A rebalance does that
+   * if it has not seen the entity's claim yet, and a resignation would then cause two needless
+   * leader changes.
+   */
+  private boolean restartsHere() {
+    return !isLeaving
+        && LeaderPlacement.choose(node.metadata().image(), setId)
+            .equals(OptionalInt.of(node.nodeId()));
   }
 
   private @Nullable ReplicaSetImage set() {

@@ -223,6 +223,7 @@ final class ReplicaSetLeaderStarter
 
   private void endRegionOnceStarted() {
     if (!waitForHandOver.isEmpty() && starting.isEmpty()) {
+      running.values().forEach(each -> each.entity().tell(ReplicaSetLeader.Internal.LEAVE));
       Adapter.toClassic(region)
           .tell(ShardRegion.gracefulShutdownInstance(), akka.actor.ActorRef.noSender());
     }

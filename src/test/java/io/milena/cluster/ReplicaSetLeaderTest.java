@@ -69,11 +69,22 @@ class ReplicaSetLeaderTest {
 
   @Test
   void entityDoesNotReclaimSetGrantedToAnotherNode() {
+    member.pinLeaders();
     int set = metadata.createTopic("t", 1, 2);
     member.eventually(() -> assertStatus(set, LEADING, 0));
     grantElsewhere(set);
     member.eventually(() -> assertStatus(set, STANDING_BY, 1));
     assertThat(metadata.set(set).leader()).isEqualTo(2);
+  }
+
+  /** A rebalance restarts an entity whose claim it has not seen yet. */
+  @Test
+  void entityThatRestartsOnTheChosenNodeKeepsItsLeadership() {
+    int set = metadata.createTopic("t", 1, 2);
+    member.eventually(() -> assertStatus(set, LEADING, 0));
+    member.stopEntity(set);
+    member.eventually(() -> assertThat(member.status(set).phase()).isEqualTo(LEADING));
+    assertThat(metadata.set(set).leaderEpoch()).isZero();
   }
 
   @Test

@@ -37,6 +37,7 @@ final class TestMember implements AutoCloseable {
   final ActorSystem<Void> system;
   private final TestProbe<Object> probe;
   private ReplicaSetLeaders leaders;
+  private volatile boolean areLeadersPinned;
 
   /**
    * @param journal the location of the journal for this member's persistent actors
@@ -84,8 +85,20 @@ final class TestMember implements AutoCloseable {
             identity.nodeId(),
             nodeEpoch,
             metadata,
-            new LeaderBalance(LeaderBalance.Settings.AT_ONCE, _ -> false));
+            new LeaderBalance(LeaderBalance.Settings.AT_ONCE, _ -> areLeadersPinned));
     return this;
+  }
+
+  /** Stops the rebalancing of healthy leaders, if this member runs the shard coordinator. */
+  void pinLeaders() {
+    areLeadersPinned = true;
+  }
+
+  /** Stops a local entity as a rebalance does. */
+  void stopEntity(int setId) {
+    ClusterSharding.get(system)
+        .entityRefFor(ReplicaSetLeader.TYPE_KEY, Integer.toString(setId))
+        .tell(ReplicaSetLeader.Internal.STOP);
   }
 
   void handOver() {
