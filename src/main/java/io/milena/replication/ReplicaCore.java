@@ -647,7 +647,8 @@ public final class ReplicaCore {
     // The high watermark of a follower lags, so later records may have been committed too.
     if (losesCommitted
         || (isLossAccepted && lossAcceptedEpoch != LOSS_UNKNOWN)
-        || unconfirmedEpoch > log.view().latestLeaderEpoch()) {
+        || unconfirmedEpoch > log.view().latestLeaderEpoch()
+        || endsInUnexpectedEpoch()) {
       log.quarantineFrom(target);
     }
     if (isLeadersEmpty || log.logStartOffset() == end) {
@@ -667,6 +668,17 @@ public final class ReplicaCore {
       rebuild(response);
     }
     return new FollowerAppendResult.Truncated(end, log.logEndOffset(), before);
+  }
+
+  /**
+   * Returns whether a diverging log ends in an epoch that no earlier leader had. That epoch is
+   * corrupt, or the metadata was restored from a backup, so the records may be committed. A mirror
+   * has the epochs of its source.
+   */
+  private boolean endsInUnexpectedEpoch() {
+    Mirror mirror = config.mirror();
+    return log.view().latestLeaderEpoch() >= leaderEpoch
+        && (mirror == null || !mirror.state().followsSource());
   }
 
   private FollowerAppendResult append(LeaderResponse response, boolean fromNothing, long nowMs) {

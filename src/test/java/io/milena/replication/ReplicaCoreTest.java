@@ -284,6 +284,22 @@ class ReplicaCoreTest {
     assertThat(log.quarantinedFrom == 2).isEqualTo(isQuarantined);
   }
 
+  /** The epoch is corrupt, or the metadata was restored and the records may be committed. */
+  @ParameterizedTest
+  @CsvSource({"3, false", "4, true", "9, true"})
+  void followerQuarantinesAnEpochThatNoEarlierLeaderHad(int epoch, boolean isQuarantined) {
+    append(log, 1, 2);
+    append(log, epoch, 2);
+    append(leaderLog, 1, 2);
+    core = core(Map.of(), 2);
+    core.onLossAccepted(-1);
+    core.follow(4, 2);
+
+    assertThat(core.onLeaderResponse(response(4, 2), 0))
+        .isEqualTo(new FollowerAppendResult.Truncated(4, 2, 2));
+    assertThat(log.quarantinedFrom == 2).isEqualTo(isQuarantined);
+  }
+
   @Test
   void aFollowerFindsTheCommonEndThroughSeveralEpochsOfBoth() {
     // KIP-279: several leaders failed in quick succession, and each log has some of their records.
