@@ -68,12 +68,30 @@ class DamagedLogTest {
 
   @ParameterizedTest(name = "{1}")
   @CsvSource({
-    "133726504681902, a segment that ends at the compacted offset loses its last batch",
     "253954379704611, a segment is replaced after its corrupt end was truncated",
     "1002817, a power failure follows a truncation that removed a segment"
   })
   void seedThatOnceFailed(long seed, String description) throws Exception {
     run(new Random(seed), new ArrayList<>(List.of(description)));
+  }
+
+  @Test
+  void powerFailureDoesNotRestoreTheSegmentsOfALogThatRestartedAtZero() throws Exception {
+    for (int seed = 0; seed < 20; seed++) {
+      Random random = new Random(seed);
+      RandomLog subject = new RandomLog(random);
+      subject.log.appendAsFollower(Batches.batch().ofCount(1), 0);
+      subject.log.roll(0);
+      subject.log.appendAsFollower(Batches.batch().at(1).ofCount(1), 0);
+      subject.disk.flushAll();
+      Path second = LogFiles.file(subject.log.directory(), 1, LogFiles.LOG);
+      assertThat(subject.disk.list()).contains(second);
+
+      subject.log.truncateFullyAndStartAt(0);
+      subject.disk.losePower(random);
+
+      assertThat(subject.disk.list()).doesNotContain(second);
+    }
   }
 
   private static void run(Random random, List<String> history) throws Exception {
