@@ -207,8 +207,10 @@ class DedicatedControllersIT {
   }
 
   private void assertControllersAreOperable() throws Exception {
-    assertThat(Commands.run(0, "cluster", "--bootstrap", bootstrap()))
-        .contains("controller-only nodes: 1, 2, 3");
+    Await.await("the metadata leader lists the controllers")
+        .untilAsserted(() ->
+            assertThat(Commands.run(0, "cluster", "--bootstrap", bootstrap()))
+                .contains("controller-only nodes: 1, 2, 3"));
     NodeProcess controller = nodes.get(1);
     Files.writeString(controller.data().resolve("milena.pid"), Long.toString(controller.pid()));
     assertThat(Commands.run(0, "status", "--data", controller.data().toString()))
