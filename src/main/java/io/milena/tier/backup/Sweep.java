@@ -49,6 +49,9 @@ final class Sweep {
     for (TierState.Point point : state.points()) {
       for (RestorePoint.SavedTopic topic :
           bucket.read(point.object(), RestorePoint::read).topics()) {
+        if (topic.coverage() == RestorePoint.Coverage.NONE) {
+          continue; // The point omits the topic's pointers, which a later point may still continue.
+        }
         for (int partition = partitionCounts.getOrDefault(topic.id(), 0);
             partition < topic.partitions().size();
             partition++) {
