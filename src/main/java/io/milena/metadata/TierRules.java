@@ -43,7 +43,7 @@ final class TierRules {
         case TierCommand.Activate activate -> activate(draft, state, activate);
         case TierCommand.Commit commit -> commit(draft, state, commit);
         case TierCommand.DeleteRecords delete -> deleteRecords(draft, delete);
-        case TierCommand.AddPoint add -> addPoint(draft, state, add.point());
+        case TierCommand.AddPoint add -> addPoint(draft, state, add);
         case TierCommand.BeginSweep sweep -> beginSweep(draft, state, sweep);
         case TierCommand.BeginRestore begin -> beginRestore(draft, state, begin);
         case TierCommand.RestoreSettings settings -> restoreSettings(draft, state, settings);
@@ -153,9 +153,12 @@ final class TierRules {
     return topic;
   }
 
-  private static void addPoint(Draft draft, TierState state, TierState.Point point) {
+  private static void addPoint(Draft draft, TierState state, TierCommand.AddPoint command) {
+    TierState.Point point = command.point();
     requireCurrent(point.object().generation() == state.generation(), "the generation");
-    requireCurrent(point.timeMs() > state.lastPointMs(), "the newest restore point");
+    requireCurrent(
+        command.previousMs() == state.lastPointMs() && point.timeMs() > state.lastPointMs(),
+        "the newest restore point");
     List<TierState.Point> points = new ArrayList<>(state.points());
     points.add(point);
     if (points.size() > POINTS_MAX) {

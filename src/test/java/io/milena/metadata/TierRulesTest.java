@@ -84,8 +84,7 @@ class TierRulesTest {
   void uploadThatASweepMayHaveDeletedIsRejected() {
     submit(new TierCommand.BeginSweep(0, 1, 0));
     assertThat(commit(TierPointer.NONE, FIRST)).isEqualTo(Errors.NONE);
-    assertThat(submit(new TierCommand.AddPoint(new TierState.Point(1, new ObjectId(1, 0, 9)))))
-        .isEqualTo(Errors.INVALID_UPDATE_VERSION);
+    assertThat(addPoint(1, -1)).isEqualTo(Errors.INVALID_UPDATE_VERSION);
     submit(new TierCommand.BeginSweep(1, 2, 0));
     assertThat(commit(FIRST, uploaded(150, 2))).isEqualTo(Errors.INVALID_UPDATE_VERSION);
   }
@@ -125,9 +124,23 @@ class TierRulesTest {
   }
 
   @Test
+  void restorePointThatOverlapsAnotherIsRejected() {
+    assertThat(addPoint(10, -1)).isEqualTo(Errors.NONE);
+    assertThat(addPoint(20, -1)).isEqualTo(Errors.INVALID_UPDATE_VERSION);
+    assertThat(addPoint(5, 10)).isEqualTo(Errors.INVALID_UPDATE_VERSION);
+    assertThat(addPoint(20, 10)).isEqualTo(Errors.NONE);
+  }
+
+  private Errors addPoint(long timeMs, long previousMs) {
+    return submit(
+        new TierCommand.AddPoint(
+            new TierState.Point(timeMs, new ObjectId(1, 0, timeMs)), previousMs));
+  }
+
+  @Test
   void restorePointsAreThinnedOutAndCoverTheGracePeriod() {
     for (int time = 1; time <= TierRules.POINTS_MAX + 10; time++) {
-      submit(new TierCommand.AddPoint(new TierState.Point(10L * time, new ObjectId(1, 0, time))));
+      addPoint(10L * time, cluster.image().tier().state().lastPointMs());
     }
     assertThat(cluster.image().tier().state().points())
         .hasSize(TierRules.POINTS_MAX)

@@ -49,6 +49,12 @@ class TierSimulationTest {
     simulate(List.of(261_204_716_594_602L));
   }
 
+  /** In this seed, two nodes write restore points, and the one that began first cuts last. */
+  @Test
+  void overlappingRestorePointsKeepTheirObjects() {
+    simulate(List.of(150_061_912_846_162L));
+  }
+
   private static void simulate(List<Long> seeds) {
     long remoteBatches = 0;
     long restores = 0;

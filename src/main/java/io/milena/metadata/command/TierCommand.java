@@ -59,8 +59,13 @@ public sealed interface TierCommand {
   record DeleteRecords(Uuid topicId, int partition, int leaderEpoch, long offset)
       implements TierCommand {}
 
-  /** Adds a restore point, unless a sweep has begun since the generation of its object. */
-  record AddPoint(TierState.Point point) implements TierCommand {}
+  /**
+   * Adds a restore point, unless a sweep has begun or another point was added while it was written.
+   * The points are therefore in the order of their cuts, on which sweeps rely.
+   *
+   * @param previousMs the time of the newest point before the cut began, or -1 if there was none
+   */
+  record AddPoint(TierState.Point point, long previousMs) implements TierCommand {}
 
   /**
    * Ends a generation, and drops the restore points that are no longer needed.

@@ -85,7 +85,7 @@ final class RestorePointWriter {
                         new TierState.Point(
                             timeMs, context.bucket().write(state, describe(image)::write)))))
         .thenCompose(point ->
-            new TierCommand.AddPoint(point)
+            new TierCommand.AddPoint(point, state.lastPointMs())
                 .submit(context.metadata())
                 .thenCompose(_ ->
                     context.async(() -> {
