@@ -63,6 +63,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(133_726_504_682_424L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, a follower that has missed a purge crashes while it deletes its log. */
+  @Test
+  void interruptedRebuildIsNoLoss() {
+    new ClusterSimulation(150_061_912_848_528L, PlantedBug.NONE).run();
+  }
+
   /** In this seed, the only complete replica returns after a corrupt one has been elected. */
   @Test
   void absentReplicaReplacesAnUnconfirmedLeader() {

@@ -262,9 +262,10 @@ final class SafetyChecker {
     if (log.logEndOffset() >= before.logEndOffset()) {
       return;
     }
-    // A replica that has missed a purged record is copied again.
+    // A replica that has missed a purged record is copied again. A crash can interrupt the
+    // deletion of its old segments.
     boolean isRebuilt =
-        log.logStartOffset() == log.logEndOffset()
+        (log.logStartOffset() == log.logEndOffset() || committedAtCrash.containsKey(copy))
             && (history.endIn(before) < history.purgedTo
                 || before.compaction().isPartial(before.logEndOffset()));
     long had = Math.min(history.endIn(before), committedAtCrash.getOrDefault(copy, Long.MAX_VALUE));
