@@ -124,7 +124,7 @@ public final class LogCheck {
     endOffset = Math.min(endOffset, corruptOffset);
     LeaderEpochHistory epochs = epochScan.history().truncatedToEnd(endOffset);
     if (savedEpochs != null) {
-      checkEpochs(savedEpochs, epochs);
+      checkEpochs(savedEpochs, epochs.truncatedFromStart(logStartOffset).truncatedToEnd(endOffset));
     }
     checkSnapshots();
     checkTopicId();

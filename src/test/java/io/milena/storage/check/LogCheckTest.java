@@ -78,6 +78,19 @@ class LogCheckTest {
     assertThat(LogCheck.check(empty).findings()).noneMatch(each -> each.file().endsWith("index"));
   }
 
+  @Test
+  void epochFileNeedsNoEpochsOfDeletedRecords() throws Exception {
+    PartitionLog log = reopen();
+    log.advanceLogStartOffset(50);
+    log.close();
+    try (LogDirectory logs = LogDirectory.open(root)) {
+      logs.writeLogStartOffsets(Map.of(PARTITION, 50L));
+      logs.markCleanShutdown();
+    }
+
+    assertThat(LogCheck.check(directory).findings()).isEmpty();
+  }
+
   private void checkpoint(long recoveryPoint) {
     try (LogDirectory logs = LogDirectory.open(root)) {
       logs.writeRecoveryPoints(Map.of(PARTITION, recoveryPoint));
