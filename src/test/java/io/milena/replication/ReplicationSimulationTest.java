@@ -48,6 +48,12 @@ class ReplicationSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
+  /** In this seed, a node learns from a snapshot that a delayed registration has replaced it. */
+  @Test
+  void replacedIncarnationRegistersAgain() {
+    simulate(202_425_382_830_235L, ReplicationFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     SimulatedReplication.EventCounts eventCounts = SimulatedReplication.EventCounts.NOTHING;
     for (long seed : selected) {

@@ -6,6 +6,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.membership.Rejoin;
 import io.milena.metadata.placement.IsrSufficiency;
 import io.milena.metadata.placement.NodeUptimeTracker;
 import io.milena.storage.segment.CompactionState;
@@ -268,12 +269,16 @@ final class SimulatedNode {
     later(1 + world.random.nextInt(30), this::followMetadata);
   }
 
+  private boolean isReplaced(MetadataImage next) {
+    return new Rejoin(id, incarnation).next(next, false) instanceof Rejoin.RegisterAgain;
+  }
+
   private void onImage(MetadataImage next) {
     NodeImage self = next.nodes().get(id);
     registered = self != null && self.incarnation().equals(incarnation);
     if (registered && !self.fenced() && nodeEpoch == self.nodeEpoch()) {
       unfenced = true;
-    } else if (unfenced && self != null && self.fenced()) {
+    } else if (unfenced && self != null && (self.fenced() || isReplaced(next))) {
       world.restartSoon(this);
     }
     notifyIsrManager(now -> onIsrManagerImage(next, now));
