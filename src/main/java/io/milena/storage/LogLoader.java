@@ -327,6 +327,7 @@ public final class LogLoader {
       new RecoveryScan(segments, known, config, producers, snapshots, scan, report)
           .run(from, resumed != null);
     }
+    scan.onEnd(segments.lastKey());
     epochs = scan.history();
     scan.firstSuspect()
         .ifPresent(offset ->

@@ -69,6 +69,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(150_061_912_848_528L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, the last in-sync replica loses the segment in which a leader epoch began. */
+  @Test
+  void followerKeepsTheRecordsOfALeadersMissingSegment() {
+    new ClusterSimulation(150_061_912_845_921L, PlantedBug.NONE).run();
+  }
+
   /** In this seed, the only complete replica returns after a corrupt one has been elected. */
   @Test
   void absentReplicaReplacesAnUnconfirmedLeader() {

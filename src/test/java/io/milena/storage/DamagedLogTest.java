@@ -38,6 +38,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Stops a log at a random point, damages one of its files, and opens it again. The log must return
@@ -69,6 +70,7 @@ class DamagedLogTest {
   @ParameterizedTest(name = "{1}")
   @CsvSource({
     "253954379704611, a segment is replaced after its corrupt end was truncated",
+    "192485979756319, the recorded epochs start within a batch that follows a gap",
     "1002817, a power failure follows a truncation that removed a segment"
   })
   void seedThatOnceFailed(long seed, String description) throws Exception {
@@ -91,6 +93,33 @@ class DamagedLogTest {
       subject.disk.losePower(random);
 
       assertThat(subject.disk.list()).doesNotContain(second);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void everyRecoveryRetainsTheLeaderEpochsOfAMissingSegment(int laterBatches) throws Exception {
+    RandomLog subject = new RandomLog(new Random(1));
+    PartitionLog log = subject.log;
+    for (int offset = 0; offset < 3 + laterBatches; offset++) {
+      MemoryRecords batch = Batches.batch().at(offset).ofCount(1);
+      batch.batches().iterator().next().setPartitionLeaderEpoch(offset);
+      log.appendAsFollower(batch, 0);
+      if (offset % 2 == 0) {
+        log.roll(0);
+      }
+    }
+    log.close();
+    Files.delete(LogFiles.file(log.directory(), 1, LogFiles.LOG));
+
+    for (int restart = 0; restart < 2; restart++) {
+      PartitionLog.Opened opened = subject.open(subject.disk, OpenState.UNKNOWN);
+      assertThat(opened.report().firstMissingOffset()).hasValue(1);
+      assertThat(opened.log().logEndOffset()).isEqualTo(3 + laterBatches);
+      assertThat(List.of(0, 1, 2))
+          .map(offset -> opened.log().view().epochAt(offset))
+          .containsExactly(0, 1, 2);
+      opened.log().discard();
     }
   }
 

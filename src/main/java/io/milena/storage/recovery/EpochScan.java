@@ -28,6 +28,9 @@ public final class EpochScan {
 
   private int wrongEpochs;
 
+  /** The offset after the last batch. */
+  private long nextOffset;
+
   /** The number of batches that contradict a recorded epoch, and have not been reported. */
   private int contradictions;
 
@@ -76,6 +79,7 @@ public final class EpochScan {
     recentStart = recent == null ? Long.MAX_VALUE : recent.firstEpochOffset();
     corrected = history.truncatedToEnd(fromOffset);
     stored = corrected;
+    nextOffset = fromOffset;
     previous = corrected.batchEpochAt(fromOffset);
   }
 
@@ -116,26 +120,38 @@ public final class EpochScan {
       onOutOfOrder(offset);
       likely = previous;
     }
-    if (isReported && expected >= 0) {
-      corrected = withRecordedEpochs(corrected, batch);
-      stored = withRecordedEpochs(stored, batch);
+    if (expected >= 0 && (isReported || (offset > nextOffset && expected == epoch))) {
+      long unreadEnd = isReported ? batch.nextOffset() : offset;
+      corrected = withRecordedEpochs(corrected, unreadEnd);
+      stored = withRecordedEpochs(stored, unreadEnd);
     }
     if (expected >= 0 && recorded.epochAt(batch.lastOffset()) > corrected.latestEpoch()) {
       corrected = corrected.with(recorded.epochAt(batch.lastOffset()), offset);
     }
     corrected = corrected.withBatch(likely, offset);
     stored = stored.withBatch(epoch, offset);
+    nextOffset = batch.nextOffset();
     beforePrevious = previous;
     previous = likely;
     unconfirmedOffset = expected < 0 && !isReported ? offset : -1;
   }
 
-  /** Adds all epochs of a placeholder's offsets, because it can replace many batches. */
-  private LeaderEpochHistory withRecordedEpochs(LeaderEpochHistory history, BatchHeader batch) {
+  /** Ends the scan at the base offset of the last segment, which may be empty and follow a gap. */
+  public void onEnd(long lastBaseOffset) {
+    if (lastBaseOffset > nextOffset) {
+      corrected = withRecordedEpochs(corrected, lastBaseOffset);
+    }
+  }
+
+  /**
+   * Adds the epochs of the offsets of a placeholder or a gap. Without them, a follower that still
+   * has those records would seem to diverge, and truncate them.
+   */
+  private LeaderEpochHistory withRecordedEpochs(LeaderEpochHistory history, long endOffset) {
     LeaderEpochHistory extended = history;
     for (LeaderEpochHistory.Entry entry : recorded.entries()) {
-      if (entry.epoch() > extended.latestEpoch() && entry.startOffset() <= batch.lastOffset()) {
-        extended = extended.with(entry.epoch(), Math.max(entry.startOffset(), batch.baseOffset()));
+      if (entry.epoch() > extended.latestEpoch() && entry.startOffset() < endOffset) {
+        extended = extended.with(entry.epoch(), Math.max(entry.startOffset(), nextOffset));
       }
     }
     return extended;
