@@ -4,28 +4,50 @@ import static io.milena.storage.segment.CompactionState.NO_SOURCE;
 
 import io.milena.storage.ReplicatedLog;
 import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.LogView;
 
 /**
  * The rules for copying a compacted log, which ensure that a consumer derives the same state from
  * every in-sync replica. Each replica compacts on its own schedule, so a follower can meet a leader
  * that no longer has the records that the follower missed.
  *
- * <p>A follower discards its log and copies it again (a <em>rebuild</em>) in two cases:
+ * <p>A follower discards its log and copies it again (a <em>rebuild</em>) in three cases:
  *
  * <ol>
  *   <li>The leader has purged a tombstone or a marker at or after the follower's log end. The
  *       follower would otherwise keep the deleted record, or never complete the transaction.
  *   <li>The follower's log is a partial copy that another leader epoch, or a truncation, left
  *       behind. It lacks records whose replacements the current leader may never have had.
+ *   <li>The follower's log ends before the leader's first batch, in a gap whose leader epochs the
+ *       leader does not know. The follower would otherwise keep uncommitted records there.
  * </ol>
  *
- * <p>Neither case can affect a replica that is in sync or eligible to lead (KIP-966), because only
+ * <p>No case can affect a replica that is in sync or eligible to lead (KIP-966), because only
  * committed records are compacted and such a replica has all of them. The rules need no clock and
  * no knowledge of absent replicas, so an absent replica never delays compaction.
  */
-final class CompactedCopy {
+public final class CompactedCopy {
 
   private CompactedCopy() {}
+
+  /**
+   * Returns the state that a leader reports to its followers. A log that was copied derives its
+   * epochs from its batches, so it cannot detect a divergence in a gap before the first one. It
+   * therefore reports that batch as purged.
+   *
+   * @param state the state of the leader's log when the records were read
+   */
+  public static CompactionState reported(CompactionState state, LogView leader) {
+    long firstEpochOffset = leader.endOffsetForEpoch(0).endOffset();
+    boolean hasUnknownEpochs =
+        firstEpochOffset > leader.logStartOffset()
+            && firstEpochOffset < state.compactedOffset()
+            && leader.epochAt(firstEpochOffset - 1) < 0;
+    return CompactionState.of(
+        state.compactedOffset(),
+        Math.max(state.purgedOffset(), hasUnknownEpochs ? firstEpochOffset + 1 : 0),
+        state.purgeCount());
+  }
 
   /**
    * Returns whether a follower must discard its log before it accepts records from a leader.

@@ -724,7 +724,9 @@ public final class ReplicaCore {
   /**
    * Restarts a log that ends at the leader's log start offset in a later epoch than the leader's
    * first batch. The leader does not check such a position for divergence. If the epoch stayed in
-   * the history, the next fetch would truncate the new records, which may be committed by then.
+   * the history, the next fetch would truncate the new records, which may be committed by then. The
+   * log also restarts if a gap precedes that batch, because its own epoch would seem to cover the
+   * gap.
    */
   private void dropEpochUnknownToLeader(LeaderResponse response) {
     long end = log.logEndOffset();
@@ -732,8 +734,13 @@ public final class ReplicaCore {
       return;
     }
     var batches = response.records().batches().iterator();
-    if (batches.hasNext()
-        && batches.next().partitionLeaderEpoch() < log.view().latestLeaderEpoch()) {
+    int epoch = log.view().latestLeaderEpoch();
+    if (epoch < 0 || !batches.hasNext()) {
+      return;
+    }
+    var first = batches.next();
+    if (first.partitionLeaderEpoch() < epoch
+        || (first.partitionLeaderEpoch() > epoch && first.baseOffset() > end)) {
       log.truncateFullyAndStartAt(end);
       setHighWatermark(end);
     }

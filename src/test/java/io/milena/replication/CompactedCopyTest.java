@@ -37,6 +37,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicates real logs that the real cleaner compacts, one step at a time on one thread. */
 class CompactedCopyTest {
@@ -167,7 +169,7 @@ class CompactedCopyTest {
               leader.core.highWatermark(),
               0,
               divergence instanceof Divergence.Diverging(DivergingEpoch at) ? at : null,
-              source.compaction(),
+              CompactedCopy.reported(source.compaction(), source),
               agrees ? read(source, end, maxBytes) : MemoryRecords.EMPTY);
       if (core.onLeaderResponse(response, nowMs) instanceof FollowerAppendResult.Rebuilding) {
         rebuilds++;
@@ -254,6 +256,30 @@ class CompactedCopyTest {
     nodes.c.catchUp();
 
     assertThat(nodes.c.state().table()).containsOnlyKeys((byte) 2, (byte) 99);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void uncommittedRecordsDoNotSurviveInTheGapBeforeTheFirstBatchOfACopy(int uncommitted)
+      throws Exception {
+    Node deposed = new Node();
+    Node original = new Node();
+    Node copy = new Node();
+    deposed.core.lead(++epoch, REPLICAS, REPLICAS, 1, nowNanos);
+    for (int key = 0; key < uncommitted; key++) {
+      deposed.put(key);
+    }
+    original.lead();
+    for (int update = 0; update < 3; update++) {
+      original.put(9);
+    }
+    original.compact(original.survey());
+    copy.catchUp();
+    copy.lead();
+
+    deposed.catchUp();
+
+    assertThat(deposed.state().table()).containsOnlyKeys((byte) 9);
   }
 
   @Test

@@ -253,7 +253,7 @@ final class ModelLog implements ReplicatedLog, LogView {
       case PURGES_NOT_REPORTED -> CompactionState.NONE;
       case PURGE_DURING_REBUILD_IGNORED ->
           CompactionState.of(compaction.compactedOffset(), compaction.purgedOffset(), 0);
-      default -> compaction;
+      default -> CompactedCopy.reported(compaction, this);
     };
   }
 

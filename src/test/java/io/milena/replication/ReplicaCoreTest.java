@@ -301,6 +301,19 @@ class ReplicaCoreTest {
   }
 
   @Test
+  void followerDoesNotExtendAnUnverifiedEpochOverAGapAtTheLeadersStart() {
+    append(log, 1, 2);
+    append(leaderLog, 2, 5);
+    leaderLog.advanceLogStartOffset(2);
+    leaderLog.batches().removeFirst();
+    core.follow(2, 2);
+
+    core.onLeaderResponse(response(2, 5), 0);
+
+    assertThat(List.of(log.epochAt(2), log.epochAt(3))).containsExactly(-1, 2);
+  }
+
+  @Test
   void aFollowerFindsTheCommonEndThroughSeveralEpochsOfBoth() {
     // KIP-279: several leaders failed in quick succession, and each log has some of their records.
     append(log, 1, 4);

@@ -2,6 +2,7 @@ package io.milena.simulation;
 
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.replication.CompactedCopy;
 import io.milena.replication.ConsumerState;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
@@ -229,7 +230,8 @@ final class SafetyChecker {
     LogView log = view.log();
     LogView before =
         isAssigned && set.replicas().contains(copy.nodeId()) ? logs.put(copy, log) : null;
-    history.purgedTo = Math.max(history.purgedTo, log.compaction().purgedOffset());
+    history.purgedTo =
+        Math.max(history.purgedTo, CompactedCopy.reported(log.compaction(), log).purgedOffset());
     if (before != null
         && before != log
         && !faulty.contains(copy.nodeId())

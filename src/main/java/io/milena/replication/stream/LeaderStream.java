@@ -1,5 +1,6 @@
 package io.milena.replication.stream;
 
+import io.milena.replication.CompactedCopy;
 import io.milena.replication.Divergence;
 import io.milena.replication.DivergingEpoch;
 import io.milena.replication.ReplicaRole;
@@ -199,10 +200,7 @@ public final class LeaderStream {
             error,
             diverging,
             predicted.offset() < compaction.compactedOffset()
-                ? CompactionState.of(
-                    compaction.compactedOffset(),
-                    compaction.purgedOffset(),
-                    compaction.purgeCount())
+                ? CompactedCopy.reported(compaction, view.log())
                 : CompactionState.NONE,
             records,
             next);
