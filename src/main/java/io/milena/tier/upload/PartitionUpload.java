@@ -3,6 +3,7 @@ package io.milena.tier.upload;
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
+import io.milena.replication.CompactedCopy;
 import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.batch.BatchHeader;
@@ -52,7 +53,8 @@ record PartitionUpload(
           : pointer.endingAt(log.logStartOffset(), -1, pointer.manifest());
     }
     // A copy that has missed a purged tombstone or marker would bring back deleted records.
-    boolean hasMissedPurge = pointer.endOffset() < log.compaction().purgedOffset();
+    boolean hasMissedPurge =
+        pointer.endOffset() < CompactedCopy.reported(log.compaction(), log).purgedOffset();
     boolean isMostlySuperseded =
         policy.log().compact() && pointer.sizeBytes() > 2 * log.sizeBytes() + settings.chunkBytes();
     // Clients are about to read the copy, which may have records that compaction has removed since.
