@@ -588,6 +588,9 @@ public final class ReplicaCore {
         log.view().compaction(), end, response.compaction(), leaderEpoch)) {
       return append(response, false, nowMs);
     }
+    if (predatesPossibleLoss() && !isPartialCopy()) {
+      log.quarantineFrom(response.logStartOffset()); // Compaction can hide a divergence.
+    }
     FollowerAppendResult rebuilding = rebuild(response);
     if (log.logEndOffset() != end) {
       return rebuilding;
@@ -645,10 +648,7 @@ public final class ReplicaCore {
           leaderEpoch, target, before, response.highWatermark() > target);
     }
     // The high watermark of a follower lags, so later records may have been committed too.
-    if (losesCommitted
-        || (isLossAccepted && lossAcceptedEpoch != LOSS_UNKNOWN)
-        || unconfirmedEpoch > log.view().latestLeaderEpoch()
-        || endsInUnexpectedEpoch()) {
+    if (losesCommitted || predatesPossibleLoss() || endsInUnexpectedEpoch()) {
       log.quarantineFrom(target);
     }
     if (isLeadersEmpty || log.logStartOffset() == end) {
@@ -668,6 +668,15 @@ public final class ReplicaCore {
       rebuild(response);
     }
     return new FollowerAppendResult.Truncated(end, log.logEndOffset(), before);
+  }
+
+  /**
+   * Returns whether a leader that was elected after the log's last record may lack committed ones.
+   */
+  private boolean predatesPossibleLoss() {
+    int epoch = log.view().latestLeaderEpoch();
+    return (lossAcceptedEpoch > epoch && lossAcceptedEpoch != LOSS_UNKNOWN)
+        || unconfirmedEpoch > epoch;
   }
 
   /**

@@ -77,7 +77,7 @@ class ReplicaCoreTest {
         highWatermark,
         leaderLog.logStartOffset(),
         diverging,
-        CompactionState.NONE,
+        leaderLog.reportedCompaction(),
         records);
   }
 
@@ -311,6 +311,21 @@ class ReplicaCoreTest {
     core.onLeaderResponse(response(2, 5), 0);
 
     assertThat(List.of(log.epochAt(2), log.epochAt(3))).containsExactly(-1, 2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-1, -1", "1, -1", "2, 0"})
+  void rebuildQuarantinesALogFromBeforeAnAcceptedLoss(int lossEpoch, long quarantinedFrom) {
+    append(log, 1, 2);
+    append(leaderLog, 1, 2);
+    append(leaderLog, 2, 3);
+    leaderLog.updateCompaction(CompactionState.of(5, 4, 1));
+    core.onLossAccepted(lossEpoch);
+    core.follow(2, 2);
+
+    assertThat(core.onLeaderResponse(response(2, 5), 0))
+        .isEqualTo(new FollowerAppendResult.Rebuilding(2));
+    assertThat(log.quarantinedFrom).isEqualTo(quarantinedFrom);
   }
 
   @Test
