@@ -1,10 +1,13 @@
 package io.milena.node.joining;
 
+import akka.actor.ActorRef;
+import akka.actor.PoisonPill;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.eventstream.EventStream;
 import akka.cluster.Member;
 import akka.cluster.typed.Cluster;
 import akka.cluster.typed.Leave;
+import akka.io.Tcp;
 import io.milena.cluster.ClusterMetadata;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
@@ -34,6 +37,7 @@ public final class ClusterSystem {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSystem.class);
 
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
   /** Starts the cluster services in an actor system. */
   @FunctionalInterface
@@ -139,8 +143,7 @@ public final class ClusterSystem {
         .daemon(false)
         .name("milena-cluster-reconnect")
         .start(() -> {
-          removed.terminate();
-          var _ = removed.getWhenTerminated().toCompletableFuture().join();
+          var _ = stop(removed).toCompletableFuture().join();
           startReplacement();
         });
   }
@@ -153,7 +156,7 @@ public final class ClusterSystem {
         joinWithCurrent();
         return;
       } catch (RuntimeException failure) {
-        system.terminate();
+        var _ = stop(system);
         LOG.warn(
             "Node {} cannot reconnect to the other nodes, and retries in {} s: {}",
             nodeId,
@@ -211,6 +214,25 @@ public final class ClusterSystem {
   /** Terminates the actor system, and returns a stage that completes when its port is closed. */
   public synchronized CompletionStage<?> terminate() {
     stopReplacing();
+    return stop(system);
+  }
+
+  /**
+   * Terminates a system, and closes its connections if that takes too long. Artery waits for its
+   * streams without a timeout, and a TLS stream occasionally ends only when its connection does.
+   */
+  private static CompletionStage<?> stop(ActorSystem<Void> system) {
+    try {
+      ActorRef connections = Tcp.get(system).manager();
+      system
+          .scheduler()
+          .scheduleOnce(
+              CLOSE_TIMEOUT,
+              () -> connections.tell(PoisonPill.getInstance(), ActorRef.noSender()),
+              system.executionContext());
+    } catch (IllegalStateException _) {
+      // The system has already terminated.
+    }
     system.terminate();
     return system.getWhenTerminated();
   }
