@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,9 +44,12 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
 
   private static final Logger LOG = LoggerFactory.getLogger(FencingDowning.class);
 
-  sealed interface Command permits Provided, Check, ProcessExited {}
+  sealed interface Command permits Provided, RemotingReady, Check, ProcessExited {}
 
   private record Provided(MetadataService metadata) implements Command {}
+
+  /** The thread of remoting has worked off its backlog, which took the given time. */
+  private record RemotingReady(Duration lag) implements Command {}
 
   private enum Check implements Command {
     INSTANCE,
@@ -55,38 +59,25 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     EXPEDITE
   }
 
-  /** The internal tick messages of Akka 2.8.5, the last version under its licence. */
-  private static final List<Object> ROUNDS =
-      List.of(
-          InternalClusterAction.ReapUnreachableTick$.MODULE$,
-          InternalClusterAction.GossipTick$.MODULE$,
-          InternalClusterAction.LeaderActionsTick$.MODULE$);
-
-  private static final Duration ROUND_INTERVAL = Duration.ofMillis(50);
-  private static final int ROUNDS_MAX = 100;
-
   /** The interval between checks while a member is fenced. */
   private static final Duration FENCED_CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  /**
-   * The minimum number of rounds after an event, because the readable cluster state lags the event.
-   */
-  private static final int ROUNDS_MIN = 5;
-
   private final Cluster cluster;
   private final FencedMembers rules;
+  private final GossipSchedule schedule = new GossipSchedule();
 
   /** Ensures that at most one check request is in the mailbox, however fast the image changes. */
   private final AtomicBoolean checkPending = new AtomicBoolean();
 
   private final akka.cluster.Cluster classicCluster;
   private final TimerScheduler<Command> timers;
+  private final Executor remoting;
 
   private @Nullable MetadataService metadata;
-  private int roundsLeft;
+  private boolean isAwaitingRemoting;
 
-  /** The members whose downing has been logged. Removing one may take several checks. */
-  private final Set<MemberIdentity> logged = new HashSet<>();
+  /** The members that this node has downed. Removing one may take several checks. */
+  private final Set<MemberIdentity> downed = new HashSet<>();
 
   static Behavior<Command> create() {
     return Behaviors.setup(context -> {
@@ -119,6 +110,8 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     this.classicCluster = akka.cluster.Cluster.get(Adapter.toClassic(context.getSystem()));
     this.cluster = cluster;
     this.rules = rules;
+    this.remoting =
+        classicCluster.system().dispatchers().lookup("akka.remote.default-remote-dispatcher");
     cluster
         .subscriptions()
         .tell(
@@ -152,7 +145,8 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
         onCheck();
       }
       case Check.MOVED -> accelerate();
-      case Check.EXPEDITE -> runAcceleratedRound();
+      case Check.EXPEDITE -> awaitRemoting();
+      case RemotingReady(Duration lag) -> runAcceleratedRound(lag);
     }
     return this;
   }
@@ -191,12 +185,13 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
     if (seen.stream().anyMatch(member -> !image.isLiveMember(member.identity().nodeId()))) {
       timers.startSingleTimer(Check.INSTANCE, FENCED_CHECK_INTERVAL);
     }
-    logged.retainAll(down);
+    boolean isChanged = !downed.containsAll(down);
+    downed.retainAll(down);
     for (Member member : state.getMembers()) {
       MemberIdentity.of(member.getRoles())
           .filter(down::contains)
           .ifPresent(identity -> {
-            if (logged.add(identity)) {
+            if (downed.add(identity)) {
               LOG.info(
                   "Node {} at {} has exited or has been fenced for too long: removing it from the"
                       + " Akka cluster",
@@ -207,8 +202,10 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
             cluster.manager().tell(new Down(member.address()));
           });
     }
-    if (!down.isEmpty()) {
+    if (isChanged) {
       accelerate();
+    } else if (!down.isEmpty() && !isAwaitingRemoting && !timers.isTimerActive(Check.EXPEDITE)) {
+      sendTicks(classicCluster);
     }
   }
 
@@ -227,25 +224,47 @@ final class FencingDowning extends AbstractOnMessageBehavior<FencingDowning.Comm
    * leave.
    */
   private void accelerate() {
-    roundsLeft = ROUNDS_MAX;
-    runAcceleratedRound();
+    schedule.restart();
+    awaitRemoting();
   }
 
-  private void runAcceleratedRound() {
-    roundsLeft--;
-    if (roundsLeft <= ROUNDS_MAX - ROUNDS_MIN && isSettled(cluster.state())) {
-      roundsLeft = 0;
-    }
-    if (roundsLeft > 0) {
-      sendTicks(classicCluster);
-      timers.startSingleTimer(Check.EXPEDITE, ROUND_INTERVAL);
+  /** Queues a task behind the messages of earlier rounds, so that rounds cannot accumulate. */
+  private void awaitRemoting() {
+    if (!isAwaitingRemoting) {
+      isAwaitingRemoting = true;
+      var self = getContext().getSelf();
+      long queuedNanos = System.nanoTime();
+      remoting.execute(
+          () -> self.tell(new RemotingReady(Duration.ofNanos(System.nanoTime() - queuedNanos))));
     }
   }
 
-  /** Runs one round of Akka's failure detection, gossip and leader actions now. */
+  private void runAcceleratedRound(Duration lag) {
+    isAwaitingRemoting = false;
+    schedule
+        .nextRound(isSettled(cluster.state()), lag)
+        .ifPresent(delay -> {
+          sendTicks(classicCluster);
+          timers.startSingleTimer(Check.EXPEDITE, delay);
+        });
+  }
+
+  /**
+   * Runs one round of Akka's failure detection, gossip and leader actions now. The ticks are
+   * internal messages of Akka 2.8.5, the last version under its licence.
+   */
   static void sendTicks(akka.cluster.Cluster cluster) {
-    for (Object round : ROUNDS) {
-      cluster.clusterCore().tell(round, akka.actor.ActorRef.noSender());
+    // While a member is down, each GossipTick would schedule two more rounds that nothing paces.
+    Object gossip =
+        cluster.state().members().exists(member -> member.status().equals(MemberStatus.down()))
+            ? InternalClusterAction.GossipSpeedupTick$.MODULE$
+            : InternalClusterAction.GossipTick$.MODULE$;
+    for (Object tick :
+        List.of(
+            InternalClusterAction.ReapUnreachableTick$.MODULE$,
+            gossip,
+            InternalClusterAction.LeaderActionsTick$.MODULE$)) {
+      cluster.clusterCore().tell(tick, akka.actor.ActorRef.noSender());
     }
   }
 }

@@ -48,6 +48,28 @@ class AkkaInternalsTest {
   }
 
   @Test
+  void ticksRemoveAMemberThatIsDown() {
+    Cluster first = join("127.0.0.1");
+    Cluster second = join("127.0.0.1");
+    Cluster third = join("127.0.0.1");
+    members.remove(third);
+    third.system().terminate();
+    var _ = third.system().getWhenTerminated().toCompletableFuture().join();
+
+    first.down(third.selfAddress());
+    Await.until(
+        () -> first.state().members().exists(each -> each.status().equals(MemberStatus.down())),
+        "the member is down");
+
+    awaitWithTicks(
+        "the member is removed",
+        () -> {
+          FencingFailureDetector.fence(first.failureDetector(), third.selfAddress());
+          assertThat(second.state().getMembers()).hasSize(2);
+        });
+  }
+
+  @Test
   void arteryResolvesEncodedHostNamesWithHostLookup() {
     // This is a form of 127.0.0.1 that the JVM resolves, but that a URI cannot contain.
     Cluster first = join("127.1");
