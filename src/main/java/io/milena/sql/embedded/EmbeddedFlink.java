@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,7 +33,6 @@ import java.util.stream.Stream;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.runtime.jobgraph.JobType;
-import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.apache.flink.runtime.minicluster.MiniClusterConfiguration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,11 +62,11 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(EmbeddedFlink.class);
 
-  private final MiniCluster cluster;
+  private final ForgetfulCluster cluster;
   private final Set<EmbeddedJob> jobs = ConcurrentHashMap.newKeySet();
   private final AtomicLong endedJobs = new AtomicLong();
 
-  private EmbeddedFlink(MiniCluster cluster) {
+  private EmbeddedFlink(ForgetfulCluster cluster) {
     this.cluster = cluster;
   }
 
@@ -80,7 +80,7 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
     if (!Files.exists(keyStore)) {
       createKeyStore(keyStore);
     }
-    MiniCluster cluster =
+    ForgetfulCluster cluster =
         new ForgetfulCluster(
             new MiniClusterConfiguration.Builder()
                 .setConfiguration(Configuration.fromMap(settings(keyStore, temporary)))
@@ -176,19 +176,24 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
     return JobPlanner.forTopic(translation, context, offsets, runSettings, Map.of());
   }
 
+  /** The job ends only after Flink has stopped changing its directory. */
   @Override
   public RunningJob submit(PlannedJob job, Run run) {
-    return submit(job);
+    return submit(job, cluster.cleanupOf(job.graph().getJobID()));
   }
 
-  /** Submits a job. */
+  /** Submits a job that has no checkpoints. */
   public RunningJob submit(PlannedJob job) {
+    return submit(job, CompletableFuture.completedFuture(null));
+  }
+
+  private RunningJob submit(PlannedJob job, CompletableFuture<Void> cleanup) {
     JobContext context = job.context();
     context.register();
     try {
       JobID id =
           StatementException.await(cluster.submitJob(job.graph()), "start the query").getJobID();
-      EmbeddedJob running = new EmbeddedJob(cluster, id, context);
+      EmbeddedJob running = new EmbeddedJob(cluster, id, context, cleanup);
       jobs.add(running);
       if (job.graph().getJobType() == JobType.STREAMING) {
         running.end().thenRunAsync(this::collectEndedJobs);
@@ -201,6 +206,7 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
           });
       return running;
     } catch (RuntimeException failure) {
+      cleanup.cancel(false);
       context.unregister();
       throw failure;
     }

@@ -6,14 +6,21 @@ import io.milena.sql.recovery.JobReport;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.flink.api.common.JobID;
 import org.apache.flink.core.execution.SavepointFormatType;
+import org.apache.flink.runtime.client.JobInitializationException;
 import org.apache.flink.runtime.jobmaster.JobResult;
 import org.apache.flink.runtime.minicluster.MiniCluster;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A job in the server's process. */
 final class EmbeddedJob implements RunningJob {
+
+  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedJob.class);
+  private static final int CLEANUP_TIMEOUT_SECONDS = 25;
 
   private final MiniCluster cluster;
   private final JobID id;
@@ -21,11 +28,34 @@ final class EmbeddedJob implements RunningJob {
   private final CompletableFuture<Optional<Throwable>> end;
   private volatile @Nullable Throwable abortReason;
 
-  EmbeddedJob(MiniCluster cluster, JobID id, JobContext context) {
+  EmbeddedJob(MiniCluster cluster, JobID id, JobContext context, CompletableFuture<Void> cleanup) {
     this.cluster = cluster;
     this.id = id;
     this.context = context;
-    this.end = cluster.requestJobResult(id).handle(this::failure);
+    this.end =
+        cluster
+            .requestJobResult(id)
+            .handle(this::failure)
+            .thenCompose(
+                failure -> awaitCleanup(cleanup, failure.orElse(null)).thenApply(_ -> failure));
+  }
+
+  private CompletableFuture<Void> awaitCleanup(
+      CompletableFuture<Void> cleanup, @Nullable Throwable failure) {
+    if (failure instanceof JobInitializationException) {
+      cleanup.complete(null); // The job has written no checkpoint, and Flink reports no cleanup.
+    }
+    // Flink retries a cleanup forever, which must not prevent the restart of a query.
+    return cleanup
+        .orTimeout(CLEANUP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .exceptionally(_ -> {
+          LOG.error(
+              "Flink has not released job {} within {} s. Check the disk of the server's"
+                  + " directory.",
+              id,
+              CLEANUP_TIMEOUT_SECONDS);
+          return null;
+        });
   }
 
   private Optional<Throwable> failure(@Nullable JobResult result, @Nullable Throwable unknown) {

@@ -1,7 +1,10 @@
 package io.milena.sql.embedded;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.apache.flink.api.common.ApplicationID;
 import org.apache.flink.api.common.JobID;
@@ -27,11 +30,24 @@ final class ForgetfulCluster extends MiniCluster {
 
   private static final int FINISHED_JOBS_MAX = 2 * EmbeddedFlink.SLOTS;
 
+  private final Map<JobID, CompletableFuture<Void>> cleanups = new ConcurrentHashMap<>();
+
   /** Takes the RPC system from the class path. Flink's loader would unpack it at every start. */
   ForgetfulCluster(MiniClusterConfiguration configuration) {
     super(
         configuration,
         () -> Reference.owned(ServiceLoader.load(RpcSystem.class).findFirst().orElseThrow()));
+  }
+
+  /**
+   * Returns a future that completes when Flink has released the resources of a job, which happens
+   * after it has reported the result. The caller submits the job afterwards, or cancels the future.
+   */
+  CompletableFuture<Void> cleanupOf(JobID id) {
+    CompletableFuture<Void> cleanup = new CompletableFuture<>();
+    cleanups.put(id, cleanup);
+    var _ = cleanup.whenComplete((_, _) -> cleanups.remove(id));
+    return cleanup;
   }
 
   @Override
@@ -82,7 +98,12 @@ final class ForgetfulCluster extends MiniCluster {
           public void createDirtyResultInternal(JobResultEntry entry) {}
 
           @Override
-          public void markResultAsCleanInternal(JobID id) {}
+          public void markResultAsCleanInternal(JobID id) {
+            CompletableFuture<Void> cleanup = cleanups.get(id);
+            if (cleanup != null) {
+              cleanup.complete(null);
+            }
+          }
         };
       }
 
