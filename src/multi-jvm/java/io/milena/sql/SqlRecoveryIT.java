@@ -370,8 +370,14 @@ class SqlRecoveryIT {
   void onlyOneCopyOfTheDirectoryRunsItsQueries() throws Exception {
     String id = pausedCount("MOVED");
     Path original = server.directory().path();
-    Path copied = directory.resolve("copy");
-    new Scripts(Map.of()).run(0, "cp -a", original.toString(), copied.toString());
+    Path copied = Files.createDirectory(directory.resolve("copy"));
+    try (Stream<Path> files = Files.list(original)) {
+      // The running server can delete a temporary file at any time, which would fail the copy.
+      for (Path file :
+          files.filter(each -> !each.equals(server.directory().temporary())).toList()) {
+        new Scripts(Map.of()).run(0, "cp -a", file.toString(), copied.toString());
+      }
+    }
     server.client().execute("RESUME " + id);
 
     try (SqlServerProcess copy = new SqlServerProcess(copied, server.bootstrap())) {
