@@ -67,9 +67,13 @@ class UpgradeIT {
       node.terminate();
       node.jvm(previous);
       node.launch();
+      // The node reads the new metadata and registers concurrently, so either step can fail first.
       Await.until(
-          () -> node.output().contains("this release is too old for the cluster"),
-          "the previous release reports that it cannot read the metadata");
+          () ->
+              node.output().contains("this release is too old for the cluster")
+                  || node.output()
+                      .contains("The release of node 2 is incompatible with this cluster"),
+          "the previous release reports that it does not support the format level");
       node.kill();
       node.jvm(NodeProcesses.thisBuild());
       cluster.start(2);
