@@ -3,6 +3,7 @@ package io.milena;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.testing.process.NodeProcess;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,6 +37,12 @@ class FewMapsIT {
   private static final int RECORDS = 3 * SEGMENT_BYTES / RECORD_BYTES;
 
   @TempDir Path data;
+
+  /** This class runs first in its suite, and the training can take most of the test's timeout. */
+  @BeforeAll
+  static void trainStartupCache() throws IOException {
+    NodeProcesses.thisBuild();
+  }
 
   @Test
   void servesOldRecordsAndAcceptsNewOnes() throws Exception {
