@@ -87,6 +87,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(216_217_342_486_524L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, the last in-sync replica restarts with a manifest from before a truncation. */
+  @Test
+  void outdatedManifestDoesNotTruncateAFollower() {
+    new ClusterSimulation(280_439_315_494_060L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

@@ -193,6 +193,28 @@ class LogManifestTest {
     assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
   }
 
+  @ParameterizedTest
+  @CsvSource({"4, false", "4, true", "2, false", "2, true"})
+  void outdatedManifestDoesNotOverrideTheEpochOfAnIntactBatch(int epoch, boolean isClosed)
+      throws IOException {
+    log.close();
+    Path manifest = directory.resolve(LogManifest.NAME);
+    byte[] outdated = Files.readAllBytes(manifest);
+    open(CLOSED);
+    log.truncateTo(6);
+    append(epoch);
+    append(5);
+    if (isClosed) {
+      log.close();
+    }
+    Files.write(manifest, outdated);
+
+    for (int restart = 0; restart < 2; restart++) {
+      assertThat(open(isClosed ? CLOSED : KILLED).firstMissingOffset()).hasValue(6);
+      assertThat(List.of(6, 8)).map(log.view()::epochAt).containsExactly(epoch, 5);
+    }
+  }
+
   @Test
   void compactionStateIsRestored() throws IOException {
     CompactionState state = CompactionState.of(6, 2, 1);

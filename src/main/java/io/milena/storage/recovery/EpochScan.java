@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class EpochScan {
 
   private final LeaderEpochHistory recorded;
+  private final LeaderEpochHistory recentEpochs;
   private final LeaderEpochHistory checkpoint;
 
   // The epochs are recorded below the first offset, and from the second one on.
@@ -33,6 +34,9 @@ public final class EpochScan {
 
   /** The number of batches that contradict a recorded epoch, and have not been reported. */
   private int contradictions;
+
+  /** Whether another file confirms the epoch of such a batch. */
+  private boolean isContradictionConfirmed;
 
   private long firstContradiction = LogManifest.NO_LOSS;
   private long firstOutOfOrder = LogManifest.NO_LOSS;
@@ -75,6 +79,7 @@ public final class EpochScan {
       history = new LeaderEpochHistory(history.entries(), regressions);
     }
     recorded = history;
+    recentEpochs = recent == null ? LeaderEpochHistory.EMPTY : recent.epochs();
     this.checkpoint = checkpoint == null ? LeaderEpochHistory.EMPTY : checkpoint;
     recentStart = recent == null ? Long.MAX_VALUE : recent.firstEpochOffset();
     corrected = history.truncatedToEnd(fromOffset);
@@ -114,6 +119,7 @@ public final class EpochScan {
     }
     if (expected >= 0 && expected != epoch) {
       contradictions++;
+      isContradictionConfirmed |= isConfirmed(epoch, batch.lastOffset(), expected);
       hasOlderEpoch |= epoch < expected;
       firstContradiction = Math.min(firstContradiction, offset);
     } else if (!isReported && epoch < 0 && previous >= 0) {
@@ -134,6 +140,16 @@ public final class EpochScan {
     beforePrevious = previous;
     previous = likely;
     unconfirmedOffset = expected < 0 && !isReported ? offset : -1;
+  }
+
+  /**
+   * Returns whether a second file has the epoch of a batch. The checkpoint may lag, so it counts
+   * only if it has reached a later epoch than the expected one.
+   */
+  private boolean isConfirmed(int epoch, long offset, int expected) {
+    return epoch >= 0
+        && (recentEpochs.batchEpochAt(offset) == epoch
+            || (checkpoint.epochAt(offset) == epoch && checkpoint.latestEpoch() > expected));
   }
 
   /** Ends the scan at the base offset of the last segment, which may be empty and follow a gap. */
@@ -180,9 +196,12 @@ public final class EpochScan {
     return wrongEpochs;
   }
 
-  /** Returns the history. If several batches contradict a file, that file is an outdated copy. */
+  /**
+   * Returns the history. A file is an outdated copy if several batches contradict it, or if one
+   * batch and another file do.
+   */
   public LeaderEpochHistory history() {
-    return contradictions > 1 ? stored : corrected;
+    return contradictions > 1 || isContradictionConfirmed ? stored : corrected;
   }
 
   /** Returns the base offset of the first batch whose leader epoch may be corrupt. */
