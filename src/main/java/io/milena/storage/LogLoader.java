@@ -64,6 +64,9 @@ public final class LogLoader {
   private final ManifestCheck listed;
   private final @Nullable LogManifest recent;
 
+  /** The content of {@code compaction-state}, or null if it is malformed. */
+  private final @Nullable CompactionState savedCompaction;
+
   /** The offsets of the {@link LogFiles#RESCAN} files. */
   private final TreeSet<Long> rescans = new TreeSet<>();
 
@@ -94,7 +97,12 @@ public final class LogLoader {
     this.producers = new ProducerStates(logStartOffset);
     Set<String> before = isUntouched() ? Set.of() : LogFiles.names(directory);
     removeLeftovers(before);
-    this.manifest = read(before, LogManifest.NAME);
+    this.savedCompaction =
+        before.contains(CompactionStateFile.NAME)
+            ? CompactionStateFile.read(directory)
+            : CompactionState.NONE;
+    LogManifest stored = read(before, LogManifest.NAME);
+    this.manifest = stored == null || predatesCompaction(stored, before) ? null : stored;
     this.recent = read(before, LogManifest.RECENT_EPOCHS);
     this.listed = new ManifestCheck(manifest);
     if (before.stream().anyMatch(SegmentSwap::isUnfinished)) {
@@ -157,6 +165,28 @@ public final class LogLoader {
         || (name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)
             && !name.equals(LogManifest.NAME)
             && !name.equals(LogManifest.RECENT_EPOCHS));
+  }
+
+  /**
+   * Returns whether both {@code compaction-state} and the segments show that a manifest is
+   * outdated. With that manifest, a scan would take the batches after compaction's gaps for corrupt
+   * ones, and overwrite their headers. {@link #loadCompaction} reports a loss in either case.
+   */
+  private boolean predatesCompaction(LogManifest stored, Set<String> existing) throws IOException {
+    if (savedCompaction == null
+        || savedCompaction.compactedOffset() <= stored.compaction().compactedOffset()) {
+      return false;
+    }
+    long start =
+        existing.stream()
+            .filter(name -> name.endsWith(LogFiles.LOG))
+            .mapToLong(LogFiles::offsetOf)
+            .filter(offset -> offset >= 0)
+            .min()
+            .orElse(0);
+    return savedCompaction.compactedOffset() > Math.max(logStartOffset, start)
+        && existing.stream().noneMatch(SegmentSwap::isUnfinished)
+        && !new ManifestCheck(stored).matchesFileSizes(directory);
   }
 
   /** A machine crash leaves a producer snapshot empty if it has not been flushed. */
@@ -274,10 +304,7 @@ public final class LogLoader {
    * never explains more gaps than the manifest, unless one of the two is corrupt or outdated.
    */
   private void loadCompaction() throws IOException {
-    CompactionState copy =
-        names.contains(CompactionStateFile.NAME)
-            ? CompactionStateFile.read(directory)
-            : CompactionState.NONE;
+    CompactionState copy = savedCompaction;
     long start = Math.max(logStartOffset, segments.isEmpty() ? 0 : segments.firstKey());
     boolean isUnknown;
     if (manifest != null) {

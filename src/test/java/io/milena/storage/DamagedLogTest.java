@@ -71,6 +71,7 @@ class DamagedLogTest {
   @CsvSource({
     "253954379704611, a segment is replaced after its corrupt end was truncated",
     "192485979756319, the recorded epochs start within a batch that follows a gap",
+    "429, the manifest is replaced with a copy from before the first compaction",
     "1002817, a power failure follows a truncation that removed a segment"
   })
   void seedThatOnceFailed(long seed, String description) throws Exception {
@@ -314,6 +315,9 @@ class DamagedLogTest {
           .doesNotEndWith("index")
           .doesNotEndWith(".snapshot")
           .doesNotEndWith("checkpoint");
+      if (!isSegment) {
+        assertRetainsEpochs(opened, subject.state, damage, batches);
+      }
       assertLossRemainsUntilAccepted(subject, disk, log);
       return;
     }
@@ -374,6 +378,35 @@ class DamagedLogTest {
     }
     assertThat(PartitionMetadataFile.readFile(log.directory())).contains(RandomLog.TOPIC_ID);
     log.discard();
+  }
+
+  /**
+   * Checks a log whose segments are intact. It can lead despite a reported loss, unless that loss
+   * is in its compacted part, and its followers then truncate according to its epochs.
+   */
+  private static void assertRetainsEpochs(
+      PartitionLog.Opened opened,
+      OpenState state,
+      DiskDamage damage,
+      List<MutableRecordBatch> batches) {
+    LogView view = opened.log().view();
+    if (opened.report().firstMissingOffset().orElse(Long.MAX_VALUE)
+        < view.compaction().compactedOffset()) {
+      return;
+    }
+    // A batch whose epoch no second file confirms looks like a batch with a flipped bit.
+    long end = state.mayHaveLostUnflushed() ? state.recoveryPoint() : view.logEndOffset();
+    if (damage.path().endsWith(LogManifest.RECENT_EPOCHS) && !batches.isEmpty()) {
+      end = Math.min(end, batches.getLast().baseOffset());
+    }
+    for (RecordBatch batch : batches) {
+      long offset = batch.lastOffset();
+      if (offset >= view.logStartOffset() && offset < end) {
+        assertThat(view.epochAt(offset))
+            .as("epoch of the intact batch at %d", offset)
+            .isEqualTo(batch.partitionLeaderEpoch());
+      }
+    }
   }
 
   private static boolean isAfterManifest(DiskDamage damage) throws IOException {

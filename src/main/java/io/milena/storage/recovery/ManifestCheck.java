@@ -76,6 +76,17 @@ public final class ManifestCheck {
             || (sizeBytes > summary.sizeBytes() && mayHaveGrown(baseOffset)));
   }
 
+  /** Returns whether a log's directory has every listed segment, with a possible size. */
+  public boolean matchesFileSizes(Path directory) throws IOException {
+    for (long baseOffset : listed.keySet()) {
+      Path file = directory.resolve(name(baseOffset));
+      if (!Files.exists(file) || !allowsSize(baseOffset, Files.size(file))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Returns the base offset of the first listed segment, or 0 if there is none. */
   public long startOffset() {
     return listed.isEmpty() ? 0 : listed.firstKey();
