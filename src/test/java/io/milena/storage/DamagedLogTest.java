@@ -72,6 +72,7 @@ class DamagedLogTest {
     "253954379704611, a segment is replaced after its corrupt end was truncated",
     "192485979756319, the recorded epochs start within a batch that follows a gap",
     "429, the manifest is replaced with a copy from before the first compaction",
+    "3076, an outdated segment has only offsets whose deletion was not checkpointed",
     "1002817, a power failure follows a truncation that removed a segment"
   })
   void seedThatOnceFailed(long seed, String description) throws Exception {
@@ -342,9 +343,11 @@ class DamagedLogTest {
         && damage.kind() == DiskDamage.Kind.ROLL_BACK
         && isAfterManifest
         && view.logEndOffset() > view.logStartOffset()
-        && view.latestLeaderEpoch() > intact.view().epochAt(view.logEndOffset() - 1)) {
-      // The copy has batches of a newer epoch, which a power failure had removed. That is a valid
-      // earlier state of the log, and a replica reconciles it with its leader by their epochs.
+        && (view.latestLeaderEpoch() > intact.view().epochAt(view.logEndOffset() - 1)
+            || view.logEndOffset() <= subject.log.logStartOffset())) {
+      // The copy has batches of a newer epoch, which a power failure had removed, or only deleted
+      // offsets, whose epochs no file records. That is a valid earlier state of the log, and a
+      // replica reconciles it with its leader by their epochs.
       log.discard();
       return;
     }
