@@ -489,11 +489,17 @@ public final class LogLoader {
     deleted.clear();
   }
 
-  /** Makes the next startup find the corrupt ranges again, and deletes the other requests. */
+  /**
+   * Makes the next startup find the corrupt ranges and the gaps within segments again, because the
+   * loss may be accepted only then. Deletes the other requests.
+   */
   private void updateRescans() throws IOException {
     long first =
-        report.corruptRanges.isEmpty() ? -1 : report.corruptRanges.getFirst().firstOffset();
-    if (first >= 0 && !rescans.remove(first)) {
+        report.corruptRanges.isEmpty() ? NO_SCAN : report.corruptRanges.getFirst().firstOffset();
+    if (report.innerGapEnd > 0) {
+      first = Math.min(first, report.firstMissingOffset.orElseThrow());
+    }
+    if (first != NO_SCAN && !rescans.remove(first)) {
       LogFiles.requireRescan(directory, first);
     }
     for (long offset : rescans) {
