@@ -370,7 +370,8 @@ public final class LogLoader {
    * @return that segment if its summary was accepted too, so that only its end may need a scan
    */
   private @Nullable Segment inheritSegments() throws IOException {
-    long untrustedFrom = rescans.isEmpty() ? NO_SCAN : rescans.first();
+    long untrustedFrom =
+        Math.min(rescans.isEmpty() ? NO_SCAN : rescans.first(), firstDisputedOffset());
     if (manifest != null
         && !state.cleanShutdown()
         && state.recoveryPoint() < manifest.endOffset()) {
@@ -401,6 +402,23 @@ public final class LogLoader {
       }
     }
     throw new IllegalStateException("the last segment was not reached");
+  }
+
+  /**
+   * Returns the first listed offset at which {@link #EPOCHS_FILE} starts an epoch that is newer
+   * than the manifest, or {@link #NO_SCAN}. The manifest may predate a truncation to that offset,
+   * even if the segment has grown to the same size again.
+   */
+  private long firstDisputedOffset() {
+    if (manifest != null && savedEpochs != null) {
+      for (LeaderEpochHistory.Entry entry : savedEpochs.entries()) {
+        if (entry.epoch() > manifest.epochs().latestEpoch()
+            && entry.startOffset() < manifest.endOffset()) {
+          return entry.startOffset();
+        }
+      }
+    }
+    return NO_SCAN;
   }
 
   private boolean lacksIndex(Segment segment) {

@@ -160,14 +160,18 @@ class LogManifestTest {
     assertThat(open(new OpenState(0, 0, false, true)).firstMissingOffset()).hasValue(0);
   }
 
-  @Test
-  void wrongLeaderEpochCheckpointIsRewrittenWithoutAScan() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"3 7, 0", "7 6, 1"})
+  void wrongLeaderEpochCheckpointIsRewrittenAndCausesAScanOnlyIfItHasANewerEpoch(
+      String lastEntry, int scannedSegments) throws IOException {
     log.close();
     Path file = directory.resolve(LogLoader.EPOCHS_FILE);
     String valid = Files.readString(file);
-    Files.writeString(file, valid.replace("3 6", "7 6"));
+    Files.writeString(file, valid.replace("3 6", lastEntry));
 
-    assertThat(open(CLOSED).untouched()).isTrue();
+    RecoveryReport report = open(CLOSED);
+    assertThat(report.scannedSegments()).isEqualTo(scannedSegments);
+    assertThat(report.faults()).isEmpty();
     assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
     assertThat(Files.readString(file)).isEqualTo(valid);
   }
