@@ -102,7 +102,9 @@ public final class LogLoader {
             ? CompactionStateFile.read(directory)
             : CompactionState.NONE;
     LogManifest stored = read(before, LogManifest.NAME);
-    this.manifest = stored == null || predatesCompaction(stored, before) ? null : stored;
+    boolean isOutdated = // loadCompaction reports this as a loss.
+        ManifestCheck.predatesCompaction(stored, savedCompaction, directory, logStartOffset);
+    this.manifest = isOutdated ? null : stored;
     this.recent = read(before, LogManifest.RECENT_EPOCHS);
     this.listed = new ManifestCheck(manifest);
     if (before.stream().anyMatch(SegmentSwap::isUnfinished)) {
@@ -165,28 +167,6 @@ public final class LogLoader {
         || (name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)
             && !name.equals(LogManifest.NAME)
             && !name.equals(LogManifest.RECENT_EPOCHS));
-  }
-
-  /**
-   * Returns whether both {@code compaction-state} and the segments show that a manifest is
-   * outdated. With that manifest, a scan would take the batches after compaction's gaps for corrupt
-   * ones, and overwrite their headers. {@link #loadCompaction} reports a loss in either case.
-   */
-  private boolean predatesCompaction(LogManifest stored, Set<String> existing) throws IOException {
-    if (savedCompaction == null
-        || savedCompaction.compactedOffset() <= stored.compaction().compactedOffset()) {
-      return false;
-    }
-    long start =
-        existing.stream()
-            .filter(name -> name.endsWith(LogFiles.LOG))
-            .mapToLong(LogFiles::offsetOf)
-            .filter(offset -> offset >= 0)
-            .min()
-            .orElse(0);
-    return savedCompaction.compactedOffset() > Math.max(logStartOffset, start)
-        && existing.stream().noneMatch(SegmentSwap::isUnfinished)
-        && !new ManifestCheck(stored).matchesFileSizes(directory);
   }
 
   /** A machine crash leaves a producer snapshot empty if it has not been flushed. */

@@ -27,6 +27,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -97,19 +99,22 @@ public final class LogCheck {
   private LogCondition run() throws IOException {
     readCheckpoints();
     readManifest();
-    NavigableSet<Long> baseOffsets = list();
     ManifestCheck listed = new ManifestCheck(manifest);
+    NavigableMap<Long, Path> files = listed.segmentFiles(directory, list());
+    NavigableSet<Long> baseOffsets = files.navigableKeySet();
     LeaderEpochHistory savedEpochs = readEpochs();
     EpochScan epochScan = new EpochScan(manifest, null, savedEpochs, 0);
     long endOffset = baseOffsets.isEmpty() ? 0 : baseOffsets.first();
     long flushedEnd = Math.max(recoveryPoint, manifest == null ? 0 : manifest.endOffset());
     long knownEndOffset = Math.max(endOffset, flushedEnd);
-    for (long baseOffset : baseOffsets) {
+    for (Map.Entry<Long, Path> file : files.entrySet()) {
+      long baseOffset = file.getKey();
       if (corruptOffset == Long.MAX_VALUE) {
         checkGap(endOffset, baseOffset, listed);
       }
       SegmentCheck segment =
-          checkSegment(baseOffset, baseOffsets.higher(baseOffset), listed, epochScan);
+          checkSegment(
+              file.getValue(), baseOffset, baseOffsets.higher(baseOffset), listed, epochScan);
       endOffset = Math.max(endOffset, segment.endOffset);
       knownEndOffset = Math.max(knownEndOffset, segment.knownEndOffset);
     }
@@ -142,14 +147,18 @@ public final class LogCheck {
   }
 
   private SegmentCheck checkSegment(
-      long baseOffset, @Nullable Long nextBase, ManifestCheck listed, EpochScan epochs)
+      Path batches,
+      long baseOffset,
+      @Nullable Long nextBase,
+      ManifestCheck listed,
+      EpochScan epochs)
       throws IOException {
     SegmentCheck segment = new SegmentCheck(baseOffset);
     segments.add(segment);
-    String name = LogFiles.prefix(baseOffset) + LogFiles.LOG;
+    String name = String.valueOf(batches.getFileName());
     long end = nextBase == null ? baseOffset + Integer.MAX_VALUE + 1L : nextBase;
     SegmentSummary summary = listed.summary(baseOffset);
-    try (FileChannel channel = FileChannel.open(directory.resolve(name), StandardOpenOption.READ)) {
+    try (FileChannel channel = FileChannel.open(batches, StandardOpenOption.READ)) {
       segment.run(
           channel,
           new BatchVerifier.Expected(LeaderEpochHistory.EMPTY, compactedOffset, end),
@@ -166,7 +175,7 @@ public final class LogCheck {
         corrupt(baseOffset, name, "it does not have the batches that the manifest lists");
       }
     }
-    if (summary != null) {
+    if (summary != null && !name.endsWith(LogFiles.SWAP)) {
       for (Path index : summary.wrongIndexes(directory, listed.mayHaveGrown(baseOffset))) {
         String file = String.valueOf(index.getFileName());
         findings.add(
@@ -186,6 +195,14 @@ public final class LogCheck {
       note(LogManifest.NAME, "corrupt: the next startup verifies the whole log and rebuilds it");
     }
     CompactionState copy = CompactionStateFile.read(directory);
+    if (ManifestCheck.predatesCompaction(manifest, copy, directory, logStartOffset)) {
+      manifest = null;
+      findings.add(
+          new Finding(
+              Kind.LOST,
+              LogManifest.NAME,
+              "it predates a compaction, so it is unknown whether records are missing"));
+    }
     CompactionState state = manifest == null ? copy : manifest.compaction();
     if (state == null) {
       findings.add(new Finding(Kind.LOST, CompactionStateFile.NAME, "it cannot be parsed"));

@@ -8,6 +8,7 @@ import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
 import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.recovery.ManifestCheck;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
@@ -75,8 +76,12 @@ public final class LogRepair {
 
   private void truncate(LogCondition found) throws IOException {
     long end = found.endOffset();
+    Path manifest = directory.resolve(LogManifest.NAME);
+    // The check has read the log as it is after the recovery of an interrupted compaction.
+    new ManifestCheck(LogManifest.read(manifest))
+        .recoverSwaps(directory, LogFiles.names(directory));
     // Without a manifest, the next startup rebuilds all indexes and reports no loss at the end.
-    Files.deleteIfExists(directory.resolve(LogManifest.NAME));
+    Files.deleteIfExists(manifest);
     AtomicFileWriter.syncDirectory(directory);
     for (long baseOffset : baseOffsets().reversed()) {
       if (baseOffset >= end && baseOffset > found.startOffset()) {

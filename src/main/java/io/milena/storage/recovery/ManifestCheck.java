@@ -2,6 +2,7 @@ package io.milena.storage.recovery;
 
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.compaction.SegmentSwap;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -11,11 +12,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the segment files of a log with its manifest. */
@@ -76,8 +79,47 @@ public final class ManifestCheck {
             || (sizeBytes > summary.sizeBytes() && mayHaveGrown(baseOffset)));
   }
 
+  /**
+   * Returns whether both {@code compaction-state} and the segments show that a manifest is
+   * outdated. With that manifest, a scan would take the batches after compaction's gaps for corrupt
+   * ones, and overwrite their headers.
+   *
+   * @param stored the manifest, or null if the log has none
+   * @param savedCompaction the content of {@code compaction-state}, or null if it is malformed
+   * @param logStartOffset the checkpointed log start offset
+   */
+  public static boolean predatesCompaction(
+      @Nullable LogManifest stored,
+      @Nullable CompactionState savedCompaction,
+      Path directory,
+      long logStartOffset)
+      throws IOException {
+    if (stored == null
+        || savedCompaction == null
+        || savedCompaction.compactedOffset() <= stored.compaction().compactedOffset()) {
+      return false;
+    }
+    Set<String> existing = LogFiles.names(directory);
+    LongSummaryStatistics baseOffsets =
+        existing.stream()
+            .filter(name -> name.endsWith(LogFiles.LOG))
+            .mapToLong(LogFiles::offsetOf)
+            .filter(offset -> offset >= 0)
+            .summaryStatistics();
+    long compactedOffset = savedCompaction.compactedOffset();
+    // Matching sizes prove nothing about the sealed segments that the manifest does not describe.
+    // The compacted offset may be that of a transaction marker in the active segment.
+    long describedEnd = Math.max(stored.endOffset(), stored.compaction().cleanOffset());
+    boolean omitsCompactedPart =
+        LongStream.of(savedCompaction.cleanOffset(), compactedOffset)
+            .anyMatch(offset -> offset > describedEnd && offset <= baseOffsets.getMax());
+    return compactedOffset > Math.max(logStartOffset, baseOffsets.getMin())
+        && existing.stream().noneMatch(SegmentSwap::isUnfinished)
+        && (omitsCompactedPart || !new ManifestCheck(stored).matchesFileSizes(directory));
+  }
+
   /** Returns whether a log's directory has every listed segment, with a possible size. */
-  public boolean matchesFileSizes(Path directory) throws IOException {
+  private boolean matchesFileSizes(Path directory) throws IOException {
     for (long baseOffset : listed.keySet()) {
       Path file = directory.resolve(name(baseOffset));
       if (!Files.exists(file) || !allowsSize(baseOffset, Files.size(file))) {
@@ -144,6 +186,27 @@ public final class ManifestCheck {
       }
     }
     SegmentSwap.recover(directory, endOffsets);
+  }
+
+  /**
+   * Returns the files that {@link #recoverSwaps} would make the log's segments, by base offset.
+   *
+   * @param baseOffsets the base offsets of the segment files in the directory
+   */
+  public NavigableMap<Long, Path> segmentFiles(Path directory, Set<Long> baseOffsets)
+      throws IOException {
+    NavigableMap<Long, Path> files = new TreeMap<>();
+    baseOffsets.forEach(base -> files.put(base, directory.resolve(name(base))));
+    for (SegmentSummary summary : listed.values()) {
+      long base = summary.baseOffset();
+      Path swap = directory.resolve(name(base) + LogFiles.SWAP);
+      if (Files.exists(swap) && (!baseOffsets.contains(base) || describes(summary, swap))) {
+        Long next = listed.higherKey(base);
+        files.subMap(base, next == null ? summary.nextOffset() : next).clear();
+        files.put(base, swap);
+      }
+    }
+    return files;
   }
 
   private static boolean describes(SegmentSummary summary, Path file) throws IOException {
