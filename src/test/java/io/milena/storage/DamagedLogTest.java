@@ -7,6 +7,7 @@ import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.check.LogCheck;
 import io.milena.storage.check.LogCondition;
+import io.milena.storage.check.LogRepair;
 import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.ManifestCheck;
 import io.milena.storage.recovery.OpenState;
@@ -72,6 +73,11 @@ class DamagedLogTest {
     "253954379704611, a segment is replaced after its corrupt end was truncated",
     "192485979756319, the recorded epochs start within a batch that follows a gap",
     "429, the manifest is replaced with a copy from before the first compaction",
+    "69, the manifest is replaced with a copy that ends before the compacted offset",
+    "2345, the manifest predates a compaction that depends on the active segment",
+    "2285, a compacted segment is corrupted before its interrupted swap is completed",
+    "5002000, the manifest predates a truncation, and the segment has the same size again",
+    "93, log check reads a log whose compaction was interrupted",
     "3076, an outdated segment has only offsets whose deletion was not checkpointed",
     "1002817, a power failure follows a truncation that removed a segment"
   })
@@ -134,6 +140,7 @@ class DamagedLogTest {
       List<MutableRecordBatch> written = runAndStop(subject, stop, random);
       MemoryDisk stopped = subject.disk.copy();
       LogManifest manifest = LogManifest.read(subject.log.directory().resolve(LogManifest.NAME));
+      LogCondition checked = LogCheck.check(subject.log.directory());
       PartitionLog.Opened opened = subject.open(subject.disk);
       if (hasLoss(opened.report())) {
         // A power failure can keep records that follow lost ones, but only among unflushed records.
@@ -158,6 +165,14 @@ class DamagedLogTest {
         assertThat(batches).endsWith(written.toArray(MutableRecordBatch[]::new));
       }
       assertDescribes(intact, batches, false);
+      if (checked.has(LogCondition.Kind.CORRUPT) && !batches.isEmpty()) {
+        // A power failure can undo a truncation, whose records then overlap the next segment.
+        long durableEnd =
+            stop == Stop.POWER_FAILURE ? subject.state.recoveryPoint() : Long.MAX_VALUE;
+        assertThat(checked.endOffset())
+            .as("the offset at which log repair truncates after %s", checked.findings())
+            .isGreaterThanOrEqualTo(Math.min(durableEnd, batches.getLast().nextOffset()));
+      }
       for (int i = 0; i < DAMAGES_PER_RESTART; i++) {
         MemoryDisk damaged = stopped.copy();
         DiskDamage damage = DiskDamage.inflict(damaged, subject.backups, random);
@@ -308,6 +323,10 @@ class DamagedLogTest {
     }
     boolean isAfterManifest = isSegment && isAfterManifest(damage);
     LogCondition checked = LogCheck.check(damage.path().getParent());
+    if (damage.path().toString().endsWith(LogFiles.SWAP)
+        && checked.has(LogCondition.Kind.CORRUPT)) {
+      assertRepairRemovesCorruption(disk.copy().root().resolve(RandomLog.PARTITION.toString()));
+    }
     PartitionLog.Opened opened = subject.open(disk);
     PartitionLog log = opened.log();
     if (hasLoss(opened.report())) {
@@ -316,10 +335,12 @@ class DamagedLogTest {
           .doesNotEndWith("index")
           .doesNotEndWith(".snapshot")
           .doesNotEndWith("checkpoint");
-      if (!isSegment) {
-        assertRetainsEpochs(opened, subject.state, damage, batches);
-      }
-      assertLossRemainsUntilAccepted(subject, disk, log);
+      List<MutableRecordBatch> retained =
+          isSegment ? List.of() : confirmedBatches(log.view(), subject.state, damage, batches);
+      assertRetainsEpochs(opened, retained);
+      PartitionLog accepted = assertLossRemainsUntilAccepted(subject, disk, log);
+      assertReadable(accepted.view(), retained);
+      accepted.discard();
       return;
     }
     LogView view = log.view();
@@ -362,7 +383,8 @@ class DamagedLogTest {
     boolean mayBeShorter = isSegment && !subject.state.cleanShutdown();
     long end = mayBeShorter ? view.logEndOffset() : intact.logEndOffset();
     assertThat(view.logEndOffset()).isEqualTo(end).isLessThanOrEqualTo(intact.logEndOffset());
-    if (!batches.isEmpty() && view.logStartOffset() != intact.logStartOffset()) {
+    if ((!batches.isEmpty() || damage.path().endsWith(LogManifest.NAME))
+        && view.logStartOffset() != intact.logStartOffset()) {
       // The manifest can be the only record of a DeleteRecords request.
       assertThat(damage.path()).hasFileName(LogManifest.NAME);
       long start = Math.max(view.logStartOffset(), intact.logStartOffset());
@@ -388,27 +410,46 @@ class DamagedLogTest {
    * is in its compacted part, and its followers then truncate according to its epochs.
    */
   private static void assertRetainsEpochs(
-      PartitionLog.Opened opened,
-      OpenState state,
-      DiskDamage damage,
-      List<MutableRecordBatch> batches) {
+      PartitionLog.Opened opened, List<MutableRecordBatch> batches) {
     LogView view = opened.log().view();
     if (opened.report().firstMissingOffset().orElse(Long.MAX_VALUE)
         < view.compaction().compactedOffset()) {
       return;
     }
-    // A batch whose epoch no second file confirms looks like a batch with a flipped bit.
-    long end = state.mayHaveLostUnflushed() ? state.recoveryPoint() : view.logEndOffset();
-    if (damage.path().endsWith(LogManifest.RECENT_EPOCHS) && !batches.isEmpty()) {
-      end = Math.min(end, batches.getLast().baseOffset());
-    }
     for (RecordBatch batch : batches) {
-      long offset = batch.lastOffset();
-      if (offset >= view.logStartOffset() && offset < end) {
-        assertThat(view.epochAt(offset))
-            .as("epoch of the intact batch at %d", offset)
-            .isEqualTo(batch.partitionLeaderEpoch());
-      }
+      assertThat(view.epochAt(batch.lastOffset()))
+          .as("epoch of the intact batch at %d", batch.lastOffset())
+          .isEqualTo(batch.partitionLeaderEpoch());
+    }
+  }
+
+  /**
+   * Returns the batches whose leader epoch a second file confirms. Any other batch that contradicts
+   * the corrupt file looks like a batch with a flipped bit.
+   */
+  private static List<MutableRecordBatch> confirmedBatches(
+      LogView view, OpenState state, DiskDamage damage, List<MutableRecordBatch> batches) {
+    long end = state.mayHaveLostUnflushed() ? state.recoveryPoint() : Long.MAX_VALUE;
+    boolean omitsLast = damage.path().endsWith(LogManifest.RECENT_EPOCHS) && !batches.isEmpty();
+    return batches.stream()
+        .limit(omitsLast ? batches.size() - 1 : batches.size())
+        .filter(batch -> batch.lastOffset() >= view.logStartOffset() && batch.lastOffset() < end)
+        .toList();
+  }
+
+  private static void assertRepairRemovesCorruption(Path directory) {
+    LogRepair.repair(LogCheck.check(directory), true);
+    assertThat(LogCheck.check(directory).findings())
+        .noneMatch(finding -> finding.kind() == LogCondition.Kind.CORRUPT)
+        .noneMatch(finding -> finding.file().endsWith(LogFiles.LOG + LogFiles.SWAP));
+  }
+
+  private static void assertReadable(LogView view, List<MutableRecordBatch> batches)
+      throws IOException {
+    for (MutableRecordBatch batch : batches) {
+      FileRegion region =
+          view.readVerified(batch.lastOffset(), 1, view.logEndOffset(), true, new CheckBudget());
+      assertThat(decode(region)).containsExactly(batch);
     }
   }
 
@@ -428,7 +469,8 @@ class DamagedLogTest {
         .toList();
   }
 
-  private static void assertLossRemainsUntilAccepted(
+  /** Returns the log, opened again after its loss has been accepted. */
+  private static PartitionLog assertLossRemainsUntilAccepted(
       RandomLog subject, MemoryDisk disk, PartitionLog log) {
     log.close();
     OpenState closed = new OpenState(log.logEndOffset(), log.logStartOffset(), true);
@@ -438,7 +480,7 @@ class DamagedLogTest {
     again.log().close();
     PartitionLog.Opened accepted = subject.open(disk, closed);
     assertThat(accepted.report().firstMissingOffset()).as("%s", accepted.report()).isEmpty();
-    accepted.log().discard();
+    return accepted.log();
   }
 
   private static boolean hasLoss(RecoveryReport report) {

@@ -10,6 +10,8 @@ import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.check.LogCheck;
+import io.milena.storage.check.LogCondition;
 import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
@@ -23,6 +25,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -359,6 +362,37 @@ class LogManifestTest {
             rejected -> assertThat(rejected.error()).isEqualTo(Errors.CORRUPT_MESSAGE));
     log.updateCompaction(ofLeader);
     assertThat(log.appendAsFollower(records, 1)).isInstanceOf(AppendOutcome.Appended.class);
+  }
+
+  @Test
+  void gapWithinASegmentIsSkippedIfItsLossIsAcceptedAfterARestart() throws IOException {
+    log.close();
+    Files.write(segment(0), Files.readAllBytes(segment(4)), StandardOpenOption.APPEND);
+    Files.delete(segment(2));
+    Files.delete(segment(4));
+    assertThat(open(CLOSED).firstMissingOffset()).isPresent();
+    log.close();
+    open(CLOSED);
+    log.acceptLoss();
+
+    FileRegion region = log.view().readVerified(2, 1_000, 8, true, new CheckBudget());
+    assertThat(RegionReader.read(region).firstBatch().baseOffset()).isEqualTo(4);
+    log.close();
+    assertThat(open(CLOSED).untouched()).isTrue();
+  }
+
+  @Test
+  void logCheckIgnoresAManifestThatPredatesACompaction() throws IOException {
+    log.close();
+    Files.write(segment(0), Files.readAllBytes(segment(4)), StandardOpenOption.APPEND);
+    Files.delete(segment(2));
+    Files.delete(segment(4));
+    CompactionStateFile.write(directory, CompactionState.of(6, 0, 0));
+
+    LogCondition checked = LogCheck.check(directory);
+    assertThat(checked.has(LogCondition.Kind.LOST)).isTrue();
+    assertThat(checked.has(LogCondition.Kind.CORRUPT)).isFalse();
+    assertThat(checked.endOffset()).isEqualTo(8);
   }
 
   @Test

@@ -157,6 +157,9 @@ final class RandomLog {
       long offset = random.nextLong(committed, log.logEndOffset());
       checkpoint(Math.min(state.recoveryPoint(), committed));
       log.truncateTo(offset);
+      if (log.logStartOffset() < state.logStartOffset()) {
+        checkpoint(state.recoveryPoint()); // ReplicaActor checkpoints every new log start offset.
+      }
     }
     newEpoch();
   }
