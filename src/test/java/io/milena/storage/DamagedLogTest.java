@@ -78,6 +78,7 @@ class DamagedLogTest {
     "2285, a compacted segment is corrupted before its interrupted swap is completed",
     "5002000, the manifest predates a truncation, and the segment has the same size again",
     "93, log check reads a log whose compaction was interrupted",
+    "9000666, a crash interrupts a compaction that empties an unflushed segment",
     "3076, an outdated segment has only offsets whose deletion was not checkpointed",
     "1002817, a power failure follows a truncation that removed a segment"
   })

@@ -178,7 +178,7 @@ public final class ManifestCheck {
       }
       Path swap = directory.resolve(name(base) + LogFiles.SWAP);
       Long next = listed.higherKey(base);
-      if (names.contains(name(base)) && !describes(summary, swap)) {
+      if (names.contains(name(base)) && !isCommitted(summary, swap)) {
         Files.delete(swap);
         AtomicFileWriter.syncDirectory(directory); // The swap must not lose only its indexes.
       } else if (next != null) {
@@ -200,7 +200,7 @@ public final class ManifestCheck {
     for (SegmentSummary summary : listed.values()) {
       long base = summary.baseOffset();
       Path swap = directory.resolve(name(base) + LogFiles.SWAP);
-      if (Files.exists(swap) && (!baseOffsets.contains(base) || describes(summary, swap))) {
+      if (Files.exists(swap) && (!baseOffsets.contains(base) || isCommitted(summary, swap))) {
         Long next = listed.higherKey(base);
         files.subMap(base, next == null ? summary.nextOffset() : next).clear();
         files.put(base, swap);
@@ -209,7 +209,14 @@ public final class ManifestCheck {
     return files;
   }
 
-  private static boolean describes(SegmentSummary summary, Path file) throws IOException {
+  /**
+   * Returns whether the manifest lists a compacted file. The last summary never does, although it
+   * matches an empty file if it stands for an unflushed segment.
+   */
+  private boolean isCommitted(SegmentSummary summary, Path file) throws IOException {
+    if (mayHaveGrown(summary.baseOffset())) {
+      return false;
+    }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       return channel.size() == summary.sizeBytes()
           && summary.headerChecksum() != SegmentSummary.UNKNOWN
