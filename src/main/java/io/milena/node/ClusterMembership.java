@@ -3,6 +3,7 @@ package io.milena.node;
 import akka.actor.setup.ActorSystemSetup;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
 import akka.cluster.typed.Join;
 import akka.remote.RemoteTransportException;
@@ -33,8 +34,8 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.component.LeadershipSettings;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The steps that make a starting node a member of the cluster: creating its actor systems, finding
@@ -46,6 +47,9 @@ final class ClusterMembership {
   private final NodeConfig config;
   private final ClusterIdentity clusterIdentity;
   private final int nodeId;
+
+  /** The member that {@link #joinIfAlone} has joined to itself, if any. */
+  private volatile @Nullable UniqueAddress selfJoined;
 
   ClusterMembership(Incarnation incarnation) {
     this.incarnation = incarnation;
@@ -111,6 +115,7 @@ final class ClusterMembership {
     if (isAlone()) {
       Cluster cluster = Cluster.get(system);
       cluster.manager().tell(Join.create(cluster.selfMember().address()));
+      selfJoined = cluster.selfMember().uniqueAddress();
     }
   }
 
@@ -204,9 +209,8 @@ final class ClusterMembership {
     if (!isAlone()) {
       WarmUp.begin(kafka.settings().betweenNodes(), services.nodes());
     }
-    AtomicBoolean hasJoinedItself = new AtomicBoolean(isAlone());
     cluster.join((system, metadata) -> {
-      if (!hasJoinedItself.getAndSet(false)) {
+      if (!Cluster.get(system).selfMember().uniqueAddress().equals(selfJoined)) {
         ClusterJoiner.start(system, nodeId, metadata, services.lookup()::isIsolated);
       }
       return startSharding(system, metadata, services);

@@ -46,12 +46,9 @@ public final class ClusterSystem {
     ReplicaSetLeaders join(ActorSystem<Void> system, MetadataService metadata);
   }
 
-  /** An actor system that has begun to join the Akka cluster. */
-  private record Joined(
-      ActorSystem<Void> system,
-      MetadataService metadata,
-      ReplicaSetLeaders leaders,
-      CompletionStage<String> removed) {}
+  /** An actor system that carries the quorum's messages. */
+  private record Connected(
+      ActorSystem<Void> system, MetadataService metadata, CompletionStage<String> removed) {}
 
   private final int nodeId;
   private final int port;
@@ -60,11 +57,13 @@ public final class ClusterSystem {
   // These fields are guarded by this.
   private ActorSystem<Void> system;
   private @Nullable Function<ActorSystem<Void>, MetadataService> connector;
-  private @Nullable MetadataService metadata;
   private @Nullable Joiner joiner;
 
+  /** Null until {@link #connect}, and while the system is being replaced. */
+  private @Nullable Connected connected;
+
   /** Null until the node has started, and while the system is being replaced. */
-  private @Nullable Joined joined;
+  private @Nullable ReplicaSetLeaders leaders;
 
   private boolean isStopping;
 
@@ -97,27 +96,28 @@ public final class ClusterSystem {
     connectCurrent();
   }
 
+  /**
+   * Connects the current system, and monitors it from now on. Another node can quarantine a system
+   * that has not joined yet, which would prevent this node from ever registering.
+   */
   private void connectCurrent() {
-    metadata = Objects.requireNonNull(connector).apply(system);
+    MetadataService metadata = Objects.requireNonNull(connector).apply(system);
     ClusterMetadata.get(system).provide(metadata);
+    Connected now = new Connected(system, metadata, RemovalDetector.start(system));
+    connected = now;
+    var _ = now.removed().thenAcceptAsync(reason -> replace(now.system(), reason));
   }
 
   /** Joins the Akka cluster with this system and all replacements. Follows {@link #connect}. */
   public synchronized void join(Joiner steps) {
     joiner = steps;
-    joinWithCurrent();
+    joinIfReady();
   }
 
-  private void joinWithCurrent() {
-    MetadataService service = Objects.requireNonNull(metadata);
-    Joined now =
-        new Joined(
-            system,
-            service,
-            Objects.requireNonNull(joiner).join(system, service),
-            RemovalDetector.start(system));
-    joined = now;
-    var _ = now.removed().thenAcceptAsync(reason -> replace(now.system(), reason));
+  private void joinIfReady() {
+    if (joiner != null && connected != null) {
+      leaders = joiner.join(system, connected.metadata());
+    }
   }
 
   /** Reports that the process with this registration has exited, so that its member is removed. */
@@ -133,10 +133,11 @@ public final class ClusterSystem {
    */
   @SuppressWarnings("ReferenceEquality") // Actor systems are compared by identity.
   synchronized void replace(ActorSystem<Void> removed, String reason) {
-    if (isStopping || joined == null || removed != system) {
+    if (isStopping || connected == null || removed != system) {
       return;
     }
-    joined = null;
+    connected = null;
+    leaders = null;
     LOG.info(
         "Node {} reconnects to the other nodes and rejoins the Akka cluster: {}", nodeId, reason);
     Thread.ofPlatform()
@@ -153,9 +154,10 @@ public final class ClusterSystem {
       try {
         system = replacements.apply(port);
         connectCurrent();
-        joinWithCurrent();
+        joinIfReady();
         return;
       } catch (RuntimeException failure) {
+        connected = null;
         var _ = stop(system);
         LOG.warn(
             "Node {} cannot reconnect to the other nodes, and retries in {} s: {}",
@@ -180,29 +182,29 @@ public final class ClusterSystem {
 
   /** Hands the sharded entities over to other nodes. Follows {@link #stopReplacing}. */
   public synchronized CompletionStage<?> handOver(Duration timeout) {
-    return joined != null && canConverge(joined)
-        ? joined.leaders().handOver(timeout)
+    return connected != null && leaders != null && canConverge(connected)
+        ? leaders.handOver(timeout)
         : CompletableFuture.completedStage(null);
   }
 
   /** Leaves the Akka cluster. Follows {@link #stopReplacing}. */
   public synchronized CompletionStage<?> leave() {
-    if (joined == null || !canConverge(joined)) {
+    if (connected == null || leaders == null || !canConverge(connected)) {
       return CompletableFuture.completedStage(null);
     }
     Cluster cluster = Cluster.get(system);
     cluster.manager().tell(Leave.create(cluster.selfMember().address()));
-    return joined.removed();
+    return connected.removed();
   }
 
   /**
    * Returns whether no node is fenced but still a member. Akka would wait for it. The others
    * instead remove this node when its process has exited.
    */
-  private static boolean canConverge(Joined joined) {
-    for (Member member : Cluster.get(joined.system()).state().getMembers()) {
+  private static boolean canConverge(Connected connected) {
+    for (Member member : Cluster.get(connected.system()).state().getMembers()) {
       if (MemberIdentity.of(member.getRoles())
-          .map(identity -> joined.metadata().image().members().get(identity.nodeId()))
+          .map(identity -> connected.metadata().image().members().get(identity.nodeId()))
           .filter(NodeImage::fenced)
           .isPresent()) {
         return false;
