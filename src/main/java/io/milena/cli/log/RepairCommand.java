@@ -41,7 +41,7 @@ final class RepairCommand implements Callable<Integer> {
       names = "--truncate",
       description =
           "Truncate a corrupt log after the last valid batch before the corruption. All later"
-              + " records are lost, and their offsets are printed.")
+              + " records are quarantined, and their offsets are printed.")
   private boolean truncates;
 
   @Mixin private LogTargets targets = new LogTargets();

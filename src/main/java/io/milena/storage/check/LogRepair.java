@@ -13,6 +13,7 @@ import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -21,11 +22,13 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
 
 /**
  * Repairs a log that is not open. It deletes corrupt auxiliary files, which the next startup
- * rebuilds from the records, and optionally truncates the log at the first corrupt batch.
+ * rebuilds from the records, and optionally truncates the log at the first corrupt batch. The
+ * truncated records are quarantined, because an outdated manifest can make valid ones seem corrupt.
  */
 public final class LogRepair {
 
@@ -40,7 +43,7 @@ public final class LogRepair {
    * Repairs the problems that a check has found.
    *
    * @param found the result of a {@link LogCheck} that has just run
-   * @param truncate whether the log may be truncated, which loses all records from {@link
+   * @param truncate whether the log may be truncated, which removes all records from {@link
    *     LogCondition#endOffset()} on; otherwise corrupt records are left in place
    * @return one sentence for each action taken
    * @throws LogFailedException if a file cannot be modified
@@ -80,17 +83,24 @@ public final class LogRepair {
     // The check has read the log as it is after the recovery of an interrupted compaction.
     new ManifestCheck(LogManifest.read(manifest))
         .recoverSwaps(directory, LogFiles.names(directory));
+    List<Long> baseOffsets = baseOffsets();
+    List<Long> removed =
+        baseOffsets.stream().filter(base -> base >= end && base > found.startOffset()).toList();
+    List<Long> kept = baseOffsets.subList(0, baseOffsets.size() - removed.size());
+    Path quarantine = createQuarantine();
+    if (!kept.isEmpty()) {
+      copySegment(kept.getLast(), quarantine); // This comes first, because it needs disk space.
+    }
     // Without a manifest, the next startup rebuilds all indexes and reports no loss at the end.
     Files.deleteIfExists(manifest);
     AtomicFileWriter.syncDirectory(directory);
-    for (long baseOffset : baseOffsets().reversed()) {
-      if (baseOffset >= end && baseOffset > found.startOffset()) {
-        deleteSegment(baseOffset);
-      } else {
-        truncateSegment(baseOffset, end);
-        break;
-      }
+    for (long baseOffset : removed.reversed()) {
+      moveSegment(baseOffset, quarantine);
     }
+    if (!kept.isEmpty()) {
+      truncateSegment(kept.getLast(), end);
+    }
+    done.add("quarantined the original segments in " + quarantine);
     lowerCheckpoint(LogDirectory.RECOVERY_POINTS, end);
     lowerCheckpoint(LogDirectory.HIGH_WATERMARKS, end);
   }
@@ -126,13 +136,41 @@ public final class LogRepair {
     return baseOffsets;
   }
 
-  /** Deletes the log file last, so that an interrupted repair finds the segment again. */
-  private void deleteSegment(long baseOffset) throws IOException {
+  private Path createQuarantine() throws IOException {
+    String name = directory.getFileName().toString();
+    // A copy of a log can have any name.
+    TopicPartition partition =
+        Objects.requireNonNullElse(LogFiles.partitionOf(name), new TopicPartition(name, 0));
+    Path quarantine =
+        directory
+            .toAbsolutePath()
+            .resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+    Files.createDirectory(quarantine);
+    AtomicFileWriter.syncDirectory(quarantine.getParent());
+    return quarantine;
+  }
+
+  private void copySegment(long baseOffset, Path quarantine) throws IOException {
+    Path copy = LogFiles.file(quarantine, baseOffset, LogFiles.LOG);
+    try (InputStream segment =
+        Files.newInputStream(LogFiles.file(directory, baseOffset, LogFiles.LOG))) {
+      Files.copy(segment, copy);
+      LogFiles.force(copy);
+      AtomicFileWriter.syncDirectory(quarantine);
+    } catch (IOException failure) {
+      LogFiles.deleteRecursively(quarantine); // The records are still in the log.
+      throw failure;
+    }
+  }
+
+  /** Moves the log file last, so that an interrupted repair finds the segment again. */
+  private void moveSegment(long baseOffset, Path quarantine) throws IOException {
     deleteIndexes(baseOffset);
-    Path file = LogFiles.file(directory, baseOffset, LogFiles.LOG);
-    long size = Files.size(file);
-    Files.delete(file);
-    done.add("deleted " + file.getFileName() + " with " + size + " bytes");
+    Path moved = LogFiles.file(quarantine, baseOffset, LogFiles.LOG);
+    Files.move(LogFiles.file(directory, baseOffset, LogFiles.LOG), moved);
+    LogFiles.force(moved);
+    AtomicFileWriter.syncDirectory(quarantine);
+    done.add("removed " + moved.getFileName() + " with " + Files.size(moved) + " bytes");
   }
 
   private void truncateSegment(long baseOffset, long end) throws IOException {

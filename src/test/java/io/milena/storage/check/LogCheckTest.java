@@ -188,7 +188,7 @@ class LogCheckTest {
 
     assertThat(LogRepair.repair(found, false)).isEmpty();
     assertThat(LogCheck.check(directory)).isEqualTo(found);
-    assertThat(LogRepair.repair(found, true)).hasSize(1).first().asString().contains("truncated ");
+    assertThat(LogRepair.repair(found, true)).hasSize(2).first().asString().contains("truncated ");
     assertThat(LogCheck.check(directory).isValid()).isTrue();
     assertHoldsFirst(reopen(), END - RECORDS);
   }
@@ -243,6 +243,26 @@ class LogCheckTest {
     try (var files = Files.list(from)) {
       for (Path file : files.toList()) {
         Files.copy(file, to.resolve(file.getFileName()));
+      }
+    }
+  }
+
+  @Test
+  void truncationQuarantinesEverySegmentThatItChanges() throws Exception {
+    List<Long> changed = baseOffsets().stream().skip(1).toList();
+    flip(file(changed.getFirst(), LogFiles.LOG), written.getFirst().length + 70);
+    Path original = root.resolve("original");
+    copy(directory, original);
+
+    LogRepair.repair(LogCheck.check(directory), true);
+
+    try (LogDirectory logs = LogDirectory.open(root)) {
+      assertThat(logs.quarantined()).hasSize(1);
+      Path quarantine = logs.quarantined().getFirst();
+      assertThat(LogFiles.names(quarantine)).hasSameSizeAs(changed);
+      for (long baseOffset : changed) {
+        assertThat(LogFiles.file(quarantine, baseOffset, LogFiles.LOG))
+            .hasSameBinaryContentAs(LogFiles.file(original, baseOffset, LogFiles.LOG));
       }
     }
   }
