@@ -8,6 +8,7 @@ import io.milena.SmallDisk;
 import io.milena.node.Await;
 import io.milena.testing.process.FreePorts;
 import io.milena.testing.process.NodeProcess;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
@@ -673,8 +674,10 @@ final class FaultCluster implements AutoCloseable {
         replicas(partition).stream().map(id -> replica(id, partition)).toList();
     List<String> differences = new ArrayList<>();
     for (ReplicaFiles replica : replicas) {
-      Await.until(
-          () -> replica.endOffset() >= belowOffset, replica + " has what is below " + belowOffset);
+      // A returning replica can truncate its segment while the file is being read.
+      Await.await(replica + " has what is below " + belowOffset)
+          .ignoreExceptionsMatching(failure -> failure.getCause() instanceof EOFException)
+          .until(() -> replica.endOffset() >= belowOffset);
       differences.addAll(
           ReplicaFiles.differences(
               partition.toString(), replicas.getFirst(), replica, belowOffset));
