@@ -1473,7 +1473,7 @@
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
-        <integrationTests>io/milena/faults/*IT.java,io/milena/disks/*IT.java,**/FewMapsIT.java,**/LocalClusterIT.java</integrationTests>
+        <integrationTests>io/milena/faults/*IT.java,io/milena/disks/*IT.java,**/LocalClusterIT.java</integrationTests>
         <test.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</test.jvm.args>
       </properties>
     </profile>

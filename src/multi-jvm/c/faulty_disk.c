@@ -2,9 +2,9 @@
  * An LD_PRELOAD library that blocks or fails file operations; see io.milena.disks.FaultyDisk.
  *
  * While the file that FAULTY_DISK names exists, its content "OPERATION ERRNO TEXT" applies to every
- * file whose path contains TEXT. OPERATION is write, read, sendfile, open or flush. With ERRNO 0 the
- * call blocks until the control file is removed. Each affected call appends the name of its thread
- * to the file that FAULTY_DISK_HITS names.
+ * file whose path contains TEXT. OPERATION is write, read, sendfile, map, open or flush. With ERRNO 0
+ * the call blocks until the control file is removed. Each affected call appends the name of its
+ * thread to the file that FAULTY_DISK_HITS names.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -57,7 +57,7 @@ static int fails(const char *operation, const char *path, int fd) {
   type name parameters {                                              \
     static type(*real) parameters;                                    \
     if (!real) real = dlsym(RTLD_NEXT, #name);                        \
-    return fails(operation, NULL, file) ? -1 : real arguments;        \
+    return fails(operation, NULL, file) ? (type)-1 : real arguments;  \
   }
 
 /* Whether the JDK calls the names with or without "64" depends on how it was built. */
@@ -68,6 +68,8 @@ INTERCEPT(ssize_t, pread, "read", fd, (int fd, void *b, size_t n, off_t at), (fd
 INTERCEPT(ssize_t, pread64, "read", fd, (int fd, void *b, size_t n, off64_t at), (fd, b, n, at))
 INTERCEPT(ssize_t, sendfile, "sendfile", fd, (int to, int fd, off_t *at, size_t n), (to, fd, at, n))
 INTERCEPT(ssize_t, sendfile64, "sendfile", fd, (int to, int fd, off64_t *at, size_t n), (to, fd, at, n))
+INTERCEPT(void *, mmap, "map", fd, (void *a, size_t n, int p, int f, int fd, off_t at), (a, n, p, f, fd, at))
+INTERCEPT(void *, mmap64, "map", fd, (void *a, size_t n, int p, int f, int fd, off64_t at), (a, n, p, f, fd, at))
 INTERCEPT(int, fsync, "flush", fd, (int fd), (fd))
 INTERCEPT(int, fdatasync, "flush", fd, (int fd), (fd))
 

@@ -20,6 +20,7 @@ import java.util.Locale;
 final class FaultyDisk {
 
   static final int EIO = 5;
+  static final int ENOMEM = 12;
   static final int ENOSPC = 28;
 
   private static final String OUTPUT = "output.txt";
@@ -28,6 +29,7 @@ final class FaultyDisk {
     WRITE,
     READ,
     SENDFILE,
+    MAP,
     OPEN,
     FLUSH
   }

@@ -1,10 +1,10 @@
-package io.milena;
+package io.milena.disks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.NodeProcesses;
 import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,12 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a node that cannot create memory maps because its address space is limited to its current
- * size.
- */
+/** Tests a node that cannot memory-map its indexes. */
 @Timeout(180)
-@Tag("whole-list") // The JVM itself may lack the memory for a thread, and then hangs.
+@Tag("whole-list")
 class FewMapsIT {
 
   private static final int RECORD_BYTES = 1_000;
@@ -38,7 +35,7 @@ class FewMapsIT {
 
   @TempDir Path data;
 
-  /** This class runs first in its suite, and the training can take most of the test's timeout. */
+  /** The training can take most of the test's timeout. */
   @BeforeAll
   static void trainStartupCache() throws IOException {
     NodeProcesses.thisBuild();
@@ -46,7 +43,8 @@ class FewMapsIT {
 
   @Test
   void servesOldRecordsAndAcceptsNewOnes() throws Exception {
-    try (NodeProcess node = NodeProcesses.start(data)) {
+    FaultyDisk disk = new FaultyDisk(data);
+    try (NodeProcess node = disk.startNode(List.of())) {
       Map<String, Object> client = Map.of("bootstrap.servers", node.bootstrap());
       try (Admin admin = Admin.create(client)) {
         NewTopic topic = new NewTopic("big", 1, (short) 1);
@@ -56,7 +54,7 @@ class FewMapsIT {
       write(client, RECORDS);
       node.terminate();
       node.start(); // Nothing is mapped yet.
-      forbidMore(node.pid());
+      disk.fail(FaultyDisk.Operation.MAP, "big", FaultyDisk.ENOMEM);
       TopicPartition partition = new TopicPartition("big", 0);
       try (KafkaConsumer<byte[], byte[]> consumer =
           new KafkaConsumer<>(client, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
@@ -71,7 +69,7 @@ class FewMapsIT {
         }
       }
       write(client, 1);
-      assertThat(node.output()).doesNotContain("ERROR");
+      assertThat(node.output()).contains("Reading indexes into the heap").doesNotContain("ERROR");
     }
   }
 
@@ -82,21 +80,5 @@ class FewMapsIT {
         producer.send(new ProducerRecord<>("big", new byte[RECORD_BYTES]));
       }
     }
-  }
-
-  private static void forbidMore(long pid) throws Exception {
-    String size =
-        Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
-            .filter(line -> line.startsWith("VmSize:"))
-            .findFirst()
-            .orElseThrow()
-            .replaceAll("\\D", "");
-    String limit = "--as=" + Long.parseLong(size) * 1024;
-    assertThat(
-            new ProcessBuilder("prlimit", "--pid", Long.toString(pid), limit)
-                .inheritIO()
-                .start()
-                .waitFor())
-        .isZero();
   }
 }
