@@ -211,7 +211,7 @@ public final class ManifestCheck {
 
   /**
    * Returns whether the manifest lists a compacted file. The last summary never does, although it
-   * matches an empty file if it stands for an unflushed segment.
+   * matches an empty file if it describes an unflushed segment.
    */
   private boolean isCommitted(SegmentSummary summary, Path file) throws IOException {
     if (mayHaveGrown(summary.baseOffset())) {
