@@ -93,6 +93,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(280_439_315_494_060L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, a node deletes a moved replica at startup, receives it again, and crashes. */
+  @Test
+  void recreatedLogDoesNotInheritCheckpoints() {
+    new ClusterSimulation(25_172_729_971_250L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

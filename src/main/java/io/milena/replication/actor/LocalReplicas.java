@@ -159,6 +159,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
         new LogOpener(
             assigned,
             directories,
+            checkpoints,
             strays,
             removal,
             repairs,
@@ -549,6 +550,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * at least as new as the node's own registration.
    */
   public void removeStrays() {
+    checkpoints.findObsoleteEntries(partition -> assigned.find(partition) == null);
     strays.remove();
   }
 

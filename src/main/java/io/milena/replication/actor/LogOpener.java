@@ -46,6 +46,7 @@ final class LogOpener {
 
   private final AssignedReplicas replicas;
   private final LogDirectories directories;
+  private final ReplicaCheckpoints checkpointFiles;
   private final StrayLogs strays;
   private final ReplicaRemoval removal;
   private final ReplicaRepairs repairs;
@@ -75,6 +76,7 @@ final class LogOpener {
   LogOpener(
       AssignedReplicas replicas,
       LogDirectories directories,
+      ReplicaCheckpoints checkpointFiles,
       StrayLogs strays,
       ReplicaRemoval removal,
       ReplicaRepairs repairs,
@@ -84,6 +86,7 @@ final class LogOpener {
       Executor openers) {
     this.replicas = replicas;
     this.directories = directories;
+    this.checkpointFiles = checkpointFiles;
     this.strays = strays;
     this.removal = removal;
     this.repairs = repairs;
@@ -144,6 +147,13 @@ final class LogOpener {
       }
       if ((directory == null || ofAnother) && lost.onMissing(handle)) {
         stayOffline(handle);
+        return;
+      }
+      if (!ownDirectory && !checkpointFiles.removeObsoleteEntries(partition)) {
+        openLater(
+            handle,
+            config,
+            new IOException("the offset checkpoints cannot be written; check the free disk space"));
         return;
       }
       if (directory == null) {

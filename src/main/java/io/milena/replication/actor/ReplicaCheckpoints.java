@@ -14,10 +14,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -49,6 +51,10 @@ final class ReplicaCheckpoints {
       new AtomicReference<>();
   private final Set<LogDirectory> failing = new HashSet<>();
   private final Map<LogDirectory, Map<String, Uuid>> writtenTopicIds = new HashMap<>();
+
+  /** The partitions without a replica at startup that the files may still list. */
+  private final Set<TopicPartition> obsolete = ConcurrentHashMap.newKeySet();
+
   private volatile long lastNanos;
   private boolean isStopped;
 
@@ -61,6 +67,32 @@ final class ReplicaCheckpoints {
     this.replicas = replicas;
     this.clock = clock;
     this.io = io;
+  }
+
+  /** Finds the entries of the replicas that were removed before this start. */
+  synchronized void findObsoleteEntries(Predicate<TopicPartition> isUnassigned) {
+    for (LogDirectory directory : directories.usable()) {
+      directories.checkpoints(directory).partitions().filter(isUnassigned).forEach(obsolete::add);
+    }
+  }
+
+  /**
+   * Must be called before a log is created, because after a crash it would inherit the entries of
+   * an earlier log with its name. {@link ReplicaRemoval} does the same for the replicas that are
+   * removed while the node runs.
+   *
+   * @return false if such entries remain, because a checkpoint cannot be written
+   */
+  boolean removeObsoleteEntries(TopicPartition partition) {
+    if (!obsolete.contains(partition)) {
+      return true;
+    }
+    synchronized (this) {
+      if (obsolete.contains(partition) && writeHighWatermarks() && writeRecoveryPoints()) {
+        obsolete.clear();
+      }
+      return !obsolete.contains(partition);
+    }
   }
 
   /** Writes {@code replication-offset-checkpoint} in every directory. Returns false on failure. */

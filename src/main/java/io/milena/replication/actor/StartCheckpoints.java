@@ -5,6 +5,7 @@ import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.LogDirectory;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -55,6 +56,12 @@ final class StartCheckpoints {
     return recoveryPoints.containsKey(partition)
         || logStartOffsets.containsKey(partition)
         || highWatermarks.containsKey(partition);
+  }
+
+  /** Returns the partitions that any checkpoint lists, with duplicates. */
+  Stream<TopicPartition> partitions() {
+    return Stream.of(recoveryPoints, logStartOffsets, highWatermarks)
+        .flatMap(offsets -> offsets.keySet().stream());
   }
 
   /** Returns whether the last run closed every log. */
