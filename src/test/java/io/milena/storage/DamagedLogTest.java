@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
@@ -438,11 +439,23 @@ class DamagedLogTest {
         .toList();
   }
 
-  private static void assertRepairRemovesCorruption(Path directory) {
+  private static void assertRepairRemovesCorruption(Path directory) throws IOException {
+    List<ByteBuffer> originals = segmentContents(directory);
     LogRepair.repair(LogCheck.check(directory), true);
+    assertThat(segmentContents(directory.getParent())).containsAll(originals);
     assertThat(LogCheck.check(directory).findings())
         .noneMatch(finding -> finding.kind() == LogCondition.Kind.CORRUPT)
         .noneMatch(finding -> finding.file().endsWith(LogFiles.LOG + LogFiles.SWAP));
+  }
+
+  private static List<ByteBuffer> segmentContents(Path root) throws IOException {
+    List<ByteBuffer> contents = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(root)) {
+      for (Path file : files.filter(path -> path.toString().endsWith(LogFiles.LOG)).toList()) {
+        contents.add(ByteBuffer.wrap(Files.readAllBytes(file)));
+      }
+    }
+    return contents;
   }
 
   private static void assertReadable(LogView view, List<MutableRecordBatch> batches)

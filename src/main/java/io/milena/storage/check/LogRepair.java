@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -81,8 +82,7 @@ public final class LogRepair {
     long end = found.endOffset();
     Path manifest = directory.resolve(LogManifest.NAME);
     // The check has read the log as it is after the recovery of an interrupted compaction.
-    new ManifestCheck(LogManifest.read(manifest))
-        .recoverSwaps(directory, LogFiles.names(directory));
+    recoverSwaps(new ManifestCheck(LogManifest.read(manifest)));
     List<Long> baseOffsets = baseOffsets();
     List<Long> removed =
         baseOffsets.stream().filter(base -> base >= end && base > found.startOffset()).toList();
@@ -103,6 +103,22 @@ public final class LogRepair {
     done.add("quarantined the original segments in " + quarantine);
     lowerCheckpoint(LogDirectory.RECOVERY_POINTS, end);
     lowerCheckpoint(LogDirectory.HIGH_WATERMARKS, end);
+  }
+
+  /** Quarantines the segments that a swap replaces first, because the swap may be corrupt. */
+  private void recoverSwaps(ManifestCheck manifest) throws IOException {
+    List<Long> replaced = baseOffsets();
+    Map<Long, Path> recovered = manifest.segmentFiles(directory, Set.copyOf(replaced));
+    replaced.removeIf(
+        base -> LogFiles.file(directory, base, LogFiles.LOG).equals(recovered.get(base)));
+    if (!replaced.isEmpty()) {
+      Path quarantine = createQuarantine();
+      for (long baseOffset : replaced) {
+        copySegment(baseOffset, quarantine);
+      }
+      done.add("quarantined the segments that an interrupted compaction replaces in " + quarantine);
+    }
+    manifest.recoverSwaps(directory, LogFiles.names(directory));
   }
 
   /**
