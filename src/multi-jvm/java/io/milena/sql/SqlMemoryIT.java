@@ -43,6 +43,11 @@ class SqlMemoryIT {
   /** The server keeps the last 128 finished jobs. */
   private static final int WARM_UP_QUERIES = 130;
 
+  /** This query retains nothing, but it runs during the next garbage collections. */
+  private static final String GARBAGE_QUERY =
+      "SELECT SUM(CHAR_LENGTH(LPAD(e, 100000, 'y'))) FROM `ONE` CROSS JOIN"
+          + " UNNEST(SPLIT(LPAD('x', 2000 + V, 'y'), '')) AS t (e)";
+
   @TempDir static Path directory;
 
   private static NodeProcess node;
@@ -93,6 +98,7 @@ class SqlMemoryIT {
 
     try (SqlClient.Result pings = bystander.query("SELECT v FROM pings EMIT CHANGES")) {
       assertThatThrownBy(() -> rows(client, query)).hasMessageContaining("needs more memory");
+      assertThat(rows(client, GARBAGE_QUERY)).containsExactly("[200100000]");
 
       bystander.execute("INSERT INTO pings VALUES (7)");
       assertThat(next(pings, 1)).containsExactly("[7]");

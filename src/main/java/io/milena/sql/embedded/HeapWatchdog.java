@@ -76,7 +76,7 @@ final class HeapWatchdog {
 
   private void relieve() throws InterruptedException {
     EmbeddedJob culprit = mostActive();
-    if (culprit != null) {
+    if (culprit != null && remainsFull()) {
       culprit.abort(new StatementException(StatementException.OUT_OF_MEMORY));
       var _ =
           culprit
@@ -87,6 +87,19 @@ final class HeapWatchdog {
     }
     // The alarms so far were caused by the same job.
     var _ = alarms.drainPermits();
+  }
+
+  /**
+   * Returns whether the heap is nearly full even without the jobs that have ended. Flink's tasks
+   * have finalizers, so their data survives one collection and can raise an alarm.
+   */
+  @SuppressWarnings("removal") // No other method waits for finalizers.
+  private boolean remainsFull() {
+    System.gc();
+    System.runFinalization();
+    System.gc();
+    return pools.stream()
+        .anyMatch(pool -> pool.getUsage().getUsed() >= pool.getCollectionUsageThreshold());
   }
 
   private @Nullable EmbeddedJob mostActive() throws InterruptedException {
