@@ -99,6 +99,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(25_172_729_971_250L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, a fenced node truncates for a leader whose successor commits those records. */
+  @Test
+  void truncationForAPreviousLeaderIsNoLoss() {
+    new ClusterSimulation(246_984_233_345_701L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

@@ -4,7 +4,9 @@ import io.milena.replication.ReplicaView;
 import io.milena.storage.segment.LogView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,9 @@ final class History {
 
   /** The records that clients have sent. A leader writes their offsets and epoch into them. */
   private final List<MemoryRecords> sent = new ArrayList<>();
+
+  /** The end of the batches that a leader was the first to commit, by its leader epoch. */
+  private final NavigableMap<Integer, Long> committedEnds = new TreeMap<>();
 
   /** The offset below which a client has requested the deletion of records. */
   long deletedTo;
@@ -48,6 +53,11 @@ final class History {
 
   long endOffset() {
     return batches.isEmpty() ? 0 : batches.getLast().nextOffset();
+  }
+
+  /** Returns the end of the batches that were committed in a leader epoch or an earlier one. */
+  long endOffsetAsOf(int leaderEpoch) {
+    return committedEnds.headMap(leaderEpoch, true).values().stream().reduce(0L, Math::max);
   }
 
   /** Returns the batch that contains an offset, or null. */
@@ -99,6 +109,7 @@ final class History {
         return false;
       }
       batches.add(next);
+      committedEnds.put(leader.leaderEpoch(), endOffset());
     }
     return true;
   }

@@ -236,7 +236,7 @@ final class SafetyChecker {
         && before != log
         && !faulty.contains(copy.nodeId())
         && !history.isLossAccepted) {
-      checkNothingDiscarded(copy, history, before, log);
+      checkNothingDiscarded(copy, history, before, log, requiredEnd(copy, view, set));
     }
     committedAtCrash.remove(copy);
     if (view.role() == ReplicaRole.LEADER && !history.hasLoss) {
@@ -255,7 +255,26 @@ final class SafetyChecker {
             .tieredEndOffset());
   }
 
-  private void checkNothingDiscarded(Copy copy, History history, LogView before, LogView log) {
+  /**
+   * Returns the end of the committed records that a replica must not discard. A follower outside
+   * the ISR can still truncate for a previous leader while the next one commits the same records.
+   * That commit has not counted the follower's copy.
+   */
+  private long requiredEnd(Copy copy, ReplicaView view, ReplicaSetImage set) {
+    boolean followsPreviousLeader =
+        view.role() == ReplicaRole.FOLLOWER
+            && view.leaderEpoch() >= 0
+            && view.leaderEpoch() < set.leaderEpoch()
+            && !set.isr().contains(copy.nodeId())
+            && !set.elr().contains(copy.nodeId());
+    long end = committedAtCrash.getOrDefault(copy, Long.MAX_VALUE);
+    return followsPreviousLeader
+        ? Math.min(end, history(copy.partition()).endOffsetAsOf(view.leaderEpoch()))
+        : end;
+  }
+
+  private void checkNothingDiscarded(
+      Copy copy, History history, LogView before, LogView log, long requiredEnd) {
     if (log.logStartOffset() > Math.max(dispensableTo(copy), before.logStartOffset())) {
       time.violate(
           "undamaged %s now starts at %d, but only %d records were deleted",
@@ -270,7 +289,7 @@ final class SafetyChecker {
         (log.logStartOffset() == log.logEndOffset() || committedAtCrash.containsKey(copy))
             && (history.endIn(before) < history.purgedTo
                 || before.compaction().isPartial(before.logEndOffset()));
-    long had = Math.min(history.endIn(before), committedAtCrash.getOrDefault(copy, Long.MAX_VALUE));
+    long had = Math.min(history.endIn(before), requiredEnd);
     if (history.endIn(log) < had
         && had > dispensableTo(copy)
         && !isRebuilt
