@@ -89,8 +89,7 @@ class CorruptionFaultsIT {
       cluster.awaitHealed(faults.topic());
       List<Integer> replicas = new ArrayList<>(cluster.others(victim));
       replicas.addFirst(victim);
-      cluster.assign(faults.topic(), replicas);
-      cluster.electPreferred(faults.topic());
+      cluster.assignAndElect(faults.topic(), replicas);
       faults.readAgain();
       faults.finish();
     }

@@ -114,8 +114,7 @@ final class DamageFixture {
   private void lead(List<Integer> replicas) throws Exception {
     for (String topic : data.topics()) {
       cluster.awaitHealed(topic);
-      cluster.assign(topic, replicas);
-      cluster.electPreferred(topic);
+      cluster.assignAndElect(topic, replicas);
     }
   }
 

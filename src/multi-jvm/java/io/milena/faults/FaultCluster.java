@@ -503,9 +503,10 @@ final class FaultCluster implements AutoCloseable {
         "replicas of " + topic + " on " + replicas);
   }
 
-  /** Elects the preferred leader of every partition. */
-  void electPreferred(String topic) throws Exception {
-    int preferred = describe(topic).partitions().getFirst().replicas().getFirst().id();
+  /** Reassigns all partitions of a topic to these nodes, and elects the first as their leader. */
+  void assignAndElect(String topic, List<Integer> replicas) throws Exception {
+    assign(topic, replicas);
+    int preferred = replicas.getFirst();
     await(() -> leadsOrIsElected(preferred, topic), "node " + preferred + " leads " + topic);
   }
 

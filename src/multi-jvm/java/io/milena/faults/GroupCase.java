@@ -44,8 +44,7 @@ final class GroupCase {
         if (coordinator == leader) {
           List<Integer> replicas = new ArrayList<>(cluster.others(coordinator));
           replicas.add(coordinator);
-          cluster.assign(load.topic(), replicas);
-          cluster.electPreferred(load.topic());
+          cluster.assignAndElect(load.topic(), replicas);
         }
         readers.awaitProgress();
         Set<String> before = memberIds(cluster, group);

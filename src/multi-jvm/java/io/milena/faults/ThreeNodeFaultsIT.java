@@ -120,8 +120,7 @@ class ThreeNodeFaultsIT {
       for (int move = 0; move < 30; move++) {
         List<Integer> replicas = new ArrayList<>(List.of(1, 2, 3));
         Collections.rotate(replicas, move + 1);
-        cluster.assign(faults.topic(), replicas);
-        cluster.electPreferred(faults.topic());
+        cluster.assignAndElect(faults.topic(), replicas);
       }
       faults.finish();
     }
