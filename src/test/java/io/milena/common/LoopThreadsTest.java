@@ -83,13 +83,13 @@ class LoopThreadsTest {
   void anotherThreadTakesOverABlockedLoopAndThePoolRunsDiskTasksUntilTheDiskRecovers()
       throws Exception {
     Thread blocked = onLoop(Thread::currentThread);
-    CompletableFuture<String> behind =
+    CompletableFuture<Thread> behind =
         onLoop(() -> {
           DiskTasks.run(disk::acquireUninterruptibly);
-          return DiskTasks.supply(() -> Thread.currentThread().getName());
+          return DiskTasks.supply(Thread::currentThread);
         });
 
-    assertThat(behind.get(30, TimeUnit.SECONDS)).startsWith("milena-disk-");
+    awaitIdlePoolThread(behind.get(30, TimeUnit.SECONDS));
     assertThat(onLoop(Thread::currentThread)).isNotSameAs(blocked);
     assertThat(onLoop(threads::isCurrent)).isTrue();
 
@@ -97,11 +97,16 @@ class LoopThreadsTest {
     disk.release();
     Await.until(() -> !blocked.isAlive(), "the replaced thread ends");
     clock.advanceMs(59_000);
-    Thread pooled = inDiskTask(Thread::currentThread);
-    assertThat(pooled.getName()).startsWith("milena-disk-");
-    // If the clock advanced before the task's duration is measured, it would count as slow too.
-    Await.until(() -> pooled.getState() != Thread.State.RUNNABLE, "the task ends");
+    awaitIdlePoolThread(inDiskTask(Thread::currentThread));
     clock.advanceMs(2_000);
     assertThat(inDiskTask(() -> Thread.currentThread().getName())).isEqualTo("loop");
+  }
+
+  /** If the clock advanced before a task's duration is measured, the task would count as slow. */
+  private static void awaitIdlePoolThread(Thread thread) {
+    assertThat(thread.getName()).startsWith("milena-disk-");
+    Await.until(
+        () -> thread.getState() == Thread.State.TIMED_WAITING || !thread.isAlive(),
+        "the task ends");
   }
 }
