@@ -73,12 +73,14 @@ final class RepairRules {
     while (isValidBatch(offered, position)) {
       BatchHeader batch = BatchHeader.read(offered, position);
       int epoch = epochAt.applyAsInt(batch.lastOffset());
+      // The range ends at the next base offset, which no checksum covers, so it may be too low.
+      boolean exceedsRange = batch.nextOffset() > corruption.nextOffset();
       if (batch.baseOffset() != offset
-          || batch.nextOffset() > corruption.nextOffset()
+          || (exceedsRange && !isUnchanged)
           || (epoch >= 0 && epoch != batch.leaderEpoch())) {
         break;
       }
-      if (!isUnchanged || !isEpochCertain || epoch < 0) {
+      if (exceedsRange || !isUnchanged || !isEpochCertain || epoch < 0) {
         return position == 0 && hasSameChecksum(stored, batch) ? batch.sizeBytes() : position;
       }
       position += batch.sizeBytes();

@@ -50,19 +50,29 @@ class RepairSimulationTest {
   void repairsRestoreCorruptBatchesAndNeverChangeValidOnes() throws Exception {
     Set<RepairOutcome> seen = EnumSet.noneOf(RepairOutcome.class);
     for (long seed : Seeds.range(30)) {
-      Path directory = root.resolve("seed-" + seed);
-      Simulation simulation = new Simulation(new Random(seed), directory, seen);
-      try {
-        simulation.run();
-      } catch (AssertionError | Exception failure) {
-        throw new AssertionError("replay with -Dmilena.seed=" + seed, failure);
-      } finally {
-        simulation.replicas.forEach(replica -> replica.log.discard());
-        LogFiles.deleteRecursively(directory);
-      }
+      run(seed, seen);
     }
     if (!Seeds.isReplay()) {
       assertThat(seen).contains(RepairOutcome.REPAIRED, RepairOutcome.POSTPONED);
+    }
+  }
+
+  /** In this seed, a flipped bit lowers the base offset of the batch after a corrupt one. */
+  @Test
+  void wrongOffsetAfterACorruptBatchDoesNotPreventItsRepair() throws IOException {
+    run(57_213_083_735_524L, EnumSet.noneOf(RepairOutcome.class));
+  }
+
+  private void run(long seed, Set<RepairOutcome> seen) throws IOException {
+    Path directory = root.resolve("seed-" + seed);
+    Simulation simulation = new Simulation(new Random(seed), directory, seen);
+    try {
+      simulation.run();
+    } catch (AssertionError | Exception failure) {
+      throw new AssertionError("replay with -Dmilena.seed=" + seed, failure);
+    } finally {
+      simulation.replicas.forEach(replica -> replica.log.discard());
+      LogFiles.deleteRecursively(directory);
     }
   }
 
