@@ -72,6 +72,22 @@ class RepairRulesTest {
         .isEqualTo(SIZE);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, true, 1", "0, false, 0", "1, true, 0"})
+  void firstBatchMayExceedAnUncompactedRangeIfItsChecksumMatches(
+      long compactedOffset, boolean hasChecksum, int replaced) {
+    if (!hasChecksum) {
+      stored.putInt(BatchLayout.CRC, 0);
+    }
+    Corruption range = range(1, true);
+    VerifiedBatches offer = offer(compactedOffset);
+
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> 0))
+        .isEqualTo(replaced * SIZE);
+    assertThat(RepairRules.replaceableBytesAfterRecovery(range, stored, offer, _ -> 0, 3 * SIZE))
+        .isEqualTo(replaced * SIZE);
+  }
+
   @Test
   void placeholderOfSeveralBatchesIsOnlyReplacedBeforeAnotherScan() {
     stored.putInt(BatchLayout.LENGTH, 2 * SIZE - BatchLayout.LOG_OVERHEAD);
