@@ -108,7 +108,7 @@ public final class LogLoader {
     this.recent = read(before, LogManifest.RECENT_EPOCHS);
     this.listed = new ManifestCheck(manifest);
     if (before.stream().anyMatch(SegmentSwap::isUnfinished)) {
-      listed.recoverSwaps(directory, before);
+      listed.recoverSwaps(directory, before, Files::delete);
       this.names = LogFiles.names(directory);
     } else {
       this.names = before;

@@ -23,8 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Repairs a log that is not open. It deletes corrupt auxiliary files, which the next startup
@@ -35,6 +35,7 @@ public final class LogRepair {
 
   private final Path directory;
   private final List<String> done = new ArrayList<>();
+  private @Nullable Path swapQuarantine;
 
   private LogRepair(Path directory) {
     this.directory = directory;
@@ -82,7 +83,8 @@ public final class LogRepair {
     long end = found.endOffset();
     Path manifest = directory.resolve(LogManifest.NAME);
     // The check has read the log as it is after the recovery of an interrupted compaction.
-    recoverSwaps(new ManifestCheck(LogManifest.read(manifest)));
+    new ManifestCheck(LogManifest.read(manifest))
+        .recoverSwaps(directory, LogFiles.names(directory), this::quarantineReplaced);
     List<Long> baseOffsets = baseOffsets();
     List<Long> removed =
         baseOffsets.stream().filter(base -> base >= end && base > found.startOffset()).toList();
@@ -105,20 +107,14 @@ public final class LogRepair {
     lowerCheckpoint(LogDirectory.HIGH_WATERMARKS, end);
   }
 
-  /** Quarantines the segments that a swap replaces first, because the swap may be corrupt. */
-  private void recoverSwaps(ManifestCheck manifest) throws IOException {
-    List<Long> replaced = baseOffsets();
-    Map<Long, Path> recovered = manifest.segmentFiles(directory, Set.copyOf(replaced));
-    replaced.removeIf(
-        base -> LogFiles.file(directory, base, LogFiles.LOG).equals(recovered.get(base)));
-    if (!replaced.isEmpty()) {
-      Path quarantine = createQuarantine();
-      for (long baseOffset : replaced) {
-        copySegment(baseOffset, quarantine);
-      }
-      done.add("quarantined the segments that an interrupted compaction replaces in " + quarantine);
+  /** Keeps a segment that a swap replaces, because the swap may be corrupt. */
+  private void quarantineReplaced(Path logFile) throws IOException {
+    if (swapQuarantine == null) {
+      swapQuarantine = createQuarantine();
+      done.add(
+          "quarantined the segments that an interrupted compaction replaces in " + swapQuarantine);
     }
-    manifest.recoverSwaps(directory, LogFiles.names(directory));
+    moveDurably(logFile, swapQuarantine);
   }
 
   /**
@@ -182,11 +178,15 @@ public final class LogRepair {
   /** Moves the log file last, so that an interrupted repair finds the segment again. */
   private void moveSegment(long baseOffset, Path quarantine) throws IOException {
     deleteIndexes(baseOffset);
-    Path moved = LogFiles.file(quarantine, baseOffset, LogFiles.LOG);
-    Files.move(LogFiles.file(directory, baseOffset, LogFiles.LOG), moved);
+    Path moved = moveDurably(LogFiles.file(directory, baseOffset, LogFiles.LOG), quarantine);
+    done.add("removed " + moved.getFileName() + " with " + Files.size(moved) + " bytes");
+  }
+
+  private static Path moveDurably(Path file, Path quarantine) throws IOException {
+    Path moved = Files.move(file, quarantine.resolve(file.getFileName()));
     LogFiles.force(moved);
     AtomicFileWriter.syncDirectory(quarantine);
-    done.add("removed " + moved.getFileName() + " with " + Files.size(moved) + " bytes");
+    return moved;
   }
 
   private void truncateSegment(long baseOffset, long end) throws IOException {

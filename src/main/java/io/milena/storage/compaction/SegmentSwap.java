@@ -40,6 +40,13 @@ public final class SegmentSwap {
   private static final List<String> KINDS =
       List.of(LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX, LogFiles.TRANSACTION_INDEX, LogFiles.LOG);
 
+  /** Removes the log file of a replaced segment from its directory, by deleting or moving it. */
+  @FunctionalInterface
+  public interface Removal {
+    /** Removes the file. An exception aborts the recovery, which can be repeated. */
+    void remove(Path logFile) throws IOException;
+  }
+
   private SegmentSwap() {}
 
   /** Returns whether a file name indicates an interrupted swap that requires {@link #recover}. */
@@ -113,7 +120,8 @@ public final class SegmentSwap {
    *     by its base offset
    * @return the base offsets of the segments that this call swapped in
    */
-  public static List<Long> recover(Path directory, Map<Long, Long> endOffsets) throws IOException {
+  public static List<Long> recover(Path directory, Map<Long, Long> endOffsets, Removal removal)
+      throws IOException {
     List<Long> committed = new ArrayList<>();
     for (Path file : list(directory)) {
       String name = file.getFileName().toString();
@@ -131,7 +139,8 @@ public final class SegmentSwap {
     for (long baseOffset : committed) {
       Path swap = LogFiles.file(directory, baseOffset, LogFiles.LOG + LogFiles.SWAP);
       Long end = endOffsets.get(baseOffset);
-      deleteReplaced(directory, baseOffset, end == null ? endOffset(swap, baseOffset) : end);
+      removeReplaced(
+          directory, baseOffset, end == null ? endOffset(swap, baseOffset) : end, removal);
       finish(directory, baseOffset);
     }
     for (Path file : list(directory)) {
@@ -145,12 +154,12 @@ public final class SegmentSwap {
   }
 
   /**
-   * Deletes the old segments that the new one covers. A trailing old segment whose records were all
+   * Removes the old segments that the new one covers. A trailing old segment whose records were all
    * compacted away remains if the log has no manifest. Its records are superseded but valid, and
    * the next compaction removes them again.
    */
-  private static void deleteReplaced(Path directory, long baseOffset, long endOffset)
-      throws IOException {
+  private static void removeReplaced(
+      Path directory, long baseOffset, long endOffset, Removal removal) throws IOException {
     for (Path file : list(directory)) {
       String name = file.getFileName().toString();
       long offset = LogFiles.offsetOf(name);
@@ -159,7 +168,9 @@ public final class SegmentSwap {
       boolean replaced =
           (offset > baseOffset && offset < endOffset)
               || (offset == baseOffset && name.endsWith(LogFiles.LOG));
-      if (ofSegment && replaced) {
+      if (replaced && name.endsWith(LogFiles.LOG)) {
+        removal.remove(file);
+      } else if (replaced && ofSegment) {
         Files.delete(file);
       }
     }

@@ -169,7 +169,8 @@ public final class ManifestCheck {
    *
    * @param names the names of the files in the log's directory
    */
-  public void recoverSwaps(Path directory, Set<String> names) throws IOException {
+  public void recoverSwaps(Path directory, Set<String> names, SegmentSwap.Removal removal)
+      throws IOException {
     Map<Long, Long> endOffsets = new HashMap<>();
     for (SegmentSummary summary : listed.values()) {
       long base = summary.baseOffset();
@@ -185,7 +186,7 @@ public final class ManifestCheck {
         endOffsets.put(base, next);
       }
     }
-    SegmentSwap.recover(directory, endOffsets);
+    SegmentSwap.recover(directory, endOffsets, removal);
   }
 
   /**

@@ -268,6 +268,28 @@ class LogCheckTest {
   }
 
   @Test
+  void repairWithoutAManifestQuarantinesTheSegmentsThatASwapReplaces() throws Exception {
+    Files.delete(directory.resolve(LogManifest.NAME));
+    List<Long> replaced = baseOffsets().subList(0, 2);
+    Files.copy(file(replaced.getLast(), LogFiles.LOG), file(0, LogFiles.LOG + LogFiles.SWAP));
+    flip(file(baseOffsets().getLast(), LogFiles.LOG), 70);
+    Path original = root.resolve("original");
+    copy(directory, original);
+
+    LogRepair.repair(LogCheck.check(directory), true);
+
+    assertThat(file(replaced.getLast(), LogFiles.LOG)).doesNotExist();
+    try (LogDirectory logs = LogDirectory.open(root)) {
+      for (long baseOffset : replaced) {
+        assertThat(logs.quarantined())
+            .anySatisfy(quarantine ->
+                assertThat(LogFiles.file(quarantine, baseOffset, LogFiles.LOG))
+                    .hasSameBinaryContentAs(LogFiles.file(original, baseOffset, LogFiles.LOG)));
+      }
+    }
+  }
+
+  @Test
   void countsValidDataAfterCorruption() throws Exception {
     Path first = file(0, LogFiles.LOG);
     flip(first, 70);

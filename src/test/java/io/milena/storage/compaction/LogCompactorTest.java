@@ -248,7 +248,7 @@ class LogCompactorTest {
         } catch (Killed e) {
           kills++;
         }
-        SegmentSwap.recover(directory, Map.of());
+        SegmentSwap.recover(directory, Map.of(), Files::delete);
         checkMeaning(run, directory, log);
         LogCompactor.Outcome outcome =
             compact(directory, log, -1, 1 << 20, NOW, new Steps(Integer.MAX_VALUE));
