@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
+import org.apache.kafka.common.errors.InvalidUpdateVersionException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,7 +57,11 @@ class UpgradeIT {
       Load load = new Load(cluster, chain, jobs);
 
       load.restartWith(NodeProcesses.thisBuild(), 1, 2);
-      assertThatThrownBy(() -> raiseFormatLevel(cluster)).hasMessageContaining("3");
+      // If node 3 leads the metadata quorum, it rejects the level as unknown.
+      assertThatThrownBy(() -> raiseFormatLevel(cluster))
+          .hasCauseInstanceOf(InvalidUpdateVersionException.class)
+          .message()
+          .containsAnyOf("Node 3 does not support", "This cluster only supports versions");
       load.restartWith(NodeProcesses.thisBuild(), 3);
       load.restartWith(previous, 3, 1, 2);
       load.restartWith(NodeProcesses.thisBuild(), 2, 3, 1);
