@@ -177,6 +177,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
         present.add(partition.partition());
         Replica replica = replicas.find(new TopicPartition(topicName, partition.partition()));
         if (replica == null) {
+          end(partition.partition());
           unwatch(partition.partition());
         }
         boolean leads = replica != null && follow(partition.partition(), replica);
