@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -122,7 +123,10 @@ public final class Coordinator {
     }
     CompletableFuture<Errors> reply = new CompletableFuture<>();
     owner.tell(new PartitionActor.EndTransaction(marker, reply));
-    return reply;
+    // An actor that terminates drops its messages. No client retries a marker, so its transaction
+    // would never complete.
+    return reply.completeOnTimeout(
+        Errors.REQUEST_TIMED_OUT, 2L * kind.settings().writeTimeoutMs(), TimeUnit.MILLISECONDS);
   }
 
   private Errors unavailableError(int partition) {

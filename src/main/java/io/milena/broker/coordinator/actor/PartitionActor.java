@@ -16,6 +16,7 @@ import io.milena.common.HeapHeadroom;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -156,6 +157,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private final Set<CoordinatorEvent> eventsWhileLoading = new LinkedHashSet<>();
   private final EarlyRequests early = new EarlyRequests();
+
+  /** The markers that are being written. Their appends can outlast this actor. */
+  private final Set<EndTransaction> pendingMarkers = new HashSet<>();
 
   /** Completes when everything that was in the log at the start of loading is replicated. */
   private CompletableFuture<Void> replicated = new CompletableFuture<>();
@@ -545,6 +549,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   private Behavior<Command> onEvent(CoordinatorEvent event) {
+    if (stopping) {
+      return this; // A new actor would take over its entity's route with outdated state.
+    }
     if (!loaded) {
       eventsWhileLoading.add(event);
       return this;
@@ -566,6 +573,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       end.reply().complete(stopping ? Errors.NOT_COORDINATOR : Errors.COORDINATOR_LOAD_IN_PROGRESS);
       return this;
     }
+    pendingMarkers.add(end);
     getContext().pipeToSelf(log.append(end.marker()), (error, _) -> new MarkerWritten(end, error));
     return this;
   }
@@ -580,6 +588,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
           new CoordinatorEvent.TransactionEnded(
               end.marker().producerId(), end.marker().committed()));
     }
+    pendingMarkers.remove(end);
     end.reply().complete(error);
     return this;
   }
@@ -588,6 +597,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     stopping = true;
     timers.cancelAll();
     early.reject(Errors.NOT_COORDINATOR);
+    pendingMarkers.forEach(end -> end.reply().complete(Errors.NOT_COORDINATOR));
     replicated.cancel(false);
     routes.withdraw(log.partition(), listing);
     live.forEach((key, actor) -> {

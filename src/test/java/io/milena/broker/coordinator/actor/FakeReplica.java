@@ -38,6 +38,7 @@ public final class FakeReplica implements Replica {
   private int leaderEpoch;
   private long endOffset;
   private boolean lagging;
+  private volatile boolean acknowledges = true;
   private volatile Runnable beforeAppends = () -> {};
   private volatile ReplicaView view;
 
@@ -63,6 +64,11 @@ public final class FakeReplica implements Replica {
       publish();
     }
     listeners.forEach(Runnable::run);
+  }
+
+  /** Sets whether new appends complete. Otherwise they are written, but stay pending forever. */
+  public void setAcknowledging(boolean completes) {
+    acknowledges = completes;
   }
 
   /** Flips a bit in the newest batch. */
@@ -103,6 +109,7 @@ public final class FakeReplica implements Replica {
       short acks,
       int timeoutMs) {
     beforeAppends.run();
+    boolean completes = acknowledges;
     AppendOutcome outcome;
     synchronized (this) {
       if (role != ReplicaRole.LEADER || expectedLeaderEpoch != leaderEpoch) {
@@ -124,7 +131,7 @@ public final class FakeReplica implements Replica {
       outcome = new AppendOutcome.Appended(first, endOffset - 1, -1);
     }
     listeners.forEach(Runnable::run);
-    return CompletableFuture.completedFuture(outcome);
+    return completes ? CompletableFuture.completedFuture(outcome) : new CompletableFuture<>();
   }
 
   @Override

@@ -68,6 +68,37 @@ class PartitionActorTest {
     kit.createTestProbe().expectTerminated(partition, CoordinatorFixture.DEADLINE);
   }
 
+  /** An append stays pending if the same node leads the next epoch, as in a reassignment. */
+  @Test
+  void stoppedPartitionRejectsMarkersThatAwaitReplication() {
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    replica.setAcknowledging(false);
+    CompletableFuture<Errors> reply = new CompletableFuture<>();
+
+    partition.tell(new PartitionActor.EndTransaction(CoordinatorFixture.COMMIT_MARKER, reply));
+    partition.tell(PartitionActor.Stop.INSTANCE);
+
+    kit.createTestProbe().expectTerminated(partition, CoordinatorFixture.DEADLINE);
+    assertThat(reply).isCompletedWithValue(Errors.NOT_COORDINATOR);
+  }
+
+  @Test
+  void eventDoesNotReviveAGroupOfAStoppedPartition() {
+    commitAndStop(startPartition());
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    StateMachineActor.Serve<DescribedGroup> last = describe();
+
+    partition.tell(PartitionActor.Stop.INSTANCE);
+    partition.tell(
+        new PartitionActor.DeliverEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))));
+    partition.tell(new PartitionActor.Route(last));
+
+    get(last.future());
+    assertThat(routes.actor("g") == null).as("the group has no route").isTrue();
+  }
+
   @Test
   void stoppedGroupRejectsRequests() {
     ActorRef<PartitionActor.Command> partition = startPartition();
@@ -84,11 +115,7 @@ class PartitionActorTest {
 
   @Test
   void removesOffsetsOfTopicDeletedDuringLoading() {
-    ActorRef<PartitionActor.Command> earlier = startPartition();
-    until(() -> !routes.listings().isEmpty());
-    commit(earlier);
-    earlier.tell(PartitionActor.Stop.INSTANCE);
-    until(() -> routes.listings().isEmpty());
+    commitAndStop(startPartition());
     replica.setLagging(true);
     ActorRef<PartitionActor.Command> partition = startPartition();
     partition.tell(
@@ -209,6 +236,13 @@ class PartitionActorTest {
     return PartitionLog.open(
             directory, replica.partition(), Optional.empty(), config, Clock.system(), state)
         .log();
+  }
+
+  private void commitAndStop(ActorRef<PartitionActor.Command> partition) {
+    until(() -> !routes.listings().isEmpty());
+    commit(partition);
+    partition.tell(PartitionActor.Stop.INSTANCE);
+    until(() -> routes.listings().isEmpty() && routes.actor("g") == null);
   }
 
   private static void commit(ActorRef<PartitionActor.Command> partition) {

@@ -7,6 +7,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
 import io.milena.broker.coordinator.actor.FakeMetadata;
 import io.milena.broker.coordinator.actor.FakeReplica;
+import io.milena.broker.coordinator.actor.TransactionMarker;
 import io.milena.broker.group.GroupConfig;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.classic.ClassicRequest;
@@ -42,6 +43,8 @@ import org.apache.kafka.common.protocol.Message;
 public final class CoordinatorFixture implements AutoCloseable {
 
   public static final Duration DEADLINE = Duration.ofSeconds(60);
+  public static final TransactionMarker COMMIT_MARKER =
+      new TransactionMarker(7, (short) 1, (short) 2, 0, true, false);
 
   public final FakeMetadata metadata = new FakeMetadata();
   public final GroupCoordinator coordinator;
@@ -105,6 +108,10 @@ public final class CoordinatorFixture implements AutoCloseable {
    * ms.
    */
   public static GroupConfig quickConfig() {
+    return quickConfig(GroupConfig.DEFAULT.offsetsCommitTimeoutMs());
+  }
+
+  static GroupConfig quickConfig(int commitTimeoutMs) {
     GroupConfig it = GroupConfig.DEFAULT;
     return new GroupConfig(
         0,
@@ -115,7 +122,7 @@ public final class CoordinatorFixture implements AutoCloseable {
         it.offsetMetadataMaxLength(),
         it.offsetsRetentionMs(),
         50,
-        it.offsetsCommitTimeoutMs(),
+        commitTimeoutMs,
         4,
         it.offsetsTopicReplicationFactor(),
         it.offsetsTopicSegmentBytes());

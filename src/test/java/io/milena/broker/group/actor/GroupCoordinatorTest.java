@@ -75,6 +75,29 @@ class GroupCoordinatorTest {
     assertThat(it.commit("g", "topic", 44)).isEqualTo(Errors.NONE);
   }
 
+  /** A reassignment can remove the leader's replica, which then never becomes a follower. */
+  @Test
+  void stopsServingAPartitionWhoseReplicaIsRemoved() {
+    assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
+    FakeReplica replica = it.replicaOf("g");
+
+    it.replicas.remove(replica.partition());
+    replica.become(ReplicaRole.IDLE, 0);
+
+    until(() -> refusesAsNotCoordinatorOrLoading("g"));
+  }
+
+  @Test
+  void markerWithoutAResponseTimesOut() {
+    try (CoordinatorFixture hasty = new CoordinatorFixture(CoordinatorFixture.quickConfig(10))) {
+      hasty.start();
+      hasty.replicas.values().forEach(replica -> replica.setAcknowledging(false));
+
+      assertThat(get(hasty.coordinator.endTransaction(0, CoordinatorFixture.COMMIT_MARKER)))
+          .isEqualTo(Errors.REQUEST_TIMED_OUT);
+    }
+  }
+
   private boolean refusesAsNotCoordinatorOrLoading(String groupId) {
     return get(it.fetch(groupId, "topic")).errorCode() != Errors.NONE.code();
   }
