@@ -48,6 +48,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   /** A request for an entity whose partition this node is about to lead. */
   record Early(int partition, StateMachineActor.Serve<?> serve) implements Command {}
 
+  /** Replaces a partition's actor with one that loads the whole log again. */
+  record Replace(int partition, ActorRef<PartitionActor.Command> actor) implements Command {}
+
   private enum EarlyTimeout implements Command {
     INSTANCE
   }
@@ -117,6 +120,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       case Early(int partition, StateMachineActor.Serve<?> serve) -> onEarly(partition, serve);
       case EarlyTimeout _ -> onEarlyOver();
       case Reconcile _ -> reconcile();
+      case Replace replace -> onReplace(replace);
       case PartitionEnded ended -> onPartitionEnded(ended);
     };
   }
@@ -221,9 +225,19 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       current = null;
     }
     if (leads && current == null) {
-      begin(partition, replica, view.leaderEpoch());
+      begin(partition, replica, view.leaderEpoch(), null);
     }
     return leads;
+  }
+
+  private Behavior<Command> onReplace(Replace replace) {
+    Leadership current = leaderships.get(replace.partition());
+    if (current != null && current.actor().equals(replace.actor())) {
+      // The successor takes over the route first, so that the partition always has one.
+      begin(replace.partition(), current.replica(), current.leaderEpoch(), current.actor());
+      current.actor().tell(PartitionActor.Stop.INSTANCE);
+    }
+    return this;
   }
 
   private void unwatch(int partition) {
@@ -233,12 +247,19 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     }
   }
 
-  private void begin(int partition, Replica replica, int leaderEpoch) {
+  private void begin(
+      int partition,
+      Replica replica,
+      int leaderEpoch,
+      @Nullable ActorRef<PartitionActor.Command> predecessor) {
     ActorRef<PartitionActor.Command> actor =
         getContext()
             .spawnAnonymous(
                 PartitionActor.create(
-                    new CoordinatorLog(replica, leaderEpoch, kind, clock), routes));
+                    new CoordinatorLog(replica, leaderEpoch, kind, clock),
+                    routes,
+                    getContext().getSelf(),
+                    predecessor));
     getContext().watchWith(actor, new PartitionEnded(partition, actor));
     leaderships.put(partition, new Leadership(leaderEpoch, replica, actor));
     routes.putPartition(partition, actor);

@@ -69,7 +69,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   record EndTransaction(TransactionMarker marker, CompletableFuture<Errors> reply)
       implements Command {}
 
-  /** The leader epoch in which this partition was loaded has ended. */
+  /** The leader epoch in which this partition was loaded has ended, or the actor is replaced. */
   enum Stop implements Command {
     INSTANCE
   }
@@ -137,6 +137,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   private final CoordinatorLog log;
   private final Routes routes;
+  private final ActorRef<LeadershipActor.Command> parent;
   private final Listing listing;
   private final TimerScheduler<Command> timers;
   private final Executor blocking;
@@ -169,11 +170,23 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private boolean stopping;
   private boolean graceOver;
 
-  static Behavior<Command> create(CoordinatorLog log, Routes routes) {
+  /**
+   * @param predecessor the stopping actor of the same leader epoch, or null. The replica still
+   *     accepts its appends, so the log is loaded only after it has terminated.
+   */
+  static Behavior<Command> create(
+      CoordinatorLog log,
+      Routes routes,
+      ActorRef<LeadershipActor.Command> parent,
+      @Nullable ActorRef<Command> predecessor) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
-          context.getSelf().tell(Load.INSTANCE);
-          return new PartitionActor(context, log, routes, timers);
+          if (predecessor == null) {
+            context.getSelf().tell(Load.INSTANCE);
+          } else {
+            context.watchWith(predecessor, Load.INSTANCE);
+          }
+          return new PartitionActor(context, log, routes, parent, timers);
         }));
   }
 
@@ -181,10 +194,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       ActorContext<Command> context,
       CoordinatorLog log,
       Routes routes,
+      ActorRef<LeadershipActor.Command> parent,
       TimerScheduler<Command> timers) {
     super(context);
     this.log = log;
     this.routes = routes;
+    this.parent = parent;
     this.timers = timers;
     this.listing = new Listing(log.leaderEpoch());
     this.blocking = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
@@ -348,7 +363,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
-  /** Stops this actor, so that {@link LeadershipActor} starts one that loads the whole log. */
+  /** Requests a replacement. Only the parent stops this actor, after it has removed its route. */
   private Behavior<Command> onRepaired() {
     if (stopping) {
       return this;
@@ -356,7 +371,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     LOG.warn(
         "Reloading {}, because a corrupt batch that was skipped has been repaired",
         log.replica().partition());
-    return onStop();
+    parent.tell(new LeadershipActor.Replace(log.partition(), getContext().getSelf()));
+    return this;
   }
 
   /**

@@ -5,6 +5,7 @@ import static io.milena.broker.group.actor.CoordinatorFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import io.milena.broker.coordinator.CoordinatorEvent;
 import io.milena.broker.group.GroupRequest;
@@ -40,6 +41,7 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +51,7 @@ class PartitionActorTest {
   private static final long LOADING = -2;
 
   private final ActorTestKit kit = ActorTestKit.create();
+  private final TestProbe<LeadershipActor.Command> parent = kit.createTestProbe();
   private final Routes routes = new Routes();
   private final FakeReplica replica =
       new FakeReplica(new TopicPartition(GroupCoordinator.topicName(), 0));
@@ -194,9 +197,20 @@ class PartitionActorTest {
     until(() -> committed(partition) == 42);
 
     replica.corruptLastBatch(); // This flips the bit back.
-    kit.createTestProbe().expectTerminated(partition, CoordinatorFixture.DEADLINE);
-    ActorRef<PartitionActor.Command> successor = startPartition();
-    until(() -> committed(successor) == 43);
+    parent.expectMessage(CoordinatorFixture.DEADLINE, new LeadershipActor.Replace(0, partition));
+  }
+
+  @Test
+  void successorLoadsTheLastCommitOfItsPredecessor() {
+    ActorRef<PartitionActor.Command> predecessor = startPartition();
+    ActorRef<PartitionActor.Command> successor = startAfter(predecessor);
+    assertThat(committed(successor)).isEqualTo(LOADING);
+
+    until(() -> !routes.listings().isEmpty());
+    commit(predecessor);
+    predecessor.tell(PartitionActor.Stop.INSTANCE);
+
+    until(() -> committed(successor) == 42);
   }
 
   @Test
@@ -298,11 +312,18 @@ class PartitionActorTest {
   }
 
   private ActorRef<PartitionActor.Command> startPartition() {
+    return startAfter(null);
+  }
+
+  private ActorRef<PartitionActor.Command> startAfter(
+      @Nullable ActorRef<PartitionActor.Command> predecessor) {
     return kit.spawn(
         PartitionActor.create(
             new CoordinatorLog(
                 replica, 0, TestGroups.kind(CoordinatorFixture.quickConfig()), Clock.system()),
-            routes));
+            routes,
+            parent.ref(),
+            predecessor));
   }
 
   private static StateMachineActor.Serve<DescribedGroup> describe() {

@@ -16,6 +16,7 @@ import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.node.Await;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.ReplicaRole;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -137,7 +138,7 @@ public final class CoordinatorFixture implements AutoCloseable {
     }
     for (int i = 0; i < coordinator.config().offsetsTopicPartitions(); i++) {
       String groupId = groupOfPartition(i);
-      until(() -> get(fetch(groupId, "topic")).errorCode() == Errors.NONE.code());
+      until(() -> isServing(groupId));
     }
   }
 
@@ -154,6 +155,21 @@ public final class CoordinatorFixture implements AutoCloseable {
     return replicas.get(
         new TopicPartition(
             GroupCoordinator.topicName(), coordinator.offsetsTopic().partitionOf(groupId)));
+  }
+
+  /** Runs an action while a group has no coordinator, and waits until the group is loaded again. */
+  public void duringFailover(String groupId, Runnable action) {
+    FakeReplica replica = replicaOf(groupId);
+    int epoch = replica.view().leaderEpoch();
+    replica.become(ReplicaRole.FOLLOWER, epoch + 1);
+    until(() -> !isServing(groupId));
+    action.run();
+    replica.become(ReplicaRole.LEADER, epoch + 2);
+    until(() -> isServing(groupId));
+  }
+
+  boolean isServing(String groupId) {
+    return get(fetch(groupId, "topic")).errorCode() == Errors.NONE.code();
   }
 
   public static void until(BooleanSupplier condition) {

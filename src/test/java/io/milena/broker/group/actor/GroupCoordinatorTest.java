@@ -66,11 +66,7 @@ class GroupCoordinatorTest {
   void reloadsOffsetsWhenLeadershipMoves() {
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
     assertThat(it.commit("g", "topic", 43)).isEqualTo(Errors.NONE);
-    FakeReplica replica = it.replicaOf("g");
-    replica.become(ReplicaRole.FOLLOWER, 1);
-    until(() -> refusesAsNotCoordinatorOrLoading("g"));
-    replica.become(ReplicaRole.LEADER, 2);
-    until(() -> get(it.fetch("g", "topic")).errorCode() == Errors.NONE.code());
+    it.duringFailover("g", () -> {});
     assertThat(it.committed("g", "topic")).isEqualTo(43);
     assertThat(it.commit("g", "topic", 44)).isEqualTo(Errors.NONE);
   }
@@ -84,7 +80,7 @@ class GroupCoordinatorTest {
     it.replicas.remove(replica.partition());
     replica.become(ReplicaRole.IDLE, 0);
 
-    until(() -> refusesAsNotCoordinatorOrLoading("g"));
+    until(() -> !it.isServing("g"));
   }
 
   @Test
@@ -98,8 +94,23 @@ class GroupCoordinatorTest {
     }
   }
 
-  private boolean refusesAsNotCoordinatorOrLoading(String groupId) {
-    return get(it.fetch(groupId, "topic")).errorCode() != Errors.NONE.code();
+  @Test
+  void removesOffsetsOfTopicDeletedDuringTheReloadAfterARepair() {
+    it.metadata.createTopic("deleted", 1);
+    assertThat(it.commit("g", "deleted", 7)).isEqualTo(Errors.NONE);
+    assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
+    FakeReplica replica = it.replicaOf("g");
+    it.duringFailover("g", replica::corruptLastBatch);
+    assertThat(it.committed("g", "topic")).isEqualTo(-1);
+
+    replica.setLagging(true); // This delays the reload.
+    replica.corruptLastBatch(); // This flips the bit back.
+    until(() -> !it.isServing("g"));
+    it.metadata.deleteTopic("deleted");
+    replica.setLagging(false);
+
+    until(() -> it.isServing("g") && it.committed("g", "deleted") == -1);
+    assertThat(it.committed("g", "topic")).isEqualTo(42);
   }
 
   /** Records above the high watermark could still be lost. */
@@ -108,7 +119,7 @@ class GroupCoordinatorTest {
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
     FakeReplica replica = it.replicaOf("g");
     replica.become(ReplicaRole.FOLLOWER, 1);
-    until(() -> refusesAsNotCoordinatorOrLoading("g"));
+    until(() -> !it.isServing("g"));
     replica.setLagging(true);
     replica.become(ReplicaRole.LEADER, 2);
     until(it.coordinator::isLoading);
@@ -203,7 +214,7 @@ class GroupCoordinatorTest {
   private void moveLeadership() {
     FakeReplica replica = it.replicaOf("g");
     replica.become(ReplicaRole.FOLLOWER, 4);
-    until(() -> refusesAsNotCoordinatorOrLoading("g"));
+    until(() -> !it.isServing("g"));
     replica.become(ReplicaRole.LEADER, 5);
   }
 
