@@ -47,13 +47,11 @@ final class OffsetResponses {
 
   /**
    * Returns the requested offsets, or all offsets if the request names no topics. A partition
-   * without a committed offset has offset -1.
-   *
-   * @param requireStable whether to return UNSTABLE_OFFSET_COMMIT for an offset that an open
-   *     transaction may change (KIP-447)
+   * without a committed offset has offset -1. If the request requires stable offsets, one that an
+   * open transaction may change has the error UNSTABLE_OFFSET_COMMIT (KIP-447).
    */
-  static OffsetFetchResponseGroup fetched(
-      OffsetFetchRequestGroup request, OffsetTable offsets, boolean requireStable) {
+  static OffsetFetchResponseGroup fetched(GroupRequest.FetchOffsets fetch, OffsetTable offsets) {
+    OffsetFetchRequestGroup request = fetch.data();
     OffsetFetchResponseGroup response =
         new OffsetFetchResponseGroup().setGroupId(request.groupId());
     if (request.topics() == null) {
@@ -62,24 +60,22 @@ final class OffsetResponses {
           .forEach((topic, ofTopic) -> {
             List<OffsetFetchResponsePartitions> partitions = new ArrayList<>(ofTopic.size());
             for (Map.Entry<Integer, CommittedOffset> entry : ofTopic.entrySet()) {
-              partitions.add(
-                  requireStable && offsets.isPending(new TopicPartition(topic, entry.getKey()))
-                      ? unstable(entry.getKey())
-                      : partition(entry.getKey(), entry.getValue()));
+              if (!isOfDeletedTopic(entry.getValue(), fetch)) {
+                partitions.add(lookUp(topic, entry.getKey(), fetch, offsets));
+              }
             }
-            response
-                .topics()
-                .add(new OffsetFetchResponseTopics().setName(topic).setPartitions(partitions));
+            if (!partitions.isEmpty()) {
+              response
+                  .topics()
+                  .add(new OffsetFetchResponseTopics().setName(topic).setPartitions(partitions));
+            }
           });
       return response;
     }
     for (OffsetFetchRequestTopics topic : request.topics()) {
       List<OffsetFetchResponsePartitions> partitions = new ArrayList<>();
       for (int partition : topic.partitionIndexes()) {
-        partitions.add(
-            requireStable && offsets.isPending(new TopicPartition(topic.name(), partition))
-                ? unstable(partition)
-                : partition(partition, offsets.find(topic.name(), partition)));
+        partitions.add(lookUp(topic.name(), partition, fetch, offsets));
       }
       response
           .topics()
@@ -92,8 +88,18 @@ final class OffsetResponses {
     return response;
   }
 
-  private static OffsetFetchResponsePartitions unstable(int partition) {
-    return partition(partition, null).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+  private static OffsetFetchResponsePartitions lookUp(
+      String topic, int partition, GroupRequest.FetchOffsets fetch, OffsetTable offsets) {
+    if (fetch.requireStable() && offsets.isPending(new TopicPartition(topic, partition))) {
+      return partition(partition, null).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+    }
+    CommittedOffset committed = offsets.find(topic, partition);
+    return partition(
+        partition, committed == null || isOfDeletedTopic(committed, fetch) ? null : committed);
+  }
+
+  private static boolean isOfDeletedTopic(CommittedOffset offset, GroupRequest.FetchOffsets fetch) {
+    return fetch.deletedTopics().contains(offset.topicId());
   }
 
   private static OffsetFetchResponsePartitions partition(

@@ -151,7 +151,7 @@ final class OffsetRules {
     out.reply(
         requestId,
         error == Errors.NONE
-            ? OffsetResponses.fetched(request.data(), offsets, request.requireStable())
+            ? OffsetResponses.fetched(request, offsets)
             : request.errorResponse(error));
   }
 

@@ -96,12 +96,14 @@ public final class OffsetFetchHandler implements ApiHandler {
   /** Returns a group's committed offsets for the topics that the client may describe. */
   private CompletionStage<OffsetFetchResponseGroup> fetch(
       RequestContext context, OffsetFetchRequestGroup group, boolean requireStable, boolean byId) {
-    GroupRequest.FetchOffsets request = new GroupRequest.FetchOffsets(group, requireStable);
+    MetadataImage image = metadata.image();
+    GroupRequest.FetchOffsets request =
+        new GroupRequest.FetchOffsets(
+            group, requireStable, image.topics().removed().deletedTopics());
     Errors rejection = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId());
     if (rejection != Errors.NONE) {
       return CompletableFuture.completedFuture(request.errorResponse(rejection));
     }
-    MetadataImage image = metadata.image();
     List<OffsetFetchResponseTopics> rejected = new ArrayList<>();
     if (group.topics() != null) {
       List<OffsetFetchRequestTopics> requested = new ArrayList<>();

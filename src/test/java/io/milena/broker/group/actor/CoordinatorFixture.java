@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -199,7 +200,8 @@ public final class CoordinatorFixture implements AutoCloseable {
                         new OffsetFetchRequestTopics()
                             .setName(topic)
                             .setPartitionIndexes(List.of(0)))),
-            false));
+            false,
+            Set.of()));
   }
 
   /**

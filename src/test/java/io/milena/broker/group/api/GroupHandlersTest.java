@@ -58,6 +58,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -404,6 +405,32 @@ class GroupHandlersTest {
             }
           }
         });
+  }
+
+  @Test
+  void offsetsDoNotApplyToATopicThatWasRecreatedDuringAFailover() {
+    commit("stale", 10, fixture.metadata.createTopic("recreated", 1).id());
+    var named =
+        List.of(new OffsetFetchRequestTopic().setName("recreated").setPartitionIndexes(List.of(0)));
+    assertThat(fetchedOffsets("stale", named)).containsExactly(42L);
+
+    fixture.duringFailover("stale", () -> fixture.metadata.deleteTopic("recreated"));
+    TopicImage recreated = fixture.metadata.createTopic("recreated", 1);
+
+    assertThat(fetchedOffsets("stale", named)).containsExactly(-1L);
+    assertThat(fetchedOffsets("stale", null)).isEmpty();
+    commit("stale", 10, recreated.id());
+    assertThat(fetchedOffsets("stale", null)).containsExactly(42L);
+  }
+
+  private static List<Long> fetchedOffsets(
+      String groupId, @Nullable List<OffsetFetchRequestTopic> topics) {
+    var request = new OffsetFetchRequestData().setGroupId(groupId).setTopics(topics);
+    return roundTrip(OffsetFetchResponseData.class, ApiKeys.OFFSET_FETCH, 7, request)
+        .topics()
+        .stream()
+        .map(result -> result.partitions().getFirst().committedOffset())
+        .toList();
   }
 
   private static OffsetFetchRequestData fetchOld(boolean all) {

@@ -137,7 +137,8 @@ class ClassicGroupOffsetTest {
     OffsetFetchRequestGroup all = new OffsetFetchRequestGroup().setGroupId("g").setTopics(null);
     OffsetFetchResponseGroup response =
         it.response(
-            OffsetFetchResponseGroup.class, it.send(new GroupRequest.FetchOffsets(all, true)));
+            OffsetFetchResponseGroup.class,
+            it.send(new GroupRequest.FetchOffsets(all, true, Set.of())));
     assertThat(response.topics().getFirst().name()).isEqualTo("topic");
     assertThat(response.topics().getFirst().partitions().getFirst().committedOffset())
         .isEqualTo(42);
