@@ -23,8 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -65,6 +67,8 @@ final class CoordinatorLog {
 
   /** The offsets of the corrupt batches that loading has skipped. */
   private final Set<Long> skipped = ConcurrentHashMap.newKeySet();
+
+  private final AtomicInteger pendingAppends = new AtomicInteger();
 
   /**
    * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any
@@ -131,10 +135,13 @@ final class CoordinatorLog {
   }
 
   private CompletableFuture<Errors> append(MemoryRecords records, AppendOrigin origin) {
-    return replica
-        .append(
-            records, leaderEpoch, origin, ALL_IN_SYNC_REPLICAS, kind.settings().writeTimeoutMs())
+    CompletionStage<AppendOutcome> appended =
+        replica.append(
+            records, leaderEpoch, origin, ALL_IN_SYNC_REPLICAS, kind.settings().writeTimeoutMs());
+    pendingAppends.incrementAndGet();
+    return appended
         .handle((outcome, failure) -> {
+          pendingAppends.decrementAndGet();
           if (failure != null) {
             return Errors.forException(failure);
           }
@@ -145,6 +152,11 @@ final class CoordinatorLog {
           };
         })
         .toCompletableFuture();
+  }
+
+  /** Returns whether an append is incomplete, in which case its records may not be readable yet. */
+  boolean hasPendingAppends() {
+    return pendingAppends.get() > 0;
   }
 
   /**
@@ -226,6 +238,11 @@ final class CoordinatorLog {
         replica.partition(),
         offset,
         lastOffset);
+  }
+
+  /** Forgets the skipped batches, before the whole partition is loaded again. */
+  void clearSkipped() {
+    skipped.clear();
   }
 
   /** Returns whether the loaded state lacks the records of a corrupt batch. */

@@ -62,8 +62,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   private record PartitionEnded(int partition, ActorRef<PartitionActor.Command> actor)
       implements Command {}
 
-  private record Leadership(
-      int leaderEpoch, Replica replica, ActorRef<PartitionActor.Command> actor) {}
+  private record Leadership(CoordinatorLog log, ActorRef<PartitionActor.Command> actor) {}
 
   private final int nodeId;
   private final CoordinatorKind kind;
@@ -219,13 +218,13 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     Leadership current = leaderships.get(partition);
     if (current != null
         && (!leads
-            || !current.replica().equals(replica)
-            || current.leaderEpoch() != view.leaderEpoch())) {
+            || !current.log().replica().equals(replica)
+            || current.log().leaderEpoch() != view.leaderEpoch())) {
       end(partition);
       current = null;
     }
     if (leads && current == null) {
-      begin(partition, replica, view.leaderEpoch(), null);
+      begin(partition, new CoordinatorLog(replica, view.leaderEpoch(), kind, clock), null);
     }
     return leads;
   }
@@ -234,7 +233,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     Leadership current = leaderships.get(replace.partition());
     if (current != null && current.actor().equals(replace.actor())) {
       // The successor takes over the route first, so that the partition always has one.
-      begin(replace.partition(), current.replica(), current.leaderEpoch(), current.actor());
+      begin(replace.partition(), current.log(), current.actor());
       current.actor().tell(PartitionActor.Stop.INSTANCE);
     }
     return this;
@@ -248,20 +247,13 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   }
 
   private void begin(
-      int partition,
-      Replica replica,
-      int leaderEpoch,
-      @Nullable ActorRef<PartitionActor.Command> predecessor) {
+      int partition, CoordinatorLog log, @Nullable ActorRef<PartitionActor.Command> predecessor) {
     ActorRef<PartitionActor.Command> actor =
         getContext()
             .spawnAnonymous(
-                PartitionActor.create(
-                    new CoordinatorLog(replica, leaderEpoch, kind, clock),
-                    routes,
-                    getContext().getSelf(),
-                    predecessor));
+                PartitionActor.create(log, routes, getContext().getSelf(), predecessor));
     getContext().watchWith(actor, new PartitionEnded(partition, actor));
-    leaderships.put(partition, new Leadership(leaderEpoch, replica, actor));
+    leaderships.put(partition, new Leadership(log, actor));
     routes.putPartition(partition, actor);
     EarlyRequests waiting = early.remove(partition);
     if (waiting != null) {

@@ -171,8 +171,8 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private boolean graceOver;
 
   /**
-   * @param predecessor the stopping actor of the same leader epoch, or null. The replica still
-   *     accepts its appends, so the log is loaded only after it has terminated.
+   * @param predecessor the stopping actor that shares {@code log}, or null. The log is loaded only
+   *     after that actor has terminated and its appends have completed.
    */
   static Behavior<Command> create(
       CoordinatorLog log,
@@ -291,14 +291,23 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
                 dispatcher == null ? Props.empty() : DispatcherSelector.fromConfig(dispatcher));
     getContext().watchWith(actor, new Ended(key, actor));
     live.put(key, actor);
-    routes.put(key, actor);
+    // A request must not overtake an earlier event, such as the deletion of a re-created topic.
+    if (eventsWhileLoading.isEmpty()) {
+      routes.put(key, actor);
+    }
     return actor;
   }
 
   // ---- loading
 
   private Behavior<Command> onLoad() {
-    if (!stopping) {
+    if (stopping) {
+      return this;
+    }
+    if (log.hasPendingAppends()) {
+      timers.startSingleTimer(Load.INSTANCE, LOAD_RETRY);
+    } else {
+      log.clearSkipped();
       // Records above the high watermark could still be lost, so wait until they are replicated
       // before serving requests from them.
       replicated = HighWatermark.reaches(log.replica(), log.replica().view().log().logEndOffset());
@@ -330,6 +339,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     found.values().forEach(this::resume);
     Set.copyOf(eventsWhileLoading).forEach(this::onEvent);
     eventsWhileLoading.clear();
+    live.forEach(routes::put);
     routes.publish(log.partition(), listing);
     early.release(this::onRoute);
     Duration interval = Duration.ofMillis(log.kind().settings().expiryIntervalMs());

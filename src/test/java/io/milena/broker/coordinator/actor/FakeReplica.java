@@ -38,7 +38,7 @@ public final class FakeReplica implements Replica {
   private int leaderEpoch;
   private long endOffset;
   private boolean lagging;
-  private volatile boolean acknowledges = true;
+  private volatile CompletableFuture<Void> acknowledged = CompletableFuture.completedFuture(null);
   private volatile Runnable beforeAppends = () -> {};
   private volatile ReplicaView view;
 
@@ -66,9 +66,13 @@ public final class FakeReplica implements Replica {
     listeners.forEach(Runnable::run);
   }
 
-  /** Sets whether new appends complete. Otherwise they are written, but stay pending forever. */
+  /** Sets whether appends complete. Otherwise they are written, but stay pending. */
   public void setAcknowledging(boolean completes) {
-    acknowledges = completes;
+    if (completes) {
+      acknowledged.complete(null);
+    } else {
+      acknowledged = new CompletableFuture<>();
+    }
   }
 
   /** Flips a bit in the newest batch. */
@@ -109,7 +113,7 @@ public final class FakeReplica implements Replica {
       short acks,
       int timeoutMs) {
     beforeAppends.run();
-    boolean completes = acknowledges;
+    CompletableFuture<Void> completion = acknowledged;
     AppendOutcome outcome;
     synchronized (this) {
       if (role != ReplicaRole.LEADER || expectedLeaderEpoch != leaderEpoch) {
@@ -131,7 +135,7 @@ public final class FakeReplica implements Replica {
       outcome = new AppendOutcome.Appended(first, endOffset - 1, -1);
     }
     listeners.forEach(Runnable::run);
-    return completes ? CompletableFuture.completedFuture(outcome) : new CompletableFuture<>();
+    return completion.thenApply(_ -> outcome);
   }
 
   @Override

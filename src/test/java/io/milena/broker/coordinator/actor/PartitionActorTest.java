@@ -55,6 +55,9 @@ class PartitionActorTest {
   private final Routes routes = new Routes();
   private final FakeReplica replica =
       new FakeReplica(new TopicPartition(GroupCoordinator.topicName(), 0));
+  private final CoordinatorLog coordinatorLog =
+      new CoordinatorLog(
+          replica, 0, TestGroups.kind(CoordinatorFixture.quickConfig()), Clock.system());
 
   @AfterEach
   void stop() {
@@ -214,6 +217,18 @@ class PartitionActorTest {
   }
 
   @Test
+  void loadingWaitsForEarlierAppends() {
+    replica.setAcknowledging(false);
+    coordinatorLog.append(CoordinatorFixture.COMMIT_MARKER);
+    ActorRef<PartitionActor.Command> partition = startPartition();
+    assertThat(committed(partition)).isEqualTo(LOADING);
+
+    replica.setAcknowledging(true);
+
+    until(() -> committed(partition) == -1);
+  }
+
+  @Test
   void skipsCommitWithAnUnrepairableLeaderEpoch() throws IOException {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
@@ -317,13 +332,7 @@ class PartitionActorTest {
 
   private ActorRef<PartitionActor.Command> startAfter(
       @Nullable ActorRef<PartitionActor.Command> predecessor) {
-    return kit.spawn(
-        PartitionActor.create(
-            new CoordinatorLog(
-                replica, 0, TestGroups.kind(CoordinatorFixture.quickConfig()), Clock.system()),
-            routes,
-            parent.ref(),
-            predecessor));
+    return kit.spawn(PartitionActor.create(coordinatorLog, routes, parent.ref(), predecessor));
   }
 
   private static StateMachineActor.Serve<DescribedGroup> describe() {
