@@ -99,7 +99,7 @@ final class OffsetResponses {
   }
 
   private static boolean isOfDeletedTopic(CommittedOffset offset, GroupRequest.FetchOffsets fetch) {
-    return fetch.deletedTopics().contains(offset.topicId());
+    return fetch.isDeletedTopic().test(offset.topicId());
   }
 
   private static OffsetFetchResponsePartitions partition(

@@ -75,6 +75,14 @@ public record TopicsImage(
         links.withoutTopic(topic.id()));
   }
 
+  /**
+   * Returns whether a topic is known to be deleted. A restore that is resumed can create a deleted
+   * topic again with the same ID.
+   */
+  public boolean isDeleted(Uuid topicId) {
+    return removed.isDeleted(topicId) && !byId.containsKey(topicId);
+  }
+
   TopicsImage withTier(TierImage newTier) {
     return new TopicsImage(byName, byId, partitionsBySet, removed, newTier, links);
   }

@@ -68,8 +68,8 @@ public final class Restores {
     return context
         .async(() -> context.bucket().read(source, RestorePoint::read))
         .thenCompose(point -> {
-          // ACLs precede the topics, and groups follow them, because coordinators drop the offsets
-          // of unknown topics.
+          // ACLs precede the topics, and groups follow them, because coordinators drop the share
+          // state of unknown topics.
           CompletableFuture<Void> done =
               context.async(() -> settingsOf(point)).thenCompose(this::restoreSettings);
           for (RestorePoint.SavedTopic topic :

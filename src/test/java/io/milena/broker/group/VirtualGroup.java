@@ -80,8 +80,16 @@ public class VirtualGroup {
   public void topic(String name, int partitions) {
     List<PartitionImage> all =
         IntStream.range(0, partitions).mapToObj(it -> new PartitionImage(it, 0)).toList();
-    TopicsImage topics =
-        image.topics().plus(new TopicImage(name, idOf(name), TreePVector.from(all), false));
+    setTopics(image.topics().plus(new TopicImage(name, idOf(name), TreePVector.from(all), false)));
+  }
+
+  /** Records the deletion of a topic ID without notifying the group. */
+  public void recordDeletion(Uuid topicId) {
+    TopicImage topic = new TopicImage("deleted", topicId, TreePVector.empty(), false);
+    setTopics(image.topics().plus(topic).minus(topic));
+  }
+
+  private void setTopics(TopicsImage topics) {
     image =
         new MetadataImage(
             image.appliedIndex() + 1,

@@ -98,8 +98,7 @@ public final class OffsetFetchHandler implements ApiHandler {
       RequestContext context, OffsetFetchRequestGroup group, boolean requireStable, boolean byId) {
     MetadataImage image = metadata.image();
     GroupRequest.FetchOffsets request =
-        new GroupRequest.FetchOffsets(
-            group, requireStable, image.topics().removed().deletedTopics());
+        new GroupRequest.FetchOffsets(group, requireStable, image.topics()::isDeleted);
     Errors rejection = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId());
     if (rejection != Errors.NONE) {
       return CompletableFuture.completedFuture(request.errorResponse(rejection));

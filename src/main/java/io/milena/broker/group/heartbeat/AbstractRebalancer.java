@@ -355,7 +355,8 @@ public abstract class AbstractRebalancer<M extends Member, T> {
       return;
     }
     for (int index = assignedCount; index < topic.partitions().size(); index++) {
-      if (!committed.containsKey(index)) {
+      CommittedOffset existing = committed.get(index);
+      if (existing == null || context.metadata().topics().isDeleted(existing.topicId())) {
         context.writeOffset(
             new TopicPartition(topic.name(), index),
             new CommittedOffset(0, -1, "", now.wallClockMs(), OptionalLong.empty(), topicId));

@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -165,6 +164,8 @@ public final class CoordinatorFixture implements AutoCloseable {
     replica.become(ReplicaRole.FOLLOWER, epoch + 1);
     until(() -> !isServing(groupId));
     action.run();
+    // The request is queued behind the action's metadata changes.
+    assertThat(isServing(groupId)).isFalse();
     replica.become(ReplicaRole.LEADER, epoch + 2);
     until(() -> isServing(groupId));
   }
@@ -201,7 +202,7 @@ public final class CoordinatorFixture implements AutoCloseable {
                             .setName(topic)
                             .setPartitionIndexes(List.of(0)))),
             false,
-            Set.of()));
+            _ -> false));
   }
 
   /**

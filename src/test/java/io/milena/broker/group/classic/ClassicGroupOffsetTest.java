@@ -138,7 +138,7 @@ class ClassicGroupOffsetTest {
     OffsetFetchResponseGroup response =
         it.response(
             OffsetFetchResponseGroup.class,
-            it.send(new GroupRequest.FetchOffsets(all, true, Set.of())));
+            it.send(new GroupRequest.FetchOffsets(all, true, _ -> false)));
     assertThat(response.topics().getFirst().name()).isEqualTo("topic");
     assertThat(response.topics().getFirst().partitions().getFirst().committedOffset())
         .isEqualTo(42);

@@ -15,7 +15,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
@@ -296,7 +295,7 @@ final class GroupHarness {
                         .setPartitionIndexes(List.of(partition.partition()))));
     return response(
             org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup.class,
-            send(new GroupRequest.FetchOffsets(request, false, Set.of())))
+            send(new GroupRequest.FetchOffsets(request, false, _ -> false)))
         .topics()
         .getFirst()
         .partitions()

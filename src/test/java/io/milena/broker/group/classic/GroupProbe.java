@@ -5,7 +5,6 @@ import io.milena.broker.coordinator.Moment;
 import io.milena.broker.group.Group;
 import io.milena.broker.group.GroupRequest;
 import java.util.List;
-import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -25,7 +24,8 @@ final class GroupProbe {
                     new OffsetFetchRequestTopics()
                         .setName(partition.topic())
                         .setPartitionIndexes(List.of(partition.partition()))));
-    Effects effects = group.handle(0, new GroupRequest.FetchOffsets(request, false, Set.of()), now);
+    Effects effects =
+        group.handle(0, new GroupRequest.FetchOffsets(request, false, _ -> false), now);
     OffsetFetchResponseGroup response =
         (OffsetFetchResponseGroup) effects.replies().getFirst().response();
     return response.topics().getFirst().partitions().getFirst().committedOffset();

@@ -27,6 +27,7 @@ import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -82,7 +83,11 @@ class ConsumerGroupTest {
   }
 
   private Errors commit(String memberId, int epoch, int partition) {
-    var topic = new OffsetCommitRequestTopic().setName("t").setTopicId(GroupDriver.idOf("t"));
+    return commit(memberId, epoch, GroupDriver.idOf("t"), partition);
+  }
+
+  private Errors commit(String memberId, int epoch, Uuid topicId, int partition) {
+    var topic = new OffsetCommitRequestTopic().setName("t").setTopicId(topicId);
     topic
         .partitions()
         .add(new OffsetCommitRequestPartition().setPartitionIndex(partition).setCommittedOffset(5));
@@ -166,7 +171,7 @@ class ConsumerGroupTest {
                   .setMemberId(memberId)
                   .setMemberEpoch(epoch);
           return Errors.forCode(
-              driver.call(new GroupRequest.FetchOffsets(data, false, Set.of())).errorCode());
+              driver.call(new GroupRequest.FetchOffsets(data, false, _ -> false)).errorCode());
         };
     assertThat(fetch.apply("a", 1)).isEqualTo(Errors.NONE);
     assertThat(fetch.apply("a", 3)).isEqualTo(Errors.STALE_MEMBER_EPOCH);
@@ -280,6 +285,21 @@ class ConsumerGroupTest {
 
     assertThat(status().committed(new TopicPartition("t", 2)).offset()).isZero();
     assertThat(status().committed(new TopicPartition("t", 1))).isNull();
+  }
+
+  /** The topic "t" exists again with its deleted ID, as after a resumed restore. */
+  @ParameterizedTest
+  @CsvSource({"former, 0", "t, 5"})
+  void addedPartitionIgnoresOnlyTheOffsetOfADeletedTopic(String deleted, long expected) {
+    commit("", -1, GroupDriver.idOf(deleted), 2);
+    driver.recordDeletion(GroupDriver.idOf(deleted));
+    driver.topic("t", 2);
+    send(join("a"));
+    driver.topic("t", 3);
+
+    send(heartbeat("a", 2, null));
+
+    assertThat(status().committed(new TopicPartition("t", 2)).offset()).isEqualTo(expected);
   }
 
   @Test
