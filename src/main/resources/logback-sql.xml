@@ -20,7 +20,8 @@
     <appender-ref ref="FILE"/>
     <appender-ref ref="FATAL"/>
   </logger>
-  <!-- The server reports the failures of jobs itself. This class also logs an error if a job is canceled while it starts. -->
+  <!-- The server reports the failures of jobs itself. These classes also log errors if a job is canceled while it starts. -->
+  <logger name="org.apache.flink.runtime.source.coordinator.SourceCoordinator" level="OFF"/>
   <logger name="org.apache.flink.runtime.source.coordinator.SourceCoordinatorContext" level="OFF"/>
   <logger name="io.milena" level="${milena.sql.log.level:-INFO}"/>
   <!-- Flink logs warnings for every query. The server logs the failure of a query itself. -->
