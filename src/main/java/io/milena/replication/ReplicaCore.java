@@ -232,8 +232,8 @@ public final class ReplicaCore {
   }
 
   /**
-   * Sets the latest leader epoch whose election could not compare enough logs, or -1. As a
-   * follower, this replica quarantines the records of earlier epochs that it truncates.
+   * Sets the latest leader epoch whose election could not rule out a loss, or -1. As a follower,
+   * this replica quarantines the records of earlier epochs that it truncates.
    */
   public void onUnconfirmedElection(int epoch) {
     unconfirmedEpoch = epoch;

@@ -105,6 +105,12 @@ class ClusterSimulationTest {
     new ClusterSimulation(246_984_233_345_701L, PlantedBug.NONE).run();
   }
 
+  /** In this seed, the only witness is an old copy, and the logs of the other replicas diverge. */
+  @Test
+  void loserOfAnAmbiguousElectionQuarantinesItsRecords() {
+    new ClusterSimulation(251_682_083_053_879L, PlantedBug.NONE).run();
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {

@@ -6,8 +6,8 @@ public enum Completeness {
   CONFIRMED,
 
   /**
-   * The log shows no corruption, but a replica was absent. If the log is an old copy, that replica
-   * may have committed records that the winner lacks.
+   * The log shows no corruption, but a replica was absent or has a diverging log. If a witness has
+   * restarted on an old copy, that replica may have committed records that the winner lacks.
    */
   UNCONFIRMED,
 

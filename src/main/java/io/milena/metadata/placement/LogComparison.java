@@ -24,7 +24,9 @@ import java.util.Set;
  * io.milena.metadata.command.MetadataCommand.DisputeLeader disputes} it if it has more.
  *
  * <p>The highest leader epoch alone is not enough, because a replica that left the ISR can end in
- * uncommitted records of a later epoch than the committed ones (Figure 8 of the Raft paper).
+ * uncommitted records of a later epoch than the committed ones (Figure 8 of the Raft paper). If
+ * either of two diverging logs may be the committed one, the result is {@link
+ * Completeness#UNCONFIRMED}.
  */
 public final class LogComparison {
 
@@ -109,7 +111,9 @@ public final class LogComparison {
 
   private Completeness completeness(int winner) {
     if (witnesses.size() > 1) {
-      return Completeness.CONFIRMED;
+      return countSuperseded(winner, witnesses) > 1
+          ? Completeness.CONFIRMED
+          : Completeness.UNCONFIRMED;
     }
     // Without a witness, all machines with the committed records have crashed, which only
     // durability=fsync promises to survive. Two committed histories are left to the operator.
@@ -117,9 +121,19 @@ public final class LogComparison {
         || (witnesses.isEmpty() && responded.stream().allMatch(node -> covers(winner, node)))) {
       return Completeness.LOSS_ACCEPTED;
     }
-    return responded.containsAll(set.replicas())
+    return countSuperseded(winner, responded) == set.replicas().size()
         ? Completeness.CONFIRMED
         : Completeness.UNCONFIRMED;
+  }
+
+  /**
+   * Returns how many of some logs have no record that may be committed and that a node lacks. High
+   * watermarks lag, so only a different committed record proves that a record is uncommitted.
+   */
+  private long countSuperseded(int node, List<Integer> others) {
+    return others.stream()
+        .filter(other -> log(node).contains(log(other).end()) || !covers(other, node))
+        .count();
   }
 
   private boolean hasEnoughResponses() {
@@ -192,9 +206,10 @@ public final class LogComparison {
       return byLength;
     }
     if (!first.contains(second.end())) {
-      return Comparator.comparingInt(Position::epoch)
-          .thenComparingLong(Position::offset)
-          .compare(first.end(), second.end());
+      return Comparator.<Integer>comparingLong(node -> countSuperseded(node, witnesses))
+          .thenComparingInt(node -> log(node).end().epoch())
+          .thenComparingLong(node -> log(node).logEndOffset())
+          .compare(one, other);
     }
     int byCondition = second.condition().compareTo(first.condition());
     return byCondition != 0

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class LogComparisonTest {
@@ -41,6 +42,10 @@ class LogComparisonTest {
   /** Node 1 alone had all committed records. Node 3 has not restarted, and is down. */
   private static final ReplicaSetImage ONE_DOWN =
       LEADERLESS.next().lastKnownElr(List.of(1)).elr(List.of(3)).build();
+
+  /** The logs that the leaders of five epochs have written, with all their prefixes. */
+  private static final List<String> HISTORIES =
+      List.of("1", "11", "111", "12", "122", "113", "124", "15", "155");
 
   /**
    * Returns a log with one record per digit, which is its leader epoch. Those before "|" are
@@ -80,6 +85,10 @@ class LogComparisonTest {
     return new Elected(List.of(candidates), CONFIRMED);
   }
 
+  private static Elected unconfirmed(Integer... candidates) {
+    return new Elected(List.of(candidates), UNCONFIRMED);
+  }
+
   @Test
   void twoWitnessesDecideAtOnce() {
     assertThat(decide(RESTARTED, Map.of(1, log("11|"), 3, log("11|22")), false))
@@ -101,7 +110,7 @@ class LogComparisonTest {
   void oneWitnessWaitsForAbsentReplicaUntilTheTimeout() {
     var logs = Map.of(1, log("111|"), 2, log("1|"));
     assertThat(decide(ONE_DOWN, logs, false)).isEqualTo(AWAITS_REPLICAS);
-    assertThat(decide(ONE_DOWN, logs, true)).isEqualTo(new Elected(List.of(1), UNCONFIRMED));
+    assertThat(decide(ONE_DOWN, logs, true)).isEqualTo(unconfirmed(1));
   }
 
   @Test
@@ -113,7 +122,7 @@ class LogComparisonTest {
   @Test
   void replicaThatExtendsAWitnessWinsWithoutBeingEligible() {
     assertThat(decide(ONE_DOWN, Map.of(1, log("11|"), 2, log("1|12")), true))
-        .isEqualTo(new Elected(List.of(2), UNCONFIRMED));
+        .isEqualTo(unconfirmed(2));
   }
 
   /** Node 3 was the last in-sync replica, and may have committed all records of node 1. */
@@ -137,6 +146,86 @@ class LogComparisonTest {
     assertThat(decide(RESTARTED, Map.of(1, log("1|3"), 3, log("122|")), false)).isEqualTo(clean(3));
   }
 
+  /** Node 3 may be an old copy of a leader that has committed all records of node 1. */
+  @Test
+  void logThatContainsBothWitnessesWinsAgainstALaterEpoch() {
+    assertThat(decide(RESTARTED, Map.of(1, log("1|11"), 2, log("1|2"), 3, log("1|")), false))
+        .isEqualTo(clean(1));
+  }
+
+  @Test
+  void electionIsUnconfirmedIfEitherOfTwoDivergingLogsMayBeCommitted() {
+    ReplicaSetImage oneWitness = LEADERLESS.next().lastKnownElr(List.of(1)).build();
+    assertThat(decide(oneWitness, Map.of(1, log("1|"), 2, log("1|2"), 3, log("1|11")), false))
+        .isEqualTo(unconfirmed(2));
+    assertThat(decide(oneWitness, Map.of(1, log("1|2"), 2, log("1|2"), 3, log("1|11")), false))
+        .isEqualTo(unconfirmed(1, 2));
+    assertThat(decide(RESTARTED, Map.of(1, log("1|2"), 3, log("1|11")), false))
+        .isEqualTo(unconfirmed(1));
+    assertThat(decide(oneWitness, Map.of(1, log("12|"), 2, log("1|"), 3, log("1|11")), false))
+        .as("a committed record shows that the end of node 3's log was never committed")
+        .isEqualTo(clean(1));
+  }
+
+  /**
+   * Checks all combinations of short logs and high watermarks. Node 1 is a witness that may be an
+   * old copy, so its log is arbitrary. The other witnesses have all committed records.
+   */
+  @Test
+  void oneOldCopyNeverCausesAnUnnoticedLoss() {
+    for (String committed : HISTORIES) {
+      List<LogSummary> logs = possibleLogs(committed);
+      for (LogSummary first : logs) {
+        for (LogSummary second : logs) {
+          for (LogSummary third : logs) {
+            checkElections(committed, Map.of(1, first, 2, second, 3, third));
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns every log with every high watermark that it can have. */
+  private static List<LogSummary> possibleLogs(String committed) {
+    List<LogSummary> logs = new ArrayList<>();
+    for (String records : HISTORIES) {
+      for (int known = 1; known <= countCommitted(log(records), committed); known++) {
+        logs.add(log(records.substring(0, known) + "|" + records.substring(known)));
+      }
+    }
+    return logs;
+  }
+
+  private static void checkElections(String committed, Map<Integer, LogSummary> logs) {
+    IntUnaryOperator count = node -> countCommitted(logs.get(node), committed);
+    for (var witnesses : List.of(List.of(1), List.of(1, 2), List.of(1, 3), List.of(1, 2, 3))) {
+      if (witnesses.stream()
+          .skip(1)
+          .anyMatch(node -> count.applyAsInt(node) < committed.length())) {
+        continue;
+      }
+      var elected =
+          (Elected) decide(LEADERLESS.next().lastKnownElr(witnesses).build(), logs, false);
+      boolean isUnambiguous =
+          witnesses.stream().skip(1).anyMatch(node -> logs.get(node).contains(logs.get(1).end()));
+      if (isUnambiguous || elected.completeness() == CONFIRMED) {
+        int surviving = Math.max(count.applyAsInt(2), count.applyAsInt(3));
+        assertThat(elected.candidates())
+            .as("committed %s, witnesses %s, %s", committed, witnesses, logs)
+            .allMatch(node -> count.applyAsInt(node) >= surviving);
+      }
+    }
+  }
+
+  private static int countCommitted(LogSummary log, String committed) {
+    int count = 0;
+    while (count < committed.length()
+        && log.contains(new Position(count + 1L, committed.charAt(count) - '0'))) {
+      count++;
+    }
+    return count;
+  }
+
   @Test
   void faultyReplicaCannotBlockTwoWitnesses() {
     var logs = Map.of(1, log("11|"), 2, log("1555|"), 3, log("11|"));
@@ -158,10 +247,12 @@ class LogComparisonTest {
             List.of(1, 3),
             0,
             false);
-    assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|11")), false)).isEqualTo(clean(3));
-    assertThat(decide(set, Map.of(1, log("1|1"), 3, log("1|19")), false)).isEqualTo(clean(1));
+    assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|11")), false))
+        .isEqualTo(unconfirmed(3));
+    assertThat(decide(set, Map.of(1, log("1|1"), 3, log("1|19")), false)).isEqualTo(unconfirmed(1));
     assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|")), false)).isEqualTo(clean(1));
-    assertThat(decide(set, Map.of(1, log("1|12"), 3, log("1|11")), false)).isEqualTo(clean(1));
+    assertThat(decide(set, Map.of(1, log("1|12"), 3, log("1|11")), false))
+        .isEqualTo(unconfirmed(1));
     // Metadata that was restored from a backup is older than the committed records.
     assertThat(decide(set, Map.of(1, log("119|"), 3, log("1|1")), false)).isEqualTo(clean(1));
     assertThat(decide(set, Map.of(1, log("8|89"), 3, log("8|8")), false)).isEqualTo(clean(1));
