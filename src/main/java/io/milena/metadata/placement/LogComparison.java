@@ -96,7 +96,7 @@ public final class LogComparison {
     if (responded.isEmpty() || !hasEnoughResponses()) {
       return Undecided.AWAITS_REPLICAS;
     }
-    List<Integer> qualified = qualified();
+    List<Integer> qualified = preferCovering(qualified());
     int best =
         qualified.stream()
             .reduce((one, other) -> compare(one, other) < 0 ? other : one)
@@ -109,6 +109,19 @@ public final class LogComparison {
         qualified.stream().filter(node -> compare(node, best) == 0).toList(), completeness(best));
   }
 
+  /**
+   * Keeps the nodes that cover every log, if there are any. A comparison of two logs alone would
+   * ignore the high watermark of a third.
+   */
+  private List<Integer> preferCovering(List<Integer> nodes) {
+    List<Integer> covering = nodes.stream().filter(this::coversAll).toList();
+    return covering.isEmpty() ? nodes : covering;
+  }
+
+  private boolean coversAll(int node) {
+    return responded.stream().allMatch(other -> covers(node, other));
+  }
+
   private Completeness completeness(int winner) {
     if (witnesses.size() > 1) {
       return countSuperseded(winner, witnesses) > 1
@@ -117,8 +130,7 @@ public final class LogComparison {
     }
     // Without a witness, all machines with the committed records have crashed, which only
     // durability=fsync promises to survive. Two committed histories are left to the operator.
-    if (set.awaitsUncleanElection()
-        || (witnesses.isEmpty() && responded.stream().allMatch(node -> covers(winner, node)))) {
+    if (set.awaitsUncleanElection() || (witnesses.isEmpty() && coversAll(winner))) {
       return Completeness.LOSS_ACCEPTED;
     }
     return countSuperseded(winner, responded) == set.replicas().size()
@@ -127,12 +139,14 @@ public final class LogComparison {
   }
 
   /**
-   * Returns how many of some logs have no record that may be committed and that a node lacks. High
-   * watermarks lag, so only a different committed record proves that a record is uncommitted.
+   * Returns how many of some logs a node's log contains, or contradicts with a committed record.
+   * The end of any other log may be committed, because high watermarks lag.
    */
   private long countSuperseded(int node, List<Integer> others) {
     return others.stream()
-        .filter(other -> log(node).contains(log(other).end()) || !covers(other, node))
+        .filter(other ->
+            log(node).contains(log(other).end())
+                || responded.stream().anyMatch(any -> covers(node, any) && !covers(other, any)))
         .count();
   }
 

@@ -167,6 +167,15 @@ class LogComparisonTest {
         .isEqualTo(clean(1));
   }
 
+  @Test
+  void highWatermarkOfAThirdReplicaDecidesBetweenDivergingLogs() {
+    assertThat(decide(RESTARTED, Map.of(1, log("1|11"), 2, log("11|"), 3, log("1|2")), false))
+        .isEqualTo(clean(1));
+    ReplicaSetImage crashed = RESTARTED.next().resetReplicas(List.of(1, 3)).build();
+    assertThat(decide(crashed, Map.of(1, log("11|"), 2, log("1|11"), 3, log("1|2")), false))
+        .isEqualTo(new Elected(List.of(2), LOSS_ACCEPTED));
+  }
+
   /**
    * Checks all combinations of short logs and high watermarks. Node 1 is a witness that may be an
    * old copy, so its log is arbitrary. The other witnesses have all committed records.
@@ -206,6 +215,11 @@ class LogComparisonTest {
       }
       var elected =
           (Elected) decide(LEADERLESS.next().lastKnownElr(witnesses).build(), logs, false);
+      for (int node : elected.candidates()) {
+        assertThat(logs.values())
+            .as("winner %d, witnesses %s, %s", node, witnesses, logs)
+            .allMatch(other -> logs.get(node).contains(other.committed()));
+      }
       boolean isUnambiguous =
           witnesses.stream().skip(1).anyMatch(node -> logs.get(node).contains(logs.get(1).end()));
       if (isUnambiguous || elected.completeness() == CONFIRMED) {
