@@ -10,7 +10,6 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.node.settings.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +33,14 @@ public final class PeerDiscovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
 
   private static final int REQUEST_TIMEOUT_MS = 1_000;
-  private static final Duration INTERVAL = Duration.ofMillis(200);
+
+  /**
+   * The interval doubles after each round, because every request costs both nodes a TLS handshake
+   * in a secured cluster. A peer that starts later sends its own requests.
+   */
+  private static final long INTERVAL_MIN_MS = 200;
+
+  private static final long INTERVAL_MAX_MS = 2_000;
 
   private final NodeAddressInfo self;
   private final List<HostPort> names;
@@ -76,9 +82,11 @@ public final class PeerDiscovery implements AutoCloseable {
     Thread.ofVirtual()
         .name("milena-peer-discovery")
         .start(() -> {
+          long intervalMs = INTERVAL_MIN_MS;
           while (!closed) {
             addresses().forEach(address -> once(address, () -> query(address)));
-            pause();
+            pause(intervalMs);
+            intervalMs = Math.min(2 * intervalMs, INTERVAL_MAX_MS);
           }
         });
   }
@@ -172,9 +180,9 @@ public final class PeerDiscovery implements AutoCloseable {
     }
   }
 
-  private static void pause() {
+  private static void pause(long durationMs) {
     try {
-      Thread.sleep(INTERVAL);
+      Thread.sleep(durationMs);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
