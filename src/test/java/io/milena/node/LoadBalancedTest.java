@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.nodes.ClusterLoadApi;
 import io.milena.cluster.LoadInfo;
+import io.milena.feature.Feature;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Empty;
+import io.milena.replication.ReplicaDirectory;
+import io.milena.replication.ReplicaRole;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,9 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.Admin;
@@ -43,7 +46,8 @@ class LoadBalancedTest {
   @TempDir Path directory;
 
   private final Map<Integer, TestNode> nodes = new TreeMap<>();
-  private final ExecutorService executor = Executors.newSingleThreadExecutor();
+  private final Map<Integer, ReplicaDirectory> replicas = new TreeMap<>();
+  private final ScheduledExecutorService executor = Executors.newScheduledThreadPool(2);
 
   @AfterEach
   void stopNodes() {
@@ -54,7 +58,24 @@ class LoadBalancedTest {
   private void start(int number, Map<String, String> more) {
     Map<String, String> settings = new TreeMap<>(more);
     settings.put("milena.balance.interval", "300 ms");
-    nodes.put(number, TestNode.start(directory.resolve("node-" + number), settings));
+    Feature probe =
+        node -> {
+          replicas.put(number, node.replicas());
+          return new Feature.Service() {};
+        };
+    nodes.put(number, TestNode.start(directory.resolve("node-" + number), settings, probe));
+  }
+
+  /**
+   * Counts a large append for each leader. The producer alone would need 500 appends per second to
+   * overload a node, which a busy machine does not reach.
+   */
+  private void addLoad() {
+    replicas.values().stream()
+        .flatMap(node -> node.all().stream())
+        .filter(replica -> TOPICS.contains(replica.partition().topic()))
+        .filter(replica -> replica.view().role() == ReplicaRole.LEADER)
+        .forEach(replica -> replica.served().appended(1_000_000));
   }
 
   private int leader(Admin admin, String topic) throws Exception {
@@ -109,6 +130,8 @@ class LoadBalancedTest {
             return sent;
           });
       try {
+        Await.until(() -> load(1).byNode().getOrDefault(1, 0L) > 0, "the load of the producer");
+        var _ = executor.scheduleAtFixedRate(this::addLoad, 0, 50, TimeUnit.MILLISECONDS);
         Await.until(
             () -> producing.isDone() || leader(admin, "a") != 1 || leader(admin, "b") != 1,
             "a leader that moves",

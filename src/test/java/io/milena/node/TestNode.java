@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.feature.Feature;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.NodeConfig;
@@ -51,6 +52,13 @@ public final class TestNode implements AutoCloseable {
   /** Starts a node on a data directory. The settings act like {@code -o} options. */
   public static TestNode start(Path data, Map<String, String> settings) {
     return new TestNode(Node.start(config(data, settings)));
+  }
+
+  /** Starts a node with one more feature, through which a test can reach the node's services. */
+  static TestNode start(Path data, Map<String, String> settings, Feature extra) {
+    List<Feature> features = new ArrayList<>(Features.ALL);
+    features.add(extra);
+    return new TestNode(Node.start(config(data, settings), features));
   }
 
   static NodeConfig config(Path data, Map<String, String> settings) {
