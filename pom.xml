@@ -18,7 +18,7 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <project.build.outputTimestamp>2026-12-30T01:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-31T01:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <release.platform>linux-${os.arch}</release.platform>
 
