@@ -324,7 +324,9 @@ public final class LogLoader {
             manifest,
             state.mayHaveLostUnflushed() ? null : recent,
             savedEpochs,
-            resumed == null ? from : resumed.nextOffset());
+            resumed == null ? from : resumed.nextOffset(),
+            // Restored metadata can be older than the log, as even an outdated file can show.
+            Math.max(state.maxLeaderEpoch(), recent == null ? -1 : recent.epochs().latestEpoch()));
     scanFrom = isComplete ? NO_SCAN : from;
     if (!isComplete) {
       boolean hasNoInnerGaps = manifest != null || recent != null;

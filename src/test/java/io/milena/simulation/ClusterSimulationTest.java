@@ -81,10 +81,14 @@ class ClusterSimulationTest {
     new ClusterSimulation(120_058_774_180_627L, PlantedBug.NONE).run();
   }
 
-  /** In this seed, a bit flips in the leader epoch of a log's last batch after a power failure. */
-  @Test
-  void corruptLeaderEpochDoesNotWinAnElection() {
-    new ClusterSimulation(216_217_342_486_524L, PlantedBug.NONE).run();
+  /**
+   * In these seeds, a bit flips in the leader epoch of a log's last batch after a power failure. In
+   * the second, no other replica has the preceding batch.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {216_217_342_486_524L, 121_554_952_169_646L})
+  void corruptLeaderEpochDoesNotWinAnElection(long seed) {
+    new ClusterSimulation(seed, PlantedBug.NONE).run();
   }
 
   /** In this seed, the last in-sync replica restarts with a manifest from before a truncation. */

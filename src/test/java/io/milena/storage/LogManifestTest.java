@@ -427,6 +427,30 @@ class LogManifestTest {
     assertThat(report.summary()).contains(segment(6).getFileName() + " does not have the batches");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void corruptEpochOfTheLastBatchIsNotInheritedAfterAPowerFailure(int epochByte)
+      throws IOException {
+    flip(segment(6), BatchLayout.LEADER_EPOCH + epochByte, 4);
+
+    assertThat(open(new OpenState(0, 0, false, true, 3)).firstMissingOffset()).hasValue(6);
+    assertThatThrownBy(() -> log.view().readVerified(6, 1, 8, true, new CheckBudget()))
+        .isInstanceOf(CorruptSegmentException.class);
+    append(3);
+    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
+
+    assertThat(open(OpenState.UNKNOWN).firstMissingOffset()).hasValue(6);
+    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
+  }
+
+  @Test
+  void recentEpochsConfirmALastBatchThatIsNewerThanRestoredMetadata() {
+    append(4);
+
+    assertThat(open(new OpenState(0, 0, false, true, 0)).firstMissingOffset()).isEmpty();
+    assertThat(log.view().latestLeaderEpoch()).isEqualTo(4);
+  }
+
   @Test
   void batchesAfterAMissingOneRetainTheirOffsets() throws IOException {
     int size = (int) Files.size(segment(6));

@@ -175,10 +175,15 @@ final class ReplicaRepairs {
           last.logStartOffset(),
           // The clean shutdown marker does not cover a log that was added since the shutdown.
           atStart.wasClosed(handle.partition()) && !handle.hasHadLog(),
-          atStart.mayHaveLostUnflushed());
+          atStart.mayHaveLostUnflushed(),
+          handle.maxLeaderEpoch());
     }
     return new OpenState(
-        Math.min(last.recoveryPoint(), repair.firstLostOffset()), last.logStartOffset(), false);
+        Math.min(last.recoveryPoint(), repair.firstLostOffset()),
+        last.logStartOffset(),
+        false,
+        true,
+        handle.maxLeaderEpoch());
   }
 
   /**

@@ -71,6 +71,7 @@ final class ReplicaRoles {
   synchronized void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
     latest = image;
     handle.hasOthers(set.replicas().size() > 1);
+    handle.leaderEpoch(set.leaderEpoch());
     if (isOfThisIncarnation(image)) {
       failures.compare(handle, set.offline().contains(nodeId));
     }

@@ -12,6 +12,7 @@ import io.milena.storage.producer.ProducerSnapshots.CorruptSnapshotException;
 import io.milena.storage.recovery.EpochScan;
 import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.ManifestCheck;
+import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
@@ -103,7 +104,7 @@ public final class LogCheck {
     NavigableMap<Long, Path> files = listed.segmentFiles(directory, list());
     NavigableSet<Long> baseOffsets = files.navigableKeySet();
     LeaderEpochHistory savedEpochs = readEpochs();
-    EpochScan epochScan = new EpochScan(manifest, null, savedEpochs, 0);
+    EpochScan epochScan = new EpochScan(manifest, null, savedEpochs, 0, OpenState.ANY_EPOCH);
     long endOffset = baseOffsets.isEmpty() ? 0 : baseOffsets.first();
     long flushedEnd = Math.max(recoveryPoint, manifest == null ? 0 : manifest.endOffset());
     long knownEndOffset = Math.max(endOffset, flushedEnd);

@@ -12,12 +12,16 @@ import org.jspecify.annotations.Nullable;
  * epoch is compared with the manifest and the recent epochs, or else with the neighboring batches.
  * The file {@code leader-epoch-checkpoint} has no checksum, so it can only confirm the epoch of a
  * batch.
+ *
+ * <p>The last batch alone is not sufficient evidence of an epoch that the metadata has not reached.
+ * All later batches would inherit that epoch, and replicas could no longer detect a divergence.
  */
 public final class EpochScan {
 
   private final LeaderEpochHistory recorded;
   private final LeaderEpochHistory recentEpochs;
   private final LeaderEpochHistory checkpoint;
+  private final int maxEpoch;
 
   // The epochs are recorded below the first offset, and from the second one on.
   private final long manifestEnd;
@@ -57,12 +61,15 @@ public final class EpochScan {
    * @param recent the content of {@link LogManifest#RECENT_EPOCHS}, or null if it may be outdated
    * @param checkpoint the content of {@code leader-epoch-checkpoint}, or null if it is malformed
    * @param fromOffset the offset at which the scan starts
+   * @param maxEpoch the highest epoch that is known to exist, or {@link OpenState#ANY_EPOCH}
    */
   public EpochScan(
       @Nullable LogManifest manifest,
       @Nullable LogManifest recent,
       @Nullable LeaderEpochHistory checkpoint,
-      long fromOffset) {
+      long fromOffset,
+      int maxEpoch) {
+    this.maxEpoch = maxEpoch;
     manifestEnd = manifest == null ? 0 : manifest.endOffset();
     LeaderEpochHistory history = manifest == null ? LeaderEpochHistory.EMPTY : manifest.epochs();
     if (recent != null) {
@@ -109,10 +116,7 @@ public final class EpochScan {
     int epoch = isReported && expected >= 0 ? expected : batch.leaderEpoch();
     int likely = expected >= 0 ? expected : epoch;
     if (unconfirmedOffset >= 0 && isPreviousCorrupt(likely)) {
-      onOutOfOrder(unconfirmedOffset);
-      previous = beforePrevious >= 0 ? beforePrevious : likely;
-      corrected =
-          corrected.truncatedToEnd(unconfirmedOffset).withBatch(previous, unconfirmedOffset);
+      correctPrevious(beforePrevious >= 0 ? beforePrevious : likely);
     }
     if (expected >= 0 && expected != batch.leaderEpoch()) {
       wrongEpochs++;
@@ -154,6 +158,10 @@ public final class EpochScan {
 
   /** Ends the scan at the base offset of the last segment, which may be empty and follow a gap. */
   public void onEnd(long lastBaseOffset) {
+    if (endsInFutureEpoch()) {
+      int saved = checkpoint.epochAt(unconfirmedOffset);
+      correctPrevious(Math.max(0, Math.max(beforePrevious, Math.min(saved, maxEpoch))));
+    }
     if (lastBaseOffset > nextOffset) {
       corrected = withRecordedEpochs(corrected, lastBaseOffset);
     }
@@ -184,6 +192,19 @@ public final class EpochScan {
         && (beforePrevious == next
             || Integer.bitCount(previous ^ beforePrevious) == 1
             || Integer.bitCount(previous ^ next) == 1);
+  }
+
+  /** Returns whether the last batch so far is the only evidence that its epoch was reached. */
+  boolean endsInFutureEpoch() {
+    return unconfirmedOffset >= 0
+        && previous > Math.max(maxEpoch, beforePrevious)
+        && checkpoint.epochAt(unconfirmedOffset) != previous;
+  }
+
+  private void correctPrevious(int epoch) {
+    onOutOfOrder(unconfirmedOffset);
+    previous = epoch;
+    corrected = corrected.truncatedToEnd(unconfirmedOffset).withBatch(epoch, unconfirmedOffset);
   }
 
   private void onOutOfOrder(long offset) {

@@ -208,7 +208,9 @@ public final class RecoveryScan {
     }
     scan(segment, sizeBytes, sizeBytes);
     boolean isValid =
-        report.corruptRanges.size() == rangesBefore && epochs.wrongEpochs() == wrongEpochsBefore;
+        report.corruptRanges.size() == rangesBefore
+            && epochs.wrongEpochs() == wrongEpochsBefore
+            && !epochs.endsInFutureEpoch();
     if (!isValid) {
       segment.forgetHeaderChecksum();
     }

@@ -1,5 +1,6 @@
 package io.milena.storage.recovery;
 
+import static io.milena.storage.recovery.OpenState.ANY_EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.storage.Batches;
@@ -34,16 +35,35 @@ class EpochScanTest {
     "-1 -1 0 0, -1 -1 0 0,"
   })
   void neighborsCorrectOnlyAnEpochThatLooksCorrupt(String stored, String expected, Long suspect) {
-    EpochScan scan = new EpochScan(null, null, null, 0);
+    EpochScan scan = new EpochScan(null, null, null, 0, ANY_EPOCH);
     add(scan, stored, false);
 
     assertResult(scan, expected, suspect);
     assertThat(scan.wrongEpochs()).isEqualTo(suspect == null ? 0 : 1);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "1 1 4, 1, 1 1 4,",
+    "1 1 5, 1, 1 1 1, 2",
+    "1 1 10, 1 1 2, 1 1 2, 2",
+    "8, -1, 0, 0",
+    "1 12 2, 1, 1 12 2,",
+    "1 5 5, 1, 1 5 5,",
+    "1 1 5, 1 1 5, 1 1 5,"
+  })
+  void epochAboveThePartitionsNeedsConfirmation(
+      String stored, String checkpoint, String expected, Long suspect) {
+    EpochScan scan = new EpochScan(null, null, history(checkpoint), 0, 4);
+    add(scan, stored, false);
+    scan.onEnd(0);
+
+    assertResult(scan, expected, suspect);
+  }
+
   @Test
   void checkpointConfirmsAnEpochThatLooksCorrupt() {
-    EpochScan scan = new EpochScan(null, null, history("0 8"), 0);
+    EpochScan scan = new EpochScan(null, null, history("0 8"), 0, ANY_EPOCH);
     add(scan, "0 8 3", false);
 
     assertResult(scan, "0 8 3", null);
@@ -58,7 +78,7 @@ class EpochScanTest {
   })
   void batchThatContradictsTheManifestIsSuspect(
       String stored, String expected, Long suspect, int wrong) {
-    EpochScan scan = new EpochScan(manifest("0 0 2"), null, null, 0);
+    EpochScan scan = new EpochScan(manifest("0 0 2"), null, null, 0, ANY_EPOCH);
     add(scan, stored, false);
 
     assertResult(scan, expected, suspect);
@@ -75,7 +95,7 @@ class EpochScanTest {
   })
   void recentEpochsAreOutdatedOnlyIfSeveralBatchesAreNewer(
       String stored, String expected, Long suspect) {
-    EpochScan scan = new EpochScan(null, manifest("1 2 2"), null, 0);
+    EpochScan scan = new EpochScan(null, manifest("1 2 2"), null, 0, ANY_EPOCH);
     add(scan, stored, false);
 
     assertResult(scan, expected, suspect);
@@ -83,7 +103,7 @@ class EpochScanTest {
 
   @Test
   void reportedCorruptionIsCorrectedWithoutASecondReport() {
-    EpochScan scan = new EpochScan(manifest("0 0 2"), null, null, 0);
+    EpochScan scan = new EpochScan(manifest("0 0 2"), null, null, 0, ANY_EPOCH);
     add(scan, "5 5 5", true);
 
     assertResult(scan, "0 0 2", null);
@@ -91,7 +111,7 @@ class EpochScanTest {
 
   @Test
   void placeholderRetainsEveryEpochThatItSpans() {
-    EpochScan scan = new EpochScan(manifest("0 1 2 3"), null, null, 0);
+    EpochScan scan = new EpochScan(manifest("0 1 2 3"), null, null, 0, ANY_EPOCH);
     scan.onBatch(batch(0, 3, 0), true);
 
     assertThat(scan.history()).isEqualTo(history("0 1 2"));
@@ -99,7 +119,7 @@ class EpochScanTest {
 
   @Test
   void likelyEpochIsTheRecordedOneOrElseThePreviousOne() {
-    EpochScan scan = new EpochScan(manifest("0 2"), null, null, 0);
+    EpochScan scan = new EpochScan(manifest("0 2"), null, null, 0, ANY_EPOCH);
     assertThat(scan.likelyEpochAt(0)).isZero();
     assertThat(scan.likelyEpochAt(2)).isEqualTo(-1);
 

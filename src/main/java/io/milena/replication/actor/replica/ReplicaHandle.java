@@ -2,6 +2,7 @@ package io.milena.replication.actor.replica;
 
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
+import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.FollowerPosition;
@@ -18,6 +19,7 @@ import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RepairOutcome;
@@ -97,6 +99,7 @@ public final class ReplicaHandle implements Replica {
   private volatile boolean hasLog;
   private volatile boolean isAbandoned;
   private volatile boolean hasOthers;
+  private volatile int leaderEpoch = OpenState.ANY_EPOCH;
   private volatile @Nullable Repairs repairs;
   private volatile @Nullable ReplicaTier tier;
   private volatile boolean diskFull;
@@ -226,6 +229,18 @@ public final class ReplicaHandle implements Replica {
   /** Sets {@link #hasOthers()}. */
   public void hasOthers(boolean others) {
     hasOthers = others;
+  }
+
+  /** Sets the leader epoch that the partition has in the metadata. */
+  public void leaderEpoch(int epoch) {
+    leaderEpoch = epoch;
+  }
+
+  /** Returns {@link OpenState#maxLeaderEpoch}. A mirror has the epochs of its source. */
+  public int maxLeaderEpoch() {
+    ReplicaConfig current = config;
+    Mirror mirror = current == null ? null : current.mirror();
+    return mirror != null && mirror.state().followsSource() ? OpenState.ANY_EPOCH : leaderEpoch;
   }
 
   /** Repairs the corruption that readers of a replica find. */
