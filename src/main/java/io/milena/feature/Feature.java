@@ -1,5 +1,6 @@
 package io.milena.feature;
 
+import io.milena.broker.group.GroupProtocol;
 import io.milena.broker.monitor.jmx.FeatureBeans;
 import io.milena.http.port.HttpExtension;
 import io.milena.network.handler.ApiHandler;
@@ -17,6 +18,14 @@ public interface Feature {
 
   /** Adds subcommands to the {@code milena} command, or to one of its subcommands. */
   default void addCommands(CommandLine milena) {}
+
+  /**
+   * Returns the types of groups that the feature adds to the group coordinator, which stores their
+   * records in {@code __consumer_offsets}.
+   */
+  default List<GroupProtocol.Factory> groupTypes() {
+    return List.of();
+  }
 
   /**
    * Creates the feature's part of a starting node. The node has not joined its cluster yet, so the

@@ -141,7 +141,8 @@ final class NodeStarter {
     membership.joinIfAlone(cluster.current());
     watchDisks(system);
 
-    Services services = new ServiceFactory(incarnation, stack).create(system);
+    Services services =
+        new ServiceFactory(incarnation, stack).create(system, Features.groupTypes(features));
     cluster.connect(services.member());
     // Requests in flight fail quickly, instead of retrying, once these clients have been closed.
     ShutdownStack listeners = stack.reserve();

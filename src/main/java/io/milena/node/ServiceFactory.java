@@ -6,6 +6,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.NodeIdentity;
+import io.milena.broker.group.GroupProtocol;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.monitor.report.NodeReporter;
 import io.milena.broker.peer.PeerCalls;
@@ -37,6 +38,7 @@ import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.schema.store.SchemaRegistry;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,7 +66,7 @@ final class ServiceFactory {
     this.clock = incarnation.clock();
   }
 
-  Services create(ActorSystem<Void> system) {
+  Services create(ActorSystem<Void> system, List<GroupProtocol.Factory> groupTypes) {
     MetadataMember member = metadata(system);
     MetadataService metadata = member.service();
     Registration registration =
@@ -89,6 +91,7 @@ final class ServiceFactory {
     GroupCoordinator groups =
         new GroupCoordinator(
             nodeId,
+            groupTypes,
             GroupSettings.of(incarnation.fixedValues()),
             new GroupConfigCache(metadata::image, identity.staticConfig()),
             replicas,

@@ -1,10 +1,13 @@
 package io.milena.share.service;
 
+import io.milena.broker.group.GroupProtocol;
+import io.milena.broker.group.share.ShareGroup;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.share.cli.DeadLettersCommand;
 import io.milena.share.cli.RedriveCommand;
 import io.milena.share.cli.UnblockCommand;
+import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine;
 
@@ -17,6 +20,11 @@ public final class ShareFeature implements Feature {
         .addSubcommand(DeadLettersCommand.class)
         .addSubcommand(RedriveCommand.class)
         .addSubcommand(UnblockCommand.class);
+  }
+
+  @Override
+  public List<GroupProtocol.Factory> groupTypes() {
+    return List.of(ShareGroup.FACTORY);
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.milena.broker.group;
 
-import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.node.Features;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -22,6 +22,6 @@ public final class TestGroups {
       GroupConfig config, Supplier<MetadataImage> metadata, GroupConfigLookup groupConfigs) {
     return new GroupKind(
         new GroupEnvironment(config, metadata, groupConfigs, _ -> new CompletableFuture<>()),
-        GroupCoordinator.TYPES);
+        Features.groupTypes(Features.ALL));
   }
 }

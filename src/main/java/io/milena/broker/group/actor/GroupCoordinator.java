@@ -13,7 +13,6 @@ import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.classic.ClassicGroup;
 import io.milena.broker.group.consumer.ConsumerGroup;
-import io.milena.broker.group.share.ShareGroup;
 import io.milena.broker.group.streams.StreamsGroup;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataService;
@@ -35,18 +34,23 @@ import org.apache.kafka.common.protocol.Message;
  */
 public final class GroupCoordinator {
 
-  /** The supported types of groups. */
-  public static final List<GroupProtocol.Factory> TYPES =
-      List.of(
-          ClassicGroup.FACTORY, ConsumerGroup.FACTORY, ShareGroup.FACTORY, StreamsGroup.FACTORY);
+  /** The types of groups that need no feature. */
+  public static final List<GroupProtocol.Factory> CORE_TYPES =
+      List.of(ClassicGroup.FACTORY, ConsumerGroup.FACTORY, StreamsGroup.FACTORY);
 
   private final GroupConfig config;
   private final Coordinator coordinator;
   private volatile Function<CoordinatorTask, CompletableFuture<?>> tasks =
       task -> CompletableFuture.failedFuture(new IllegalStateException("Nothing can run " + task));
 
+  /**
+   * Creates a coordinator without starting it.
+   *
+   * @param types the supported types of groups, which must include {@link #CORE_TYPES}
+   */
   public GroupCoordinator(
       int nodeId,
+      List<GroupProtocol.Factory> types,
       GroupConfig config,
       GroupConfigLookup groupConfigs,
       ReplicaDirectory replicas,
@@ -56,7 +60,7 @@ public final class GroupCoordinator {
     GroupKind kind =
         new GroupKind(
             new GroupEnvironment(config, metadata::image, groupConfigs, task -> tasks.apply(task)),
-            TYPES);
+            types);
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
   }
 

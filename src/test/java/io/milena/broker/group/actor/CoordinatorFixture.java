@@ -14,6 +14,7 @@ import io.milena.broker.group.classic.ClassicRequest;
 import io.milena.common.Clock;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.node.Await;
+import io.milena.node.Features;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -81,6 +82,7 @@ public final class CoordinatorFixture implements AutoCloseable {
     coordinator =
         new GroupCoordinator(
             FakeMetadata.NODE_ID,
+            Features.groupTypes(Features.ALL),
             config,
             _ -> EffectiveGroupConfig.DEFAULT,
             directory,

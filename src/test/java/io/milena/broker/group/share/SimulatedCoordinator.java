@@ -9,12 +9,12 @@ import io.milena.broker.group.GroupConfig;
 import io.milena.broker.group.GroupEnvironment;
 import io.milena.broker.group.GroupKind;
 import io.milena.broker.group.GroupRequest;
-import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.image.TopicsImage;
+import io.milena.node.Features;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateKind;
 import io.milena.share.state.ShareStateRequest;
@@ -91,7 +91,7 @@ final class SimulatedCoordinator {
         new GroupKind(
             new GroupEnvironment(
                 GroupConfig.DEFAULT, () -> image, _ -> config, _ -> new CompletableFuture<>()),
-            GroupCoordinator.TYPES);
+            Features.groupTypes(Features.ALL));
     stateKind = new ShareStateKind(kind.settings(), () -> image);
     group = kind.create(GROUP);
   }
