@@ -64,8 +64,8 @@ class ArchitectureTest {
     "io.milena.metadata.raft..",
     "io.milena.replication(|.stream)",
     "io.milena.broker.[coordinator|transaction]",
-    "io.milena.broker.group(|.assignor|.classic|.consumer|.heartbeat|.share|.streams)",
-    "io.milena.share(|.partition|.state)",
+    "io.milena.broker.group(|.assignor|.classic|.consumer|.heartbeat|.streams)",
+    "io.milena.share(|.group|.partition|.state)",
     "io.milena.link",
     "io.milena.schema"
   };
@@ -158,7 +158,7 @@ class ArchitectureTest {
           .resideInAnyPackage(
               "io.milena.[common|storage|security|network|cli]..",
               "io.milena.schema.[json|payload|type]",
-              "io.milena.broker.monitor",
+              "io.milena.broker.monitor(|.share)",
               "io.milena.connect.pipeline..",
               SQL_DIALECT,
               SQL_SERVER,
@@ -221,7 +221,7 @@ class ArchitectureTest {
           .or()
           .resideInAnyPackage(
               "io.milena.schema.[json|payload|type]",
-              "io.milena.broker.monitor",
+              "io.milena.broker.monitor(|.share)",
               "io.milena.security.quota")
           .should()
           .callMethod(System.class, "currentTimeMillis")

@@ -2,10 +2,10 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.network.WireClient;
 import io.milena.share.AcquireLimits;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.TestShareGroup;
 import io.milena.share.relay.GroupTopic;
 import io.milena.share.relay.RelayRequest;

@@ -3,11 +3,11 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.network.WireClient;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.service.ShareService;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;

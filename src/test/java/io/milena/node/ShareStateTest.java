@@ -3,8 +3,8 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.service.ShareService;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;

@@ -131,7 +131,7 @@ public final class ClusterSnapshot {
   }
 
   /**
-   * Returns the lag of a group in some topics. For a share group, see {@link ShareGroupReport#lag}.
+   * Returns the lag of a group in some topics. For a share group, see {@code ShareGroupReport.lag}.
    *
    * @param backlogs what leaders have reported, to recognize lag that is only transaction markers
    */

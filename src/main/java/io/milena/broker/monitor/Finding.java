@@ -54,7 +54,7 @@ public record Finding(
   }
 
   /** Formats a count with its noun, such as "1 record" or "1,204 records". */
-  static String count(long count, String noun) {
+  public static String count(long count, String noun) {
     // String.format would dominate the cost of building 10,000 findings.
     StringBuilder digits = new StringBuilder().append(count);
     for (int at = digits.length() - 3; at > 0; at -= 3) {

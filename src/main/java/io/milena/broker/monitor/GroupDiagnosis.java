@@ -306,7 +306,8 @@ public record GroupDiagnosis(
         .orElse(group.sinceMs());
   }
 
-  static String andMore(int all) {
+  /** Returns the words that follow the first of several partitions in a finding. */
+  public static String andMore(int all) {
     return all > 1 ? " and " + (all - 1) + " more" : "";
   }
 

@@ -2,10 +2,10 @@ package io.milena.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.broker.monitor.ShareGroupReport;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
 import io.milena.broker.monitor.report.GroupReportApi;
 import io.milena.broker.monitor.report.GroupReportApi.GroupReport;
+import io.milena.broker.monitor.share.ShareGroupReport;
 import io.milena.cli.Connection;
 import io.milena.cli.Failures;
 import io.milena.cli.Table;

@@ -2,12 +2,12 @@ package io.milena.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.broker.group.share.RecordCounts;
-import io.milena.broker.group.share.SharePartitionStatus;
-import io.milena.broker.group.share.SkipCounts;
 import io.milena.broker.monitor.Finding;
-import io.milena.broker.monitor.ShareGroupDiagnosis;
-import io.milena.broker.monitor.ShareGroupReport;
+import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.broker.monitor.share.ShareGroupDiagnosis;
+import io.milena.broker.monitor.share.ShareGroupReport;
+import io.milena.broker.monitor.share.SharePartitionStatus;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.cli.Table;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.milena.cli.records;
 
-import io.milena.broker.group.share.RecordCounts;
-import io.milena.broker.monitor.ShareGroupReport;
+import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.broker.monitor.share.ShareGroupReport;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;

@@ -2,13 +2,13 @@ package io.milena.http.live;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.group.GroupStatus;
-import io.milena.broker.group.share.RecordCounts;
-import io.milena.broker.group.share.SkipCounts;
 import io.milena.broker.monitor.Backlog;
 import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.GroupDiagnosis;
 import io.milena.broker.monitor.GroupLag;
-import io.milena.broker.monitor.ShareGroupReport;
+import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.broker.monitor.share.ShareGroupReport;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.http.Client;
 import io.milena.http.Responses;
 import java.util.Comparator;

@@ -1,13 +1,13 @@
 package io.milena.share.actor;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SharePartitionStatus;
+import io.milena.broker.monitor.share.SharePartitionStatus;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquireLimits;
 import io.milena.share.Acquisition;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.Unblock;
 import io.milena.share.partition.SharePartition;
 import io.milena.share.partition.StateWrite;

@@ -1,14 +1,14 @@
 package io.milena.share.actor;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.DeliveryTotals;
-import io.milena.broker.group.share.RecordCounts;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SharePartitionStatus;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.DeliveryTotals;
+import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.broker.monitor.share.SharePartitionStatus;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.partition.SharePartition;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateSummary;

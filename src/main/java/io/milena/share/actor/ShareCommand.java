@@ -1,10 +1,10 @@
 package io.milena.share.actor;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.Unblock;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.milena.share.actor;
 
-import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.share.SharePartitionKey;
 import java.util.function.LongSupplier;
 
 /** A request that waits for records. Its methods are called on any thread, and must not block. */

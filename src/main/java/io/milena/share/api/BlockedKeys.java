@@ -1,8 +1,8 @@
 package io.milena.share.api;
 
-import io.milena.broker.group.share.SharePartitionStatus;
-import io.milena.broker.monitor.ShareGroupReport;
-import io.milena.broker.monitor.ShareGroupReport.Partition;
+import io.milena.broker.monitor.share.ShareGroupReport;
+import io.milena.broker.monitor.share.ShareGroupReport.Partition;
+import io.milena.broker.monitor.share.SharePartitionStatus;
 import io.milena.broker.operations.OperationException;
 import io.milena.common.notation.Utf8;
 import io.milena.share.Redriver;

@@ -1,6 +1,5 @@
 package io.milena.share.api;
 
-import io.milena.broker.group.share.ReleaseLocks;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
@@ -9,6 +8,7 @@ import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.rpc.Empty;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
+import io.milena.share.group.ReleaseLocks;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

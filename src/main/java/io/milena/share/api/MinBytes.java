@@ -1,6 +1,6 @@
 package io.milena.share.api;
 
-import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.share.SharePartitionKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

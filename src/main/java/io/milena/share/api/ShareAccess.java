@@ -1,7 +1,6 @@
 package io.milena.share.api;
 
 import io.milena.broker.LeaderLookup;
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -9,6 +8,7 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
 import io.milena.share.Acknowledgement;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.actor.SharePartitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

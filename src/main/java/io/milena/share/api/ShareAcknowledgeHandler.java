@@ -1,9 +1,9 @@
 package io.milena.share.api;
 
 import io.milena.broker.LeaderLookup;
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
+import io.milena.share.SharePartitionKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

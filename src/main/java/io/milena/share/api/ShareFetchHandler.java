@@ -1,11 +1,11 @@
 package io.milena.share.api;
 
 import io.milena.broker.LeaderLookup;
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.actor.Delivery;
 import java.util.ArrayList;
 import java.util.HashMap;

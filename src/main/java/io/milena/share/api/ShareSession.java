@@ -1,10 +1,10 @@
 package io.milena.share.api;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.actor.Delivery;
 import io.milena.share.actor.SharePartitions;
 import io.milena.share.actor.Waiter;

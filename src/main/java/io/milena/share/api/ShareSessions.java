@@ -1,11 +1,11 @@
 package io.milena.share.api;
 
-import io.milena.broker.group.share.ReleaseLocks;
 import io.milena.common.Clock;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
 import io.milena.share.FailureCause;
 import io.milena.share.actor.SharePartitions;
+import io.milena.share.group.ReleaseLocks;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

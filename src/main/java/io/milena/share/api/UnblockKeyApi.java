@@ -1,7 +1,6 @@
 package io.milena.share.api;
 
 import io.milena.broker.LeaderLookup;
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
@@ -10,6 +9,7 @@ import io.milena.network.rpc.BinaryCodec;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.Unblock;
 import io.milena.share.actor.SharePartitions;
 import java.io.IOException;

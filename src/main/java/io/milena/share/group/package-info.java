@@ -1,6 +1,7 @@
 /**
- * The handlers of the share group APIs that the group coordinator serves, and the runner of the
- * tasks with which it changes share state.
+ * The membership of share groups (KIP-932): heartbeats, the assignment of partitions, and the
+ * creation, reset and deletion of share state. The delivery of records is in {@code
+ * io.milena.share.partition}.
  */
 @NullMarked
 package io.milena.share.group;

@@ -1,11 +1,11 @@
 package io.milena.share.http;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.common.UnreadableBytesException;
 import io.milena.common.notation.StrictJson;
 import io.milena.http.HttpFailure;
+import io.milena.share.SharePartitionKey;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import org.apache.kafka.common.Uuid;

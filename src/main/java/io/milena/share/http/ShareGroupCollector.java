@@ -1,9 +1,9 @@
 package io.milena.share.http;
 
-import io.milena.broker.group.share.PauseReason;
-import io.milena.broker.group.share.RecordCounts;
-import io.milena.broker.group.share.SharePartitionStatus;
-import io.milena.broker.monitor.ShareGroupReport;
+import io.milena.broker.monitor.share.PauseReason;
+import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.broker.monitor.share.ShareGroupReport;
+import io.milena.broker.monitor.share.SharePartitionStatus;
 import io.milena.http.metrics.Samples;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;

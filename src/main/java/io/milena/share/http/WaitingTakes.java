@@ -1,7 +1,7 @@
 package io.milena.share.http;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.http.KafkaApis;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.relay.GroupTopic;
 import io.milena.share.relay.ShareRelayApi;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.milena.share.partition;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.DeliveryTotals;
-import io.milena.broker.group.share.PauseReason;
-import io.milena.broker.group.share.RecordCounts;
-import io.milena.broker.group.share.SharePartitionStatus;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.DeliveryTotals;
+import io.milena.broker.monitor.share.PauseReason;
+import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.broker.monitor.share.SharePartitionStatus;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;

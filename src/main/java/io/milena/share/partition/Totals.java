@@ -1,6 +1,6 @@
 package io.milena.share.partition;
 
-import io.milena.broker.group.share.DeliveryTotals;
+import io.milena.broker.monitor.share.DeliveryTotals;
 
 /** The mutable form of {@link DeliveryTotals}. */
 final class Totals {

@@ -1,6 +1,6 @@
 package io.milena.share.relay;
 
-import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.share.SharePartitionKey;
 import org.apache.kafka.common.Uuid;
 
 /** A topic as it is consumed by one share group. */

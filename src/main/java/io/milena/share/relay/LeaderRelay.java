@@ -1,11 +1,11 @@
 package io.milena.share.relay;
 
 import io.milena.broker.Stages;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.ShareRequest;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.Acknowledgement;
+import io.milena.share.SharePartitionKey;
+import io.milena.share.group.ShareRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.milena.share.relay;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
 import io.milena.share.LockOwner;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.actor.Delivery;
 import io.milena.share.actor.UncommittedRecords;
 import io.milena.share.actor.Waiter;

@@ -2,12 +2,12 @@ package io.milena.share.relay;
 
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.coordinator.actor.CoordinatorTopic;
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.common.Clock;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.actor.SharePartitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

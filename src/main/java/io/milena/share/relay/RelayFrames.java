@@ -1,11 +1,11 @@
 package io.milena.share.relay;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
+import io.milena.share.SharePartitionKey;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;

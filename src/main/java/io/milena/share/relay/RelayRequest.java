@@ -1,8 +1,8 @@
 package io.milena.share.relay;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
+import io.milena.share.SharePartitionKey;
 import java.net.InetAddress;
 import java.util.List;
 

@@ -1,6 +1,5 @@
 package io.milena.share.relay;
 
-import io.milena.broker.group.share.SharePartitionKey;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.broker.peer.PeerVersions;
 import io.milena.common.UnreadableBytesException;
@@ -10,6 +9,7 @@ import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.share.SharePartitionKey;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

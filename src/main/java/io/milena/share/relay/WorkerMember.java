@@ -1,8 +1,8 @@
 package io.milena.share.relay;
 
 import io.milena.broker.Stages;
-import io.milena.broker.group.share.ShareRequest;
 import io.milena.metadata.image.NodeImage;
+import io.milena.share.group.ShareRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.milena.share.service;
 
 import io.milena.broker.group.GroupProtocol;
-import io.milena.broker.group.share.ShareGroup;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.share.cli.DeadLettersCommand;
 import io.milena.share.cli.RedriveCommand;
 import io.milena.share.cli.UnblockCommand;
+import io.milena.share.group.ShareGroup;
 import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine;

@@ -1,8 +1,8 @@
 package io.milena.share.state;
 
 import io.milena.broker.coordinator.CoordinatorRecord;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
+import io.milena.share.SharePartitionKey;
 import java.util.List;
 
 /** A record in {@code __share_group_state}. */

@@ -1,10 +1,10 @@
 package io.milena.share.state;
 
 import io.milena.broker.coordinator.RecordWriter;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.state.ShareStateRecord.Header;
 import io.milena.share.state.ShareStateRecord.Snapshot;
 import io.milena.share.state.ShareStateRecord.Tombstone;

@@ -1,6 +1,6 @@
 package io.milena.share.state;
 
-import io.milena.broker.group.share.SharePartitionKey;
+import io.milena.share.SharePartitionKey;
 import java.util.concurrent.CompletableFuture;
 
 /**

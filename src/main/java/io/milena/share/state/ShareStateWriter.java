@@ -1,6 +1,6 @@
 package io.milena.share.state;
 
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -2,7 +2,7 @@ package io.milena.share.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.broker.group.share.ShareRequest;
+import io.milena.share.group.ShareRequest;
 import java.util.List;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;

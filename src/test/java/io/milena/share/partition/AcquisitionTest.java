@@ -3,7 +3,7 @@ package io.milena.share.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.DeliveryTotals;
+import io.milena.broker.monitor.share.DeliveryTotals;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.share.Acknowledgement;
 import io.milena.share.Acknowledgement.Type;

@@ -3,9 +3,9 @@ package io.milena.share.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.DeliveryTotals;
-import io.milena.broker.group.share.PauseReason;
-import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.monitor.share.DeliveryTotals;
+import io.milena.broker.monitor.share.PauseReason;
+import io.milena.broker.monitor.share.RecordCounts;
 import io.milena.share.Acknowledgement.Type;
 import io.milena.share.AcquiredRange;
 import io.milena.share.DeliveryTerms;

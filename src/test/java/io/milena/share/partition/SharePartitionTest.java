@@ -3,8 +3,8 @@ package io.milena.share.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.PauseReason;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.PauseReason;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.share.Acknowledgement.Type;
 import io.milena.share.AcquireLimits;

@@ -3,7 +3,7 @@ package io.milena.share.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.RecordCounts;
+import io.milena.broker.monitor.share.RecordCounts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.share.Acknowledgement;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.Seeds;
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.share.Acknowledgement;
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.LockOwner;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.partition.SharePartition;
 import io.milena.share.partition.StateLimits;
 import io.milena.share.partition.StateWrite;

@@ -2,7 +2,7 @@ package io.milena.broker.monitor.report;
 
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.GroupStatus.MemberStatus;
-import io.milena.broker.monitor.ShareGroupReport;
+import io.milena.broker.monitor.share.ShareGroupReport;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;

@@ -1,7 +1,7 @@
 package io.milena.broker.monitor.report;
 
 import io.milena.broker.group.GroupStatus;
-import io.milena.broker.monitor.ShareGroupReport;
+import io.milena.broker.monitor.share.ShareGroupReport;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;

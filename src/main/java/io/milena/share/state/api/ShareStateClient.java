@@ -1,8 +1,7 @@
 package io.milena.share.state.api;
 
 import io.milena.broker.coordinator.actor.Coordinator;
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.broker.peer.PeerVersions;
 import io.milena.broker.peer.RequestBatcher;
@@ -13,6 +12,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.PrivateApiKeys;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateRequest;

@@ -1,9 +1,9 @@
 package io.milena.share.state.api;
 
-import io.milena.broker.group.share.SharePartitionKey;
-import io.milena.broker.group.share.SkipCounts;
+import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
+import io.milena.share.SharePartitionKey;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.PackedRanges;

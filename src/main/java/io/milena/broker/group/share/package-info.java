@@ -1,9 +1,0 @@
-/**
- * The membership of share groups (KIP-932): heartbeats, the assignment of partitions, and the
- * creation, reset and deletion of share state. The delivery of records is in {@code
- * io.milena.share}.
- */
-@NullMarked
-package io.milena.broker.group.share;
-
-import org.jspecify.annotations.NullMarked;
