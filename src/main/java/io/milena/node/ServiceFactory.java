@@ -33,7 +33,7 @@ import io.milena.node.settings.component.TransactionSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.ReplicaThreads;
-import io.milena.replication.actor.election.ElectionContext;
+import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.schema.store.SchemaRegistry;
 import java.security.SecureRandom;

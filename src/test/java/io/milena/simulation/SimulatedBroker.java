@@ -17,7 +17,7 @@ import io.milena.replication.actor.CleanerSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
-import io.milena.replication.actor.election.ElectionContext;
+import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.ScrubSettings;
 import io.milena.replication.session.FollowerSession;

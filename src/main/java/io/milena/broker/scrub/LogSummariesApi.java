@@ -8,7 +8,7 @@ import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.actor.LocalReplicas;
-import io.milena.replication.actor.election.LogSummaries;
+import io.milena.replication.actor.comparison.LogSummaries;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
-import io.milena.replication.actor.election.LogSummaries;
+import io.milena.replication.actor.comparison.LogSummaries;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.recovery.OpenState;

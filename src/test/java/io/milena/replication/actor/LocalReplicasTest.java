@@ -31,7 +31,7 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
-import io.milena.replication.actor.election.ElectionContext;
+import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.PeerReader;
 import io.milena.replication.actor.scrub.ScrubContext;

@@ -1,4 +1,4 @@
-package io.milena.node.caching;
+package io.milena.node.warmup;
 
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.network.peer.PrivateClient;

@@ -1,4 +1,4 @@
-package io.milena.replication.actor.election;
+package io.milena.replication.actor.comparison;
 
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.placement.LogSummary;

@@ -1,4 +1,4 @@
-package io.milena.replication.actor.election;
+package io.milena.replication.actor.comparison;
 
 import java.time.Duration;
 

@@ -1,4 +1,4 @@
-package io.milena.node.caching;
+package io.milena.node.warmup;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 

@@ -3,6 +3,6 @@
  * result of their {@link io.milena.metadata.placement.LogComparison} to the metadata quorum.
  */
 @NullMarked
-package io.milena.replication.actor.election;
+package io.milena.replication.actor.comparison;
 
 import org.jspecify.annotations.NullMarked;
