@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
+import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.launcher.core.LauncherConfig;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -42,18 +44,7 @@ class ClusterExtensionIT {
     PrintStream original = System.err;
     System.setErr(new PrintStream(errors, true, UTF_8));
     try {
-      LauncherFactory.create(
-              LauncherConfig.builder()
-                  .enableLauncherSessionListenerAutoRegistration(false)
-                  .enableTestExecutionListenerAutoRegistration(false)
-                  .enablePostDiscoveryFilterAutoRegistration(false)
-                  .build())
-          .execute(
-              LauncherDiscoveryRequestBuilder.request()
-                  .selectors(selectClass(Application.class), selectClass(Sibling.class))
-                  .enableImplicitConfigurationParameters(false)
-                  .build(),
-              results);
+      run(results, selectClass(Application.class), selectClass(Sibling.class));
     } finally {
       System.setErr(original);
     }
@@ -69,6 +60,44 @@ class ClusterExtensionIT {
     assertThat(wasRunningForOtherExtensions).isTrue();
     assertThat(node.isRunning()).isFalse();
     assertThat(node.dataDirectory()).doesNotExist();
+  }
+
+  @Test
+  void closesTheClusterThatTheInstanceOfADisabledTestHasStarted() {
+    SummaryGeneratingListener results = new SummaryGeneratingListener();
+
+    run(results, selectClass(Skipped.class));
+
+    assertThat(results.getSummary().getTestsSkippedCount()).isEqualTo(1);
+    assertThat(node.isRunning()).isFalse();
+    assertThat(node.dataDirectory()).doesNotExist();
+  }
+
+  private static void run(SummaryGeneratingListener results, DiscoverySelector... classes) {
+    LauncherFactory.create(
+            LauncherConfig.builder()
+                .enableLauncherSessionListenerAutoRegistration(false)
+                .enableTestExecutionListenerAutoRegistration(false)
+                .enablePostDiscoveryFilterAutoRegistration(false)
+                .build())
+        .execute(
+            LauncherDiscoveryRequestBuilder.request()
+                .selectors(classes)
+                .enableImplicitConfigurationParameters(false)
+                .build(),
+            results);
+  }
+
+  static class Skipped {
+    @RegisterExtension MilenaCluster cluster = MilenaClusterIT.cluster(1);
+
+    Skipped() {
+      node = cluster.node(1);
+    }
+
+    @Test
+    @Disabled("is the input of a test")
+    void neverRuns() {}
   }
 
   /** Like Spring's extension, this one is registered before the cluster and finishes after it. */

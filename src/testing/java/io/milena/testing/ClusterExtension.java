@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.TestInstancePreDestroyCallback;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ModifierSupport;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -20,7 +21,8 @@ final class ClusterExtension extends MilenaCluster
         BeforeEachCallback,
         AfterEachCallback,
         AfterAllCallback,
-        InvocationInterceptor {
+        InvocationInterceptor,
+        TestInstancePreDestroyCallback {
 
   private static final int LOG_TAIL_LINES = 100;
 
@@ -87,6 +89,14 @@ final class ClusterExtension extends MilenaCluster
   @Override
   public void afterEach(ExtensionContext context) {
     printLogsIfFailed(context);
+  }
+
+  /** JUnit instantiates the class for a disabled test too, which may start the cluster. */
+  @Override
+  public void preDestroyTestInstance(ExtensionContext context) {
+    if (ifRunning().isPresent()) {
+      atEndOf(context, () -> {});
+    }
   }
 
   @Override
