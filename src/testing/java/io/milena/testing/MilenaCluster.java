@@ -36,6 +36,9 @@ import java.util.Optional;
  * test, the nodes that an earlier test has killed, stopped or paused return to service. Records and
  * topics remain. When a test fails, the end of each node's log is printed to {@code System.err}.
  *
+ * <p>JUnit does not call the extensions of a disabled class. If a static initializer of such a
+ * class starts the cluster, the cluster therefore runs until the JVM exits.
+ *
  * <p>JUnit is optional:
  *
  * <pre>{@code
@@ -45,8 +48,8 @@ import java.util.Optional;
  * }</pre>
  *
  * A method that needs the nodes starts the cluster if necessary. The nodes never outlive the test
- * JVM, even if it is killed, so a cluster need not be closed. Their directories remain only if the
- * whole process group receives SIGKILL. This class is thread-safe.
+ * JVM, even if it is killed, so a cluster need not be closed. On macOS, their directories remain if
+ * the whole process group receives SIGKILL. This class is thread-safe.
  *
  * <h2>Requirements</h2>
  *

@@ -42,6 +42,9 @@ public final class Watchdog {
   private static final List<String> HIDDEN_VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "JMX_PORT", "MILENA_TOKEN");
 
+  /** Takes the shell out of the process group, which CI systems kill. macOS lacks this program. */
+  private static final Path SETSID = Path.of("/usr/bin/setsid");
+
   private static Watchdog instance;
 
   private final Path root;
@@ -54,8 +57,13 @@ public final class Watchdog {
           "Milena's nodes need /bin/sh: run the tests on Linux or macOS, or in WSL on Windows");
     }
     root = Files.createTempDirectory("milena-testing-").toRealPath();
+    List<String> command = new ArrayList<>();
+    if (Files.isExecutable(SETSID)) {
+      command.add(SETSID.toString());
+    }
+    command.addAll(List.of("/bin/sh", "-c", SCRIPT, "milena-watchdog", root.toString()));
     shell =
-        new ProcessBuilder("/bin/sh", "-c", SCRIPT, "milena-watchdog", root.toString())
+        new ProcessBuilder(command)
             .redirectOutput(Redirect.DISCARD)
             .redirectError(Redirect.DISCARD)
             .start();
