@@ -13,7 +13,6 @@ import io.milena.testing.process.Polling;
 import io.milena.testing.process.Watchdog;
 import java.io.IOException;
 import java.io.Reader;
-import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -160,18 +159,11 @@ final class RunningCluster {
             .get(0);
     String url = first.httpUrl() + "/v3/clusters/" + clusterId + "/topics";
     String request = "{\"topic_name\":\"%s\",\"partitions_count\":%s}".formatted(name, partitions);
-    AtomicReference<Response> last = new AtomicReference<>();
-    Polling.until(
-        () -> {
-          last.set(http.post(url, request));
-          return last.get().status() < HttpURLConnection.HTTP_UNAVAILABLE;
-        },
-        TIMEOUT);
-    // A request that has timed out may still have created the topic.
-    if (!last.get().isSuccess() && !last.get().body().contains("already exists")) {
+    Optional<String> error = http.create(url, request, TIMEOUT);
+    if (error.isPresent()) {
       throw new IllegalStateException(
           "cannot create topic %s: %s%nThe output of %s:%n%s"
-              .formatted(name, last.get().body(), first, first.log()));
+              .formatted(name, error.get(), first, first.log()));
     }
     await(
         first,

@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
 import java.util.Base64;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
@@ -87,6 +90,25 @@ public final class HttpApi {
       body.write(json.getBytes(UTF_8));
     }
     return response(connection);
+  }
+
+  /**
+   * Creates a resource with a POST request, which is retried while the cluster is unavailable. The
+   * resource may already exist, because a request that has timed out may still have created it.
+   *
+   * @return the body of the last response if the resource was not created
+   */
+  public Optional<String> create(String url, String json, Duration timeout)
+      throws IOException, InterruptedException {
+    AtomicReference<Response> last = new AtomicReference<>();
+    Polling.until(
+        () -> {
+          last.set(post(url, json));
+          return last.get().status() < HttpURLConnection.HTTP_UNAVAILABLE;
+        },
+        timeout);
+    boolean exists = last.get().isSuccess() || last.get().body().contains("already exists");
+    return exists ? Optional.empty() : Optional.of(last.get().body());
   }
 
   private HttpURLConnection open(String url) throws IOException {
