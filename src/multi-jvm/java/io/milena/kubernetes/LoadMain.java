@@ -11,11 +11,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicExistsException;
 
 /**
  * Writes and reads transactions in the cluster's network, where the DNS names of the pods resolve.
@@ -35,6 +37,11 @@ final class LoadMain {
     this.access = access;
     try (Admin admin = access.admin()) {
       admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 3))).all().get();
+    } catch (ExecutionException failure) {
+      // The client retries a request that has timed out, which may have created the topic.
+      if (!(failure.getCause() instanceof TopicExistsException)) {
+        throw failure;
+      }
     }
     partitions = partitionsOf(topic);
     feed = new TransactionalFeed(access, topic, PARTITIONS, PAUSE);
