@@ -104,6 +104,8 @@
     <milena.jvm.args>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</milena.jvm.args>
     <!-- Most code in tests runs too rarely to benefit from the optimizing compiler. -->
     <test.jvm.args>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm.args>
+    <!-- The key stores of tests protect nothing. With the default of 10,000 iterations, they take a minute of CPU time. -->
+    <keystore.jvm.args>-Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</keystore.jvm.args>
     <!-- JaCoCo sets this in -Pcoverage. -->
     <coverage.jvm.args/>
   </properties>
@@ -619,7 +621,7 @@
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
+      <artifactId>archunit</artifactId>
       <version>${archunit.version}</version>
       <scope>test</scope>
     </dependency>
@@ -751,6 +753,7 @@
           <release>25</release>
           <parameters>true</parameters>
           <fork>true</fork>
+          <meminitial>768m</meminitial>
           <maxmem>768m</maxmem>
           <showWarnings>true</showWarnings>
         </configuration>
@@ -762,7 +765,7 @@
                 <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape</arg>
                 <arg>-Werror</arg>
                 <!-- These flags suit a short-lived compiler process: 43 CPU seconds instead of 75. -->
-                <arg>-J-XX:+UseSerialGC</arg>
+                <arg>-J-XX:+UseParallelGC</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
               </compilerArgs>
             </configuration>
@@ -772,7 +775,7 @@
             <configuration>
               <compilerArgs>
                 <arg>-Xlint:all,-processing,-serial,-classfile,-this-escape,-try</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
+                <arg>-J-XX:+UseParallelGC</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
               </compilerArgs>
               <annotationProcessorPaths>
@@ -832,7 +835,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} ${formatter.jvm.args} -Xmx1500m ${test.jvm.args} @{coverage.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>

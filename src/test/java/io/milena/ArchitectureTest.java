@@ -11,10 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
-import com.tngtech.archunit.junit.ArchTest;
-import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.milena.storage.batch.BatchReader;
@@ -31,9 +29,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /** Checks the compiled classes against the dependency and purity rules of docs/architecture.md. */
-@AnalyzeClasses(packages = "io.milena", importOptions = ImportOption.DoNotIncludeTests.class)
+@Order(1)
+@TestInstance(Lifecycle.PER_CLASS)
 class ArchitectureTest {
 
   /** The top-level packages. Each may use only those that precede it. */
@@ -114,9 +117,14 @@ class ArchitectureTest {
         }
       };
 
+  private final JavaClasses classes =
+      new ClassFileImporter()
+          .withImportOption(new ImportOption.DoNotIncludeTests())
+          .importPackages("io.milena");
+
   /** Checks the imports too, because inlined constants leave no trace in class files. */
-  @ArchTest
-  static void packagesUseOnlyEarlierOnes(JavaClasses classes) {
+  @Test
+  void packagesUseOnlyEarlierOnes() {
     Map<String, Set<String>> used = new TreeMap<>();
     for (JavaClass type : classes) {
       Set<String> targets =
@@ -140,177 +148,200 @@ class ArchitectureTest {
     return packageName.split("\\.")[2];
   }
 
-  @ArchTest
-  static final ArchRule theSqlDialectIsSelfContained =
-      classes()
-          .that()
-          .resideInAPackage(SQL_DIALECT)
-          .should()
-          .onlyDependOnClassesThat(
-              resideInAPackage(SQL_DIALECT).or(resideOutsideOfPackage("io.milena..")));
+  @Test
+  void theSqlDialectIsSelfContained() {
+    classes()
+        .that()
+        .resideInAPackage(SQL_DIALECT)
+        .should()
+        .onlyDependOnClassesThat(
+            resideInAPackage(SQL_DIALECT).or(resideOutsideOfPackage("io.milena..")))
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule coresAndOtherProcessesDoNotUseAkka =
-      noClasses()
-          .that()
-          .resideInAnyPackage(PURE_CORES)
-          .or()
-          .resideInAnyPackage(
-              "io.milena.[common|storage|security|network|cli]..",
-              "io.milena.schema.[json|payload|type]",
-              "io.milena.broker.monitor(|.share)",
-              "io.milena.connect.pipeline..",
-              SQL_DIALECT,
-              SQL_SERVER,
-              WORKER)
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("akka..");
+  @Test
+  void coresAndOtherProcessesDoNotUseAkka() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(PURE_CORES)
+        .or()
+        .resideInAnyPackage(
+            "io.milena.[common|storage|security|network|cli]..",
+            "io.milena.schema.[json|payload|type]",
+            "io.milena.broker.monitor(|.share)",
+            "io.milena.connect.pipeline..",
+            SQL_DIALECT,
+            SQL_SERVER,
+            WORKER)
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("akka..")
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule recordsOfClientsAreReadWithinLimits =
-      noClasses()
-          .that()
-          .resideInAnyPackage("io.milena.(storage|replication|broker|schema|http|share|link)..")
-          // These read only transaction markers, or records that a node has written.
-          .and()
-          .haveNameNotMatching(
-              ".*\\.(CoordinatorLog|ProducerStates|CompactionTransactions|stream\\.Cursor)(\\$.*)?")
-          .should()
-          .callMethodWhere(
-              DescribedPredicate.describe(
-                  "decompresses records without a limit",
-                  call ->
-                      call.getTargetOwner()
-                              .getPackageName()
-                              .equals("org.apache.kafka.common.record.internal")
-                          && call.getName().matches("iterator|streamingIterator|records|filterTo")))
-          .because("only BatchReader limits the memory for a record");
+  @Test
+  void recordsOfClientsAreReadWithinLimits() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.milena.(storage|replication|broker|schema|http|share|link)..")
+        // These read only transaction markers, or records that a node has written.
+        .and()
+        .haveNameNotMatching(
+            ".*\\.(CoordinatorLog|ProducerStates|CompactionTransactions|stream\\.Cursor)(\\$.*)?")
+        .should()
+        .callMethodWhere(
+            DescribedPredicate.describe(
+                "decompresses records without a limit",
+                call ->
+                    call.getTargetOwner()
+                            .getPackageName()
+                            .equals("org.apache.kafka.common.record.internal")
+                        && call.getName().matches("iterator|streamingIterator|records|filterTo")))
+        .because("only BatchReader limits the memory for a record")
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule readersThatWaitCountTheirOwnDecompressors =
-      noClasses()
-          .that()
-          .resideInAnyPackage("io.milena.http..", "io.milena.share..")
-          .should()
-          .callMethod(BatchReader.class, "open", RecordBatch.class)
-          .because("appends would wait for the shared decompressors while a record is examined");
+  @Test
+  void readersThatWaitCountTheirOwnDecompressors() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.milena.http..", "io.milena.share..")
+        .should()
+        .callMethod(BatchReader.class, "open", RecordBatch.class)
+        .because("appends would wait for the shared decompressors while a record is examined")
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule pureCoresUseNoFilesOrSockets =
-      noClasses()
-          .that()
-          .resideInAnyPackage(PURE_CORES)
-          .or()
-          .resideInAPackage("io.milena.sql.[model|syntax|expression|state|plan|translate]")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "java.nio.file..",
-              "java.nio.channels..",
-              "java.net..",
-              "io.milena.common.files",
-              "io.milena.network..",
-              "io.milena..actor..");
+  @Test
+  void pureCoresUseNoFilesOrSockets() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(PURE_CORES)
+        .or()
+        .resideInAPackage("io.milena.sql.[model|syntax|expression|state|plan|translate]")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            "java.nio.file..",
+            "java.nio.channels..",
+            "java.net..",
+            "io.milena.common.files",
+            "io.milena.network..",
+            "io.milena..actor..")
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule pureCoresReadNoClockAndStartNoThread =
-      noClasses()
-          .that()
-          .resideInAnyPackage(PURE_CORES)
-          .or()
-          .resideInAnyPackage(
-              "io.milena.schema.[json|payload|type]",
-              "io.milena.broker.monitor(|.share)",
-              "io.milena.security.quota")
-          .should()
-          .callMethod(System.class, "currentTimeMillis")
-          .orShould()
-          .callMethod(System.class, "nanoTime")
-          .orShould()
-          .callMethod(Math.class, "random")
-          .orShould()
-          .dependOnClassesThat()
-          .areAssignableTo(Thread.class)
-          .orShould()
-          .dependOnClassesThat()
-          .areAssignableTo(java.util.concurrent.ExecutorService.class);
+  @Test
+  void pureCoresReadNoClockAndStartNoThread() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(PURE_CORES)
+        .or()
+        .resideInAnyPackage(
+            "io.milena.schema.[json|payload|type]",
+            "io.milena.broker.monitor(|.share)",
+            "io.milena.security.quota")
+        .should()
+        .callMethod(System.class, "currentTimeMillis")
+        .orShould()
+        .callMethod(System.class, "nanoTime")
+        .orShould()
+        .callMethod(Math.class, "random")
+        .orShould()
+        .dependOnClassesThat()
+        .areAssignableTo(Thread.class)
+        .orShould()
+        .dependOnClassesThat()
+        .areAssignableTo(java.util.concurrent.ExecutorService.class)
+        .check(classes);
+  }
 
   /** A worker is a separate process, which must not run parts of a node. */
-  @ArchTest
-  static final ArchRule workersUseOnlyCommonCodeAndSchemas =
-      classes()
-          .that()
-          .resideInAnyPackage(WORKER, "io.milena.connect.pipeline..")
-          .should()
-          .onlyDependOnClassesThat(
-              resideInAnyPackage(
-                      WORKER,
-                      "io.milena.connect.pipeline..",
-                      "io.milena.common..",
-                      "io.milena.schema..")
-                  .or(resideOutsideOfPackage("io.milena..")));
+  @Test
+  void workersUseOnlyCommonCodeAndSchemas() {
+    classes()
+        .that()
+        .resideInAnyPackage(WORKER, "io.milena.connect.pipeline..")
+        .should()
+        .onlyDependOnClassesThat(
+            resideInAnyPackage(
+                    WORKER,
+                    "io.milena.connect.pipeline..",
+                    "io.milena.common..",
+                    "io.milena.schema..")
+                .or(resideOutsideOfPackage("io.milena..")))
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule logsAndActorsReadTimeThroughClock =
-      classes()
-          .that()
-          .resideInAnyPackage("io.milena.storage..", "io.milena..actor..")
-          .should(
-              com.tngtech.archunit.lang.conditions.ArchConditions.not(
-                  com.tngtech.archunit.lang.conditions.ArchConditions.callMethod(
-                      System.class, "currentTimeMillis")));
+  @Test
+  void logsAndActorsReadTimeThroughClock() {
+    classes()
+        .that()
+        .resideInAnyPackage("io.milena.storage..", "io.milena..actor..")
+        .should(
+            com.tngtech.archunit.lang.conditions.ArchConditions.not(
+                com.tngtech.archunit.lang.conditions.ArchConditions.callMethod(
+                    System.class, "currentTimeMillis")))
+        .check(classes);
+  }
 
   /** These libraries are on the compile class path, but not on that of a node or the CLI. */
-  @ArchTest
-  static final ArchRule onlyWorkersUseConnect =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(WORKER)
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "org.apache.kafka.connect..",
-              "org.eclipse.aether..",
-              "eu.maveniverse..",
-              "org.apache.commons..",
-              "jakarta..",
-              "org.eclipse.jetty..",
-              "org.glassfish..",
-              "io.github.classgraph..",
-              WORKER);
+  @Test
+  void onlyWorkersUseConnect() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(WORKER)
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            "org.apache.kafka.connect..",
+            "org.eclipse.aether..",
+            "eu.maveniverse..",
+            "org.apache.commons..",
+            "jakarta..",
+            "org.eclipse.jetty..",
+            "org.glassfish..",
+            "io.github.classgraph..",
+            WORKER)
+        .check(classes);
+  }
 
   /** Flink is on the compile class path, but only on the SQL server's class path at run time. */
-  @ArchTest
-  static final ArchRule onlyTheSqlServerUsesFlink =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(SQL_SERVER)
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("org.apache.flink..", SQL_SERVER);
+  @Test
+  void onlyTheSqlServerUsesFlink() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(SQL_SERVER)
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("org.apache.flink..", SQL_SERVER)
+        .check(classes);
+  }
 
   /** Any sender of replica commands could assign a role that contradicts the metadata. */
-  @ArchTest
-  static final ArchRule replicaActorsAreInternalToReplication =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.milena.replication.actor..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("io.milena.replication.actor.replica");
+  @Test
+  void replicaActorsAreInternalToReplication() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.milena.replication.actor..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.milena.replication.actor.replica")
+        .check(classes);
+  }
 
   /** Subpackages that were split from one package must keep their dependency order. */
-  @ArchTest
-  static final ArchRule subpackagesHaveNoCycles =
-      slices().assignedFrom(EACH_PACKAGE).should().beFreeOfCycles();
+  @Test
+  void subpackagesHaveNoCycles() {
+    slices().assignedFrom(EACH_PACKAGE).should().beFreeOfCycles().check(classes);
+  }
 
   /**
    * Javadoc links and inlined constants leave no trace in class files, so the imports are checked
    * too: two subpackages must not import each other.
    */
-  @ArchTest
-  static void subpackagesDoNotImportEachOther(JavaClasses classes) {
+  @Test
+  void subpackagesDoNotImportEachOther() {
     Map<String, Set<String>> imports = new TreeMap<>();
     classes.stream()
         .map(JavaClass::getPackageName)
@@ -325,25 +356,29 @@ class ArchitectureTest {
     assertThat(cycles).isEmpty();
   }
 
-  @ArchTest
-  static final ArchRule onlyS3StoreUsesTheAwsSdk =
-      noClasses()
-          .that()
-          .doNotHaveSimpleName("S3Store")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("software.amazon..")
-          .because("a node without an S3 bucket must not load it");
+  @Test
+  void onlyS3StoreUsesTheAwsSdk() {
+    noClasses()
+        .that()
+        .doNotHaveSimpleName("S3Store")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("software.amazon..")
+        .because("a node without an S3 bucket must not load it")
+        .check(classes);
+  }
 
-  @ArchTest
-  static final ArchRule onlyCertificateSignerUsesBouncyCastle =
-      noClasses()
-          .that()
-          .doNotHaveSimpleName("CertificateSigner")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.bouncycastle..")
-          .because("a node that starts with valid certificates must not load it");
+  @Test
+  void onlyCertificateSignerUsesBouncyCastle() {
+    noClasses()
+        .that()
+        .doNotHaveSimpleName("CertificateSigner")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.bouncycastle..")
+        .because("a node that starts with valid certificates must not load it")
+        .check(classes);
+  }
 
   private static boolean isDivided(String name) {
     return DIVIDED.stream().anyMatch(each -> (name + ".").startsWith("io.milena." + each + "."));

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the commands of the introductory pages as a reader would, and checks their output. The
  * commands are read from the pages, and a test fails if a page has one that it does not expect.
  */
+@Order(1) // Runs during the training of the startup cache, which it does not use.
 class DocumentedCommandsIT {
   /** The last line of the banner that a node prints when it is ready. */
   private static final String READY = "Console: ";

@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the jar of {@code io.milena:milena-testing}, which Maven builds before these tests. */
+@Order(1) // Runs during the training of the startup cache, which it does not use.
 class LibraryJarIT {
   private static final Path JAR = Path.of("target/testing/milena-testing.jar");
   private static final int JAVA_17_CLASS_VERSION = 61;

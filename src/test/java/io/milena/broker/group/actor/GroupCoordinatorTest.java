@@ -23,11 +23,13 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the coordinator actors: loading, request routing, leadership changes and idle groups. */
 @Tag("slow")
+@Order(1)
 class GroupCoordinatorTest {
 
   private final CoordinatorFixture it = new CoordinatorFixture(CoordinatorFixture.quickConfig());
