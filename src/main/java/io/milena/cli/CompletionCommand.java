@@ -27,7 +27,8 @@ public final class CompletionCommand implements Callable<Integer> {
       throw new IllegalStateException("not run by picocli");
     }
     var out = spec.commandLine().getOut();
-    out.print(AutoComplete.bash("milena", spec.root().commandLine()));
+    out.print(
+        AutoComplete.bash("milena", ((RootCommand) spec.root().userObject()).newCommandLine()));
     out.flush();
     return ExitCode.OK;
   }

@@ -14,14 +14,13 @@ import io.milena.http.port.HttpServices;
 import io.milena.metadata.image.MetadataImage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 
 /** Manages Connect workers and their pipelines. The workers are separate processes. */
 public final class ConnectFeature implements Feature {
 
   @Override
-  public void addCommands(CommandLine milena) {
-    milena.addSubcommand(ConnectCommand.class);
+  public List<Class<?>> commands() {
+    return List.of(ConnectCommand.class);
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.milena.http.port.HttpExtension;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import java.util.List;
-import picocli.CommandLine;
+import java.util.Map;
 
 /**
  * A part of Milena that the core does not depend on, such as share groups or SQL. To add a feature,
@@ -16,8 +16,18 @@ import picocli.CommandLine;
  */
 public interface Feature {
 
-  /** Adds subcommands to the {@code milena} command, or to one of its subcommands. */
-  default void addCommands(CommandLine milena) {}
+  /** Returns the picocli classes of the commands that follow {@code milena}. */
+  default List<Class<?>> commands() {
+    return List.of();
+  }
+
+  /**
+   * Returns the picocli classes that the feature adds to other commands, such as {@code milena
+   * topics}, by the class of that command.
+   */
+  default Map<Class<?>, List<Class<?>>> subcommands() {
+    return Map.of();
+  }
 
   /**
    * Returns the types of groups that the feature adds to the group coordinator, which stores their

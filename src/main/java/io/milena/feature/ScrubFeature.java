@@ -7,14 +7,13 @@ import io.milena.http.port.HttpServices;
 import io.milena.network.handler.PrivateApi;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.List;
-import picocli.CommandLine;
 
 /** Lets operators start and observe a scrub. See docs/operations/scrubbing.md. */
 public final class ScrubFeature implements Feature {
 
   @Override
-  public void addCommands(CommandLine milena) {
-    milena.addSubcommand(ScrubCommand.class);
+  public List<Class<?>> commands() {
+    return List.of(ScrubCommand.class);
   }
 
   @Override

@@ -9,14 +9,13 @@ import io.milena.sql.cli.SqlCommand;
 import io.milena.sql.http.SqlEndpoints;
 import io.milena.sql.http.SqlRelayApi;
 import java.util.List;
-import picocli.CommandLine;
 
 /** Relays ksqlDB's REST API to the SQL servers, which are separate processes. */
 public final class SqlFeature implements Feature {
 
   @Override
-  public void addCommands(CommandLine milena) {
-    milena.addSubcommand(SqlCommand.class);
+  public List<Class<?>> commands() {
+    return List.of(SqlCommand.class);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.milena.tier;
 
+import io.milena.cli.topics.TopicsCommand;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.metadata.config.TierConfigs;
@@ -7,22 +8,24 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.PrivateApi;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine;
 
 /** Keeps old records and a continuous backup in a bucket. See docs/operations/tiered-storage.md. */
 public final class TierFeature implements Feature {
   private static final Logger LOG = LoggerFactory.getLogger(TierFeature.class);
 
   @Override
-  public void addCommands(CommandLine milena) {
-    milena.addSubcommand(TierStatusCommand.class);
-    Objects.requireNonNull(milena.getSubcommands().get("topics"))
-        .addSubcommand(RestoreTopicCommand.class);
+  public List<Class<?>> commands() {
+    return List.of(TierStatusCommand.class);
+  }
+
+  @Override
+  public Map<Class<?>, List<Class<?>>> subcommands() {
+    return Map.of(TopicsCommand.class, List.of(RestoreTopicCommand.class));
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.milena.cli.schemas.Decoding;
 import io.milena.network.WireClient;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Files;
@@ -321,14 +320,13 @@ class CliOnNodeTest {
   }
 
   private int run(String arguments) {
-    return Main.commandLine(false)
-        .setOut(new PrintWriter(out))
-        .setErr(new PrintWriter(err))
-        .execute(
-            Stream.concat(
-                    Stream.of(arguments.replace("LINES", lines.toString()).split(" ", -1)),
-                    Stream.of("--bootstrap", node.bootstrap()))
-                .toArray(String[]::new));
+    return Main.run(
+        out,
+        err,
+        Stream.concat(
+                Stream.of(arguments.replace("LINES", lines.toString()).split(" ", -1)),
+                Stream.of("--bootstrap", node.bootstrap()))
+            .toArray(String[]::new));
   }
 
   @Test

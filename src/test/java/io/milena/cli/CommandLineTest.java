@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.node.Await;
 import io.milena.node.cli.Main;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -41,7 +40,7 @@ class CommandLineTest {
 
   @Test
   void everyCommandHasHelpWithExamples() {
-    assertHelpWithExamples(Main.commandLine(false), "");
+    assertHelpWithExamples(new Main().newCommandLine(), "");
   }
 
   private static void assertHelpWithExamples(CommandLine command, String parent) {
@@ -235,8 +234,7 @@ class CommandLineTest {
   }
 
   private int run(String... arguments) {
-    CommandLine command = Main.commandLine(false);
-    return command.setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).execute(arguments);
+    return Main.run(out, err, arguments);
   }
 
   /** An address whose port was free a moment ago. */

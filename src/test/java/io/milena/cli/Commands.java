@@ -3,7 +3,6 @@ package io.milena.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.node.cli.Main;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 
 /** Runs commands of {@code milena} in this process, for tests of any package. */
@@ -14,11 +13,7 @@ public final class Commands {
   /** Runs a command, asserts its exit code and returns its combined standard output and error. */
   public static String run(int exitCode, String... arguments) {
     StringWriter out = new StringWriter();
-    int ended =
-        Main.commandLine(false)
-            .setOut(new PrintWriter(out))
-            .setErr(new PrintWriter(out))
-            .execute(arguments);
+    int ended = Main.run(out, out, arguments);
     assertThat(ended).as("%s", out).isEqualTo(exitCode);
     return out.toString();
   }

@@ -6,7 +6,6 @@ import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -128,13 +127,12 @@ class LeaderlessPartitionTest {
   }
 
   private int run(String arguments) {
-    return Main.commandLine(false)
-        .setOut(new PrintWriter(out))
-        .setErr(new PrintWriter(err))
-        .execute(
-            Stream.concat(
-                    Stream.of(arguments.split(" ", -1)),
-                    Stream.of("--timeout", "60", "--bootstrap", node.bootstrap()))
-                .toArray(String[]::new));
+    return Main.run(
+        out,
+        err,
+        Stream.concat(
+                Stream.of(arguments.split(" ", -1)),
+                Stream.of("--timeout", "60", "--bootstrap", node.bootstrap()))
+            .toArray(String[]::new));
   }
 }

@@ -12,7 +12,6 @@ import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.RandomAccessFile;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -27,7 +26,6 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 class LogCommandTest {
 
@@ -68,9 +66,7 @@ class LogCommandTest {
   private int run(String... arguments) {
     out = new StringWriter();
     err = new StringWriter();
-    CommandLine command = Main.commandLine(false);
-    command.setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
-    return command.execute(arguments);
+    return Main.run(out, err, arguments);
   }
 
   private void tear() throws IOException {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,10 +64,6 @@ class MetadataMajorityTest {
 
   private int run(String command) {
     out.getBuffer().setLength(0);
-    PrintWriter both = new PrintWriter(out);
-    return Main.commandLine(false)
-        .setOut(both)
-        .setErr(both)
-        .execute(command, "--bootstrap", nodes.getFirst().bootstrap());
+    return Main.run(out, out, command, "--bootstrap", nodes.getFirst().bootstrap());
   }
 }

@@ -6,7 +6,6 @@ import io.milena.broker.transaction.LongTransaction;
 import io.milena.node.HangingTransaction;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -67,9 +66,6 @@ class TransactionsCommandTest {
   private int run(TestNode node, String arguments) {
     out.getBuffer().setLength(0);
     err.getBuffer().setLength(0);
-    return Main.commandLine(false)
-        .setOut(new PrintWriter(out))
-        .setErr(new PrintWriter(err))
-        .execute((arguments + " --bootstrap " + node.bootstrap()).split(" "));
+    return Main.run(out, err, (arguments + " --bootstrap " + node.bootstrap()).split(" "));
   }
 }

@@ -49,7 +49,7 @@ final class CommandLinePage {
   private CommandLinePage() {}
 
   static Markdown generate() {
-    return new CommandLinePage().describeAll(Main.commandLine(false).getCommandSpec());
+    return new CommandLinePage().describeAll(new Main().newCommandLine().getCommandSpec());
   }
 
   private Markdown describeAll(CommandSpec root) {

@@ -10,7 +10,6 @@ import io.milena.http.HttpClients;
 import io.milena.http.Responses;
 import io.milena.node.cli.Main;
 import io.milena.share.TestShareGroup;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -505,10 +504,7 @@ class OperationsTest {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int exitCode =
-        Main.commandLine(false)
-            .setOut(new PrintWriter(out))
-            .setErr(new PrintWriter(err))
-            .execute((command + " -O json --timeout 60 -b " + at.bootstrap()).split(" "));
+        Main.run(out, err, (command + " -O json --timeout 60 -b " + at.bootstrap()).split(" "));
     return switch (exitCode) {
       case ExitCode.OK -> success.apply(Responses.JSON.readTree(out.toString()));
       case ExitCode.USAGE -> "invalid: " + err;

@@ -4,14 +4,14 @@ import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.link.cli.LinkCommand;
 import io.milena.link.client.LocalBrokers;
-import picocli.CommandLine;
+import java.util.List;
 
 /** Cluster links. See docs/internals/cluster-link.md. */
 public final class LinkFeature implements Feature {
 
   @Override
-  public void addCommands(CommandLine milena) {
-    milena.addSubcommand(LinkCommand.class);
+  public List<Class<?>> commands() {
+    return List.of(LinkCommand.class);
   }
 
   @Override

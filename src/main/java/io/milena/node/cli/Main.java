@@ -31,10 +31,13 @@ import io.milena.cli.transactions.TransactionsCommand;
 import io.milena.cli.users.UsersCommand;
 import io.milena.common.BuildInfo;
 import io.milena.common.ProcessLocale;
+import io.milena.feature.Feature;
 import io.milena.node.Features;
 import io.milena.node.certificates.cli.CertsCommand;
 import io.milena.node.debug.DebugCommand;
 import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine;
@@ -55,37 +58,6 @@ import picocli.CommandLine.ScopeType;
     mixinStandardHelpOptions = true,
     description = "A Kafka-compatible event-streaming platform.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {
-      StartCommand.class,
-      StopCommand.class,
-      StatusCommand.class,
-      ReadyCommand.class,
-      ClusterCommand.class,
-      UnregisterCommand.class,
-      FeaturesCommand.class,
-      TopicsCommand.class,
-      ProduceCommand.class,
-      ConsumeCommand.class,
-      GroupsCommand.class,
-      SchemasCommand.class,
-      TransactionsCommand.class,
-      UsersCommand.class,
-      AclsCommand.class,
-      CertsCommand.class,
-      TokenCommand.class,
-      QuotasCommand.class,
-      ProfilesCommand.class,
-      LogCommand.class,
-      DebugCommand.class,
-      PerfCommand.class,
-      PrepareCommand.class,
-      CompletionCommand.class,
-      TrainCommand.class,
-      HttpTrainCommand.class,
-      KafkaAclsCommand.class,
-      KafkaConfigsCommand.class,
-      KafkaStorageCommand.class
-    },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:success",
@@ -114,6 +86,38 @@ import picocli.CommandLine.ScopeType;
     })
 public final class Main implements RootCommand {
 
+  private static final List<Class<?>> CORE_COMMANDS =
+      List.of(
+          StartCommand.class,
+          StopCommand.class,
+          StatusCommand.class,
+          ReadyCommand.class,
+          ClusterCommand.class,
+          UnregisterCommand.class,
+          FeaturesCommand.class,
+          TopicsCommand.class,
+          ProduceCommand.class,
+          ConsumeCommand.class,
+          GroupsCommand.class,
+          SchemasCommand.class,
+          TransactionsCommand.class,
+          UsersCommand.class,
+          AclsCommand.class,
+          CertsCommand.class,
+          TokenCommand.class,
+          QuotasCommand.class,
+          ProfilesCommand.class,
+          LogCommand.class,
+          DebugCommand.class,
+          PerfCommand.class,
+          PrepareCommand.class,
+          CompletionCommand.class,
+          TrainCommand.class,
+          HttpTrainCommand.class,
+          KafkaAclsCommand.class,
+          KafkaConfigsCommand.class,
+          KafkaStorageCommand.class);
+
   @Option(
       names = "--debug",
       scope = ScopeType.INHERIT,
@@ -124,7 +128,16 @@ public final class Main implements RootCommand {
   public static void main(String[] args) {
     ProcessLocale.useEnglish();
     logging(isDebug(args));
-    System.exit(commandLine(isDebug(args)).execute(translateKafkaTool(args)));
+    String[] arguments = translateKafkaTool(args);
+    System.exit(commandLine(commandsFor(arguments), isDebug(args)).execute(arguments));
+  }
+
+  /** Runs a command in this process, and returns its {@linkplain ExitCode exit code}. */
+  public static int run(Writer out, Writer err, String... arguments) {
+    return commandLine(commandsFor(arguments), false)
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(err))
+        .execute(arguments);
   }
 
   /**
@@ -144,12 +157,35 @@ public final class Main implements RootCommand {
     }
   }
 
+  private static List<Class<?>> allCommands() {
+    List<Class<?>> all = new ArrayList<>(CORE_COMMANDS);
+    Features.ALL.forEach(feature -> all.addAll(feature.commands()));
+    return all;
+  }
+
   /**
-   * Creates the command line parser. It prints failures to its error writer in one or two lines.
+   * Returns the commands that are needed to run some arguments. The parser inspects each option of
+   * each command that it is given, so an unused feature would otherwise slow every command down.
    */
-  public static CommandLine commandLine(boolean isDebug) {
+  private static List<Class<?>> commandsFor(String[] arguments) {
+    String name = arguments.length == 0 ? "" : arguments[0];
+    List<Class<?>> named =
+        allCommands().stream()
+            .filter(type -> type.getAnnotation(Command.class).name().equals(name))
+            .toList();
+    return named.isEmpty() ? allCommands() : named;
+  }
+
+  /** Creates a parser, which prints failures to its error writer in one or two lines. */
+  private static CommandLine commandLine(List<Class<?>> commands, boolean isDebug) {
     CommandLine command = new CommandLine(new Main());
-    Features.ALL.forEach(feature -> feature.addCommands(command));
+    for (Class<?> type : commands) {
+      CommandLine subcommand = new CommandLine(type);
+      for (Feature feature : Features.ALL) {
+        feature.subcommands().getOrDefault(type, List.of()).forEach(subcommand::addSubcommand);
+      }
+      command.addSubcommand(subcommand);
+    }
     command.addSubcommand(HelpCommand.class);
     command.setCaseInsensitiveEnumValuesAllowed(true);
     command.setAbbreviatedOptionsAllowed(false);
@@ -188,7 +224,7 @@ public final class Main implements RootCommand {
 
   @Override
   public CommandLine newCommandLine() {
-    return commandLine(false);
+    return commandLine(allCommands(), false);
   }
 
   private static int onUsageError(ParameterException failure, String[] args) {

@@ -2,13 +2,9 @@ package io.milena.node.cli;
 
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import java.io.OutputStream;
-import java.io.OutputStreamWriter;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
+import java.io.Writer;
 import java.util.List;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -42,11 +38,8 @@ final class TrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    PrintWriter nowhere =
-        new PrintWriter(
-            new OutputStreamWriter(OutputStream.nullOutputStream(), StandardCharsets.UTF_8));
+    Writer nowhere = Writer.nullWriter();
     for (List<String> run : RUNS) {
-      CommandLine command = Main.commandLine(false).setOut(nowhere).setErr(nowhere);
       String[] arguments =
           run.contains("--help")
               ? run.toArray(String[]::new)
@@ -55,7 +48,7 @@ final class TrainCommand implements Callable<Integer> {
                       java.util.stream.Stream.of(
                           "--bootstrap", connection.bootstrap(), "--timeout", "5"))
                   .toArray(String[]::new);
-      var _ = command.execute(arguments);
+      var _ = Main.run(nowhere, nowhere, arguments);
     }
     return ExitCode.OK;
   }

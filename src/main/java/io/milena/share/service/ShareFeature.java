@@ -1,6 +1,7 @@
 package io.milena.share.service;
 
 import io.milena.broker.group.GroupProtocol;
+import io.milena.cli.groups.GroupsCommand;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.share.cli.DeadLettersCommand;
@@ -8,18 +9,16 @@ import io.milena.share.cli.RedriveCommand;
 import io.milena.share.cli.UnblockCommand;
 import io.milena.share.group.ShareGroup;
 import java.util.List;
-import java.util.Objects;
-import picocli.CommandLine;
+import java.util.Map;
 
 /** Share groups (KIP-932), which users know as work queues. See docs/internals/share-groups.md. */
 public final class ShareFeature implements Feature {
 
   @Override
-  public void addCommands(CommandLine milena) {
-    Objects.requireNonNull(milena.getSubcommands().get("groups"))
-        .addSubcommand(DeadLettersCommand.class)
-        .addSubcommand(RedriveCommand.class)
-        .addSubcommand(UnblockCommand.class);
+  public Map<Class<?>, List<Class<?>>> subcommands() {
+    return Map.of(
+        GroupsCommand.class,
+        List.of(DeadLettersCommand.class, RedriveCommand.class, UnblockCommand.class));
   }
 
   @Override

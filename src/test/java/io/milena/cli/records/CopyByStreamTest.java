@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.cli.ExitCode;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
-import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -139,16 +138,16 @@ class CopyByStreamTest {
     Path file = Files.writeString(directory.resolve(to), "\n" + lines.stripTrailing());
     StringWriter err = new StringWriter();
     assertThat(
-            Main.commandLine(false)
-                .setErr(new PrintWriter(err))
-                .execute(
-                    "produce",
-                    to,
-                    file.toString(),
-                    "--input",
-                    "json",
-                    "--bootstrap",
-                    node.bootstrap()))
+            Main.run(
+                new StringWriter(),
+                err,
+                "produce",
+                to,
+                file.toString(),
+                "--input",
+                "json",
+                "--bootstrap",
+                node.bootstrap()))
         .as(err.toString())
         .isEqualTo(ExitCode.OK);
   }
