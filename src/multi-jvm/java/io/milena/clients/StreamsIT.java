@@ -67,6 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code word-count} example.
  */
 @Timeout(240)
+@Tag("extended")
 class StreamsIT {
 
   private static final Path LIBRARIES = Path.of("target/streams");
@@ -91,7 +92,6 @@ class StreamsIT {
    * Runs in a secured cluster, with only the permissions that docs/operations/security.md lists.
    */
   @Test
-  @Tag("extended")
   void countsAndJoinsResumeAfterRestartOfApplicationAndNode() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
     try (NodeProcess node =
@@ -166,7 +166,6 @@ class StreamsIT {
 
   /** Runs in a secured cluster, so that the node creates the topics with the user's permissions. */
   @Test
-  @Tag("extended")
   void streamsProtocolFailsOverToStandbysAndMigratesToClassic() throws Exception {
     assumeTrue(Files.isDirectory(LIBRARIES), "mvn verify copies Kafka Streams to " + LIBRARIES);
     List<Process> instances = new ArrayList<>();

@@ -99,6 +99,7 @@ class ThreeNodeFaultsIT {
    * others had copies.
    */
   @Test
+  @Tag("extended")
   void allKilledAtOnce() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     try (FaultCase faults = FaultCase.begin("kill -9 of all at once, restart", cluster, 1)) {

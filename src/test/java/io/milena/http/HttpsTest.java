@@ -25,6 +25,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -131,6 +132,7 @@ class HttpsTest {
   /** The file exceeds the socket buffers, and the client reads it in small pieces. */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.3", "TLSv1.2"})
+  @Tag("extended")
   void filesArriveAsTheyAre(String version) throws Exception {
     String topic = "files-" + version.replace("v1.", "-");
     String value = "x".repeat(900_000);

@@ -27,8 +27,8 @@ class ClusterSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(400);
 
-  /** The default build runs a quarter of the seeds, and {@code -Pextended} runs the rest. */
-  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 4);
+  /** The default build runs an eighth of the seeds, and {@code -Pextended} runs the rest. */
+  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 8);
 
   /** The number of seeds within which a planted bug must be detected. */
   private static final int SEEDS_PER_BUG = 100;
