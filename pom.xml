@@ -1409,6 +1409,7 @@
       <id>clients</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
         <integrationTests>io/milena/clients/*IT.java</integrationTests>
         <clientsDirectory>${project.build.directory}/clients</clientsDirectory>
       </properties>
