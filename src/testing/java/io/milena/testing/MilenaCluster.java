@@ -36,8 +36,8 @@ import java.util.Optional;
  * test, the nodes that an earlier test has killed, stopped or paused return to service. Records and
  * topics remain. When a test fails, the end of each node's log is printed to {@code System.err}.
  *
- * <p>JUnit does not call the extensions of a disabled class. If a static initializer of such a
- * class starts the cluster, the cluster therefore runs until the JVM exits.
+ * <p>JUnit does not call the extensions of a disabled class, or of an instance whose constructor
+ * fails. If a field initializer has already started the cluster, it then runs until the JVM exits.
  *
  * <p>JUnit is optional:
  *
