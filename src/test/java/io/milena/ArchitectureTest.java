@@ -68,6 +68,7 @@ class ArchitectureTest {
     "io.milena.replication(|.stream)",
     "io.milena.broker.[coordinator|transaction]",
     "io.milena.broker.group(|.assignor|.classic|.consumer|.heartbeat|.streams)",
+    "io.milena.broker.monitor.share",
     "io.milena.share(|.group|.partition|.state)",
     "io.milena.link",
     "io.milena.schema"
@@ -168,7 +169,7 @@ class ArchitectureTest {
         .resideInAnyPackage(
             "io.milena.[common|storage|security|network|cli]..",
             "io.milena.schema.[json|payload|type]",
-            "io.milena.broker.monitor(|.share)",
+            "io.milena.broker.monitor",
             "io.milena.connect.pipeline..",
             SQL_DIALECT,
             SQL_SERVER,
@@ -239,7 +240,7 @@ class ArchitectureTest {
         .or()
         .resideInAnyPackage(
             "io.milena.schema.[json|payload|type]",
-            "io.milena.broker.monitor(|.share)",
+            "io.milena.broker.monitor",
             "io.milena.security.quota")
         .should()
         .callMethod(System.class, "currentTimeMillis")
