@@ -22,7 +22,7 @@ public interface Feature {
   }
 
   /**
-   * Returns the picocli classes that the feature adds to other commands, such as {@code milena
+   * Returns the picocli classes that the feature adds to top-level commands, such as {@code milena
    * topics}, by the class of that command.
    */
   default Map<Class<?>, List<Class<?>>> subcommands() {
