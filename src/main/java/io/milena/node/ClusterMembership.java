@@ -22,7 +22,6 @@ import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.CaRotation;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.node.certificates.RotationState.Step;
-import io.milena.node.disks.RegistrationFile;
 import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.joining.ClusterSystem;
 import io.milena.node.joining.InitialUsers;
@@ -164,9 +163,8 @@ final class ClusterMembership {
       registration.register(
           KafkaListeners.endpoints(kafka.settings(), config.cluster().address().host()),
           clusterAddress(cluster),
-          incarnation.directories().mayHaveLostRecords(),
-          incarnation.directories().hasLostDirectory(),
-          new RegistrationFile(incarnation.data().root(), incarnation.directories()),
+          incarnation.data(),
+          incarnation.directories(),
           CaRotation.of(config.dataDirectory()).state());
       registration.addUsers(() -> InitialUsers.of(config));
     }

@@ -49,8 +49,7 @@ record Incarnation(
   static Incarnation of(NodeConfig config, DataDirectory data, ClusterIdentity clusterIdentity) {
     int nodeId = clusterIdentity.nodeId();
     RaftStorage metadataStorage = MetadataSettings.openStorage(config, data, clusterIdentity);
-    LogDirectories directories =
-        data.logDirectories(clusterIdentity.clusterId().toString(), nodeId);
+    LogDirectories directories = data.logDirectories();
     NodeIdentity identity = new NodeIdentity(nodeId, StaticConfig.of(config, nodeId, directories));
     Map<String, String> fixedValues =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, identity.staticConfig());

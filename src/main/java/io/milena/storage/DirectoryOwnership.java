@@ -1,7 +1,9 @@
 package io.milena.storage;
 
+import io.milena.common.OldRelease;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -18,18 +20,23 @@ import java.util.stream.Stream;
  */
 public final class DirectoryOwnership {
 
-  /** The empty file that marks a log directory as Milena's. */
-  public static final String MARKER = "milena.marker";
+  /** The file that marks a log directory as Milena's, even before it has an owner. */
+  public static final String MARKER = LogDirectory.PROBE;
 
-  /** Releases without {@link #MARKER} left the other two files, which Kafka never writes. */
-  private static final List<String> MARKERS =
-      List.of(MARKER, LogDirectory.PROBE, LogDirectory.BOOT_ID);
+  /** The state file of a data directory. */
+  public static final String NODE_FILE = "node";
+
+  /** The state file of a log directory. Kafka has a file of the same name. */
+  public static final String META_FILE = "meta.properties";
+
+  /** Begins both state files, and distinguishes Milena's {@link #META_FILE} from Kafka's. */
+  public static final String CHECKSUM_PREFIX = "milena.checksum=";
 
   private static final String KAFKA_METADATA_LOG = "__cluster_metadata-0";
 
   /** Entries that identify a broker's log directory. */
   private static final List<String> BROKER_FILES =
-      List.of(LogDirectory.META_PROPERTIES, LogDirectory.RECOVERY_POINTS, KAFKA_METADATA_LOG);
+      List.of(META_FILE, "recovery-point-offset-checkpoint", KAFKA_METADATA_LOG);
 
   /** The metadata log of Redpanda, whose partitions have a different layout. */
   private static final String REDPANDA_CONTROLLER_LOG = "redpanda/controller/0_0";
@@ -59,6 +66,9 @@ public final class DirectoryOwnership {
     if (!Files.exists(directory)) {
       return enclosing(real).map(found -> describe(directory + " is inside ", found));
     }
+    if (isOfOldRelease(real)) {
+      return Optional.of(OldRelease.rejection(directory.toString()));
+    }
     boolean isInUse = isMarked(real) || isDataDirectory(real);
     if (isInUse ? isForeignBrokerDirectory(real) : isForeign(real)) {
       return Optional.of(describe("", directory));
@@ -82,7 +92,30 @@ public final class DirectoryOwnership {
 
   /** Returns whether a directory has one of the files that only Milena writes. */
   public static boolean isMarked(Path directory) {
-    return hasAny(directory, MARKERS);
+    return Files.exists(directory.resolve(MARKER)) || isStateFile(directory.resolve(META_FILE));
+  }
+
+  /**
+   * Returns whether a directory is a data directory or a log directory of release 0.3.0 or earlier.
+   * A current state file takes precedence, because an old release that is started on a current
+   * directory by mistake adds its own files before it fails.
+   */
+  public static boolean isOfOldRelease(Path directory) {
+    return Stream.of("log-dirs", "milena.marker")
+            .map(directory::resolve)
+            .anyMatch(Files::isRegularFile)
+        && Stream.of(NODE_FILE, META_FILE)
+            .map(directory::resolve)
+            .noneMatch(DirectoryOwnership::isStateFile);
+  }
+
+  private static boolean isStateFile(Path file) {
+    try {
+      return Files.isRegularFile(file)
+          && Files.readString(file, StandardCharsets.ISO_8859_1).startsWith(CHECKSUM_PREFIX);
+    } catch (IOException unreadable) {
+      return false;
+    }
   }
 
   /** Returns whether a directory is the data directory of a Milena node. */
@@ -185,7 +218,7 @@ public final class DirectoryOwnership {
     return ("%s%s%s holds data that Milena did not write, probably an Apache Kafka broker's."
             + " Milena cannot take it over and has not modified it. Use an empty directory"
             + " elsewhere, and remove this one from --data, log.dirs, log.dir and metadata.log.dir."
-            + " If these are Milena's own logs, restore the file %s in their log directory")
+            + " If these are Milena's own logs, create an empty file %s in their log directory")
         .formatted(relation, foreign, relation.isEmpty() ? "" : ", which", MARKER);
   }
 }

@@ -48,7 +48,7 @@ class StartScriptTest {
           sleep 7
         fi
         mkdir -p "$2/partitions"
-        touch "$2/partitions/"{milena.marker,meta.properties}
+        touch "$2/partitions/"{.probe,meta.properties}
         printf 'pid=%s\\nnode.id=7\\nkafka=127.0.0.1:7001\\n' "$$" > "$2/ready.tmp"
         mv "$2/ready.tmp" "$2/milena.ready"
       fi

@@ -1,7 +1,10 @@
 package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.cli.Commands;
+import io.milena.node.disks.KafkaDirectory;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,15 +48,17 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Starts this build on the data directory of each release. The directories are archived in {@code
- * src/test/resources/upgrade} and must never be changed. Each run writes the archive of the current
- * build to {@code target/upgrade-fixture.zip}, from where the release procedure copies it.
+ * Starts this build on the data directory of each supported release. The directories are archived
+ * in {@code src/test/resources/upgrade} and must never be changed. Each run writes the archive of
+ * the current build to {@code target/upgrade-fixture.zip}, from where the release procedure copies
+ * it.
  */
 class UpgradeFixtureTest {
 
@@ -76,10 +81,15 @@ class UpgradeFixtureTest {
   private static final ClientQuotaEntity ANA = new ClientQuotaEntity(Map.of("user", "ana"));
   private static final String SCHEMA = "{\"schema\":\"\\\"string\\\"\"}";
 
+  private static final Path OF_THIS_BUILD = Path.of("target/upgrade-fixture.zip");
+
   @TempDir Path data;
 
   static Stream<Path> releases() throws IOException {
-    return Files.list(Path.of("src/test/resources/upgrade")).sorted();
+    Path archives = Path.of("src/test/resources/upgrade");
+    // The directory is created for the first release whose formats stay supported.
+    Stream<Path> released = Files.exists(archives) ? Files.list(archives).sorted() : Stream.empty();
+    return Stream.concat(released, Stream.of(OF_THIS_BUILD));
   }
 
   @ParameterizedTest
@@ -88,20 +98,40 @@ class UpgradeFixtureTest {
     try (FileSystem zip = FileSystems.newFileSystem(archive)) {
       copyContents(zip.getPath("/"), data);
     }
-    verifyDataDirectory(!archive.endsWith("pre-0.1.0.zip"));
+    verifyDataDirectory();
+  }
+
+  @BeforeAll
+  static void archiveDataDirectoryOfThisBuild(@TempDir Path original) throws Exception {
+    try (TestNode node = TestNode.start(original, SETTINGS)) {
+      populate(node);
+    }
+    Files.deleteIfExists(OF_THIS_BUILD);
+    try (FileSystem zip = FileSystems.newFileSystem(OF_THIS_BUILD, Map.of("create", "true"))) {
+      copyContents(original, zip.getPath("/"));
+    }
   }
 
   @Test
-  void writesDataDirectoryOfThisBuild() throws Exception {
-    try (TestNode node = TestNode.start(data, SETTINGS)) {
-      populate(node);
+  void rejectsDirectoriesOfAnUnsupportedReleaseAndLeavesThemUnchanged() throws Exception {
+    Path old = Files.createDirectory(data.resolve("old"));
+    try (FileSystem zip =
+        FileSystems.newFileSystem(Path.of("src/test/resources/unsupported-0.3.0.zip"))) {
+      copyContents(zip.getPath("/"), old);
     }
-    Path archive = Path.of("target/upgrade-fixture.zip");
-    Files.deleteIfExists(archive);
-    try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
-      copyContents(data, zip.getPath("/"));
+    String logs = old.resolve("partitions").toString();
+    Map<Path, String> before = KafkaDirectory.fingerprint(data);
+    String[] message = {old.toString(), "0.3.0 or earlier", "cluster link"};
+
+    assertThatThrownBy(() -> TestNode.start(old).close()).hasMessageContainingAll(message);
+    assertThatThrownBy(() -> TestNode.start(data.resolve("new"), Map.of("log.dirs", logs)).close())
+        .hasMessageContainingAll(message);
+    for (String target : List.of("--data=" + old, logs, logs + "/orders-0")) {
+      assertThat(Commands.run(2, "log", "check", target)).contains(message);
+      assertThat(Commands.run(2, "log", "repair", "--truncate", target)).contains(message);
     }
-    verifyDataDirectory(true);
+
+    assertThat(KafkaDirectory.fingerprint(data)).isEqualTo(before);
   }
 
   private static void populate(TestNode node) throws Exception {
@@ -210,8 +240,7 @@ class UpgradeFixtureTest {
     return worker;
   }
 
-  /** Verifies the data. Builds before 0.1.0 had only classic groups. */
-  private void verifyDataDirectory(boolean hasModernGroups) throws Exception {
+  private void verifyDataDirectory() throws Exception {
     try (TestNode node = TestNode.start(data, SETTINGS);
         Admin admin = node.admin();
         KafkaConsumer<String, String> consumer =
@@ -231,7 +260,7 @@ class UpgradeFixtureTest {
       assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get())
           .isEqualTo(Map.of(ANA, Map.of("producer_byte_rate", 1e6)));
       assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("ana");
-      for (String group : hasModernGroups ? List.of("classic", "consumer") : List.of("classic")) {
+      for (String group : List.of("classic", "consumer")) {
         assertThat(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get())
             .containsEntry(ORDERS, new OffsetAndMetadata(4, "note"));
       }
@@ -247,9 +276,7 @@ class UpgradeFixtureTest {
       writeTransaction(node, "after upgrade", true);
       consumer.assign(List.of(ORDERS));
       assertThat(read(consumer, 2)).containsExactly("4=committed", "6=after upgrade");
-      if (hasModernGroups) {
-        verifyQueue(node);
-      }
+      verifyQueue(node);
     }
   }
 

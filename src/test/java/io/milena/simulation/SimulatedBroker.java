@@ -11,8 +11,7 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.membership.Rejoin;
 import io.milena.node.disks.DataDirectory;
-import io.milena.node.disks.RegistrationFile;
-import io.milena.node.joining.IdentityFile;
+import io.milena.node.disks.Owner;
 import io.milena.replication.Replica;
 import io.milena.replication.actor.CleanerSettings;
 import io.milena.replication.actor.IsrProposalContext;
@@ -30,7 +29,6 @@ import io.milena.replication.session.ReplicationThrottle;
 import io.milena.replication.session.SessionContext;
 import io.milena.storage.scrub.VerifiedBatches;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -119,18 +117,11 @@ final class SimulatedBroker {
     private Incarnation(SimulatedProcess process) {
       this.process = process;
       data = DataDirectory.open(disk.root().resolve("data"), cluster.settings.logDirs(disk));
-      IdentityFile identity = new IdentityFile(data);
-      try {
-        identity.restoreOwner();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      if (data.owner().isEmpty()) {
+      if (data.loadOwner().isEmpty()) {
         // A node without its data directory is replaced, which the simulation abbreviates.
-        data.mark(CLUSTER_ID.toString(), id, directoryId);
+        data.assignTo(new Owner(CLUSTER_ID.toString(), id, directoryId));
       }
-      identity.record();
-      directories = data.logDirectories(CLUSTER_ID.toString(), id);
+      directories = data.logDirectories();
       metadata = cluster.quorum.new Member(id, process, data.root(), starts == 1);
       replicas =
           new LocalReplicas(
@@ -172,7 +163,6 @@ final class SimulatedBroker {
     }
 
     private void register() {
-      RegistrationFile history = new RegistrationFile(data.root(), directories);
       submitUntilDecided(
           new MetadataCommand.RegisterNode(
               id,
@@ -187,11 +177,11 @@ final class SimulatedBroker {
               ClusterFeatures.ofThisRelease(),
               0,
               cluster.tier == null ? null : Map.of(TierConfigs.URL, SimulatedTier.URL),
-              history.beginAttempt(incarnation),
+              data.beginRegistration(incarnation, directories),
               directories.hasLostDirectory()),
           reply -> {
             nodeEpoch = reply.nodeEpoch();
-            history.complete(nodeEpoch);
+            data.completeRegistration(nodeEpoch, directories);
             replicas.removeStrays();
             then(replicas.allOpened(), this::onLogsOpened);
           });

@@ -3,7 +3,9 @@ package io.milena.cli.log;
 import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
+import io.milena.common.OldRelease;
 import io.milena.storage.DirectoryInUseException;
+import io.milena.storage.DirectoryOwnership;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.check.LogCheck;
 import io.milena.storage.segment.LogFailedException;
@@ -61,7 +63,14 @@ final class LogTargets {
                 .formatted(name, root.resolve(PARTITIONS)));
       }
     }
+    logs.forEach(log -> rejectOldRelease(log.resolve("..")));
     return List.copyOf(logs);
+  }
+
+  private static void rejectOldRelease(Path holder) {
+    if (DirectoryOwnership.isOfOldRelease(holder)) {
+      throw new CliException(ExitCode.USAGE, OldRelease.rejection(holder.normalize().toString()));
+    }
   }
 
   private static List<Path> logsOf(Path directory) {
@@ -70,6 +79,7 @@ final class LogTargets {
     if (!Files.isDirectory(holder)) {
       throw new CliException(ExitCode.NOT_FOUND, "no such directory: " + holder);
     }
+    rejectOldRelease(holder);
     return LogCheck.logsIn(holder);
   }
 

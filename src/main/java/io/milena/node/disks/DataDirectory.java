@@ -1,14 +1,21 @@
 package io.milena.node.disks;
 
+import io.milena.common.files.AtomicFileWriter;
+import io.milena.metadata.actor.RaftStorage;
+import io.milena.metadata.command.MetadataCommand.RegistrationHistory;
+import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.actor.LogDirectories;
 import io.milena.storage.DirectoryInUseException;
+import io.milena.storage.DirectoryOwnership;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -27,14 +34,11 @@ import org.slf4j.LoggerFactory;
  * A node's data directory and log directories, which are locked while the node runs.
  *
  * <pre>
- * DIR/partitions/         meta.properties, which identifies the owner; also the partition replicas
- *                         and checkpoints, unless log.dirs specifies other directories
- * DIR/log-dirs            the log directories when the node last ran
- * DIR/log-dir-ids         their IDs, by which the node recognizes a replaced disk
- * DIR/lost-log-dirs       the replaced or removed log directories whose logs are still missing
+ * DIR/node                the owner, its registration, its log directories and the secret's checksum
+ * DIR/partitions/         meta.properties, with a copy of the owner; also the partition replicas,
+ *                         unless log.dirs specifies other directories
  * DIR/metadata/           the journal and snapshots of the metadata quorum
  * DIR/metadata-marker     how far that journal reaches, by which the node recognizes corruption of it
- * DIR/identity            a checksummed copy of the owner and a checksum of the cluster secret
  * DIR/scrub-cursor        the progress of scrubbing
  * DIR/milena.conf         this node's own settings, see {@link io.milena.node.joining.FirstStart}
  * DIR/logs/milena.log*    the log of a node that was started with --daemon, and its rotated files
@@ -46,8 +50,20 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
+  /** Present once the node has completed a startup. */
+  private static final String HAS_SERVED = "has.served";
+
+  /** The checksum of the cluster secret. An empty value accepts any secret. */
+  private static final String SECRET_CHECKSUM = "secret.checksum";
+
+  /** Precedes each log directory of the last start. The value is its ID, or empty if unknown. */
+  private static final String LOG_DIR = "log.dir.";
+
+  /** Precedes each replaced or removed log directory whose logs may still be missing. */
+  private static final String LOST_DIR = "lost.log.dir.";
+
   private final Path root;
-  private final LogDirectoryHistory history;
+  private final StateFile node;
   private final LogDirectory partitions;
 
   /** All paths in {@code log.dirs}. {@link #logs} contains those that could be opened. */
@@ -55,16 +71,17 @@ public final class DataDirectory implements AutoCloseable {
 
   private final List<LogDirectory> logs;
 
-  /** The log directories that had no owner before this process marked them. */
-  private final Set<LogDirectory> marked = new HashSet<>();
-
-  /** The IDs of the usable log directories. */
-  private final Map<Path, String> directoryIds = new HashMap<>();
+  /** The {@code meta.properties} of each usable log directory. */
+  private final Map<Path, StateFile> metaFiles = new HashMap<>();
 
   private DataDirectory(
       Path root, LogDirectory partitions, List<Path> logPaths, List<LogDirectory> logs) {
     this.root = root;
-    this.history = new LogDirectoryHistory(root);
+    try {
+      this.node = new StateFile(root, DirectoryOwnership.NODE_FILE);
+    } catch (IOException failure) {
+      throw unusable(failure);
+    }
     this.partitions = partitions;
     this.logPaths = logPaths;
     this.logs = logs;
@@ -187,6 +204,10 @@ public final class DataDirectory implements AutoCloseable {
         });
   }
 
+  private StartupException unusable(IOException failure) {
+    return unusable(root, failure.toString(), failure);
+  }
+
   private static StartupException unusable(Path root, String reason, Exception cause) {
     return new StartupException(
         "cannot use data directory %s: %s. Check that it is writable and has space, or specify another --data"
@@ -199,16 +220,20 @@ public final class DataDirectory implements AutoCloseable {
    * exist.
    */
   public static boolean hasServed(Path root) {
-    return new LogDirectoryHistory(root).exists();
+    try {
+      StateFile node = new StateFile(root, DirectoryOwnership.NODE_FILE);
+      return node.owner().isPresent() ? node.get(HAS_SERVED).isPresent() : hasMetadata(root);
+    } catch (IOException unreadable) {
+      return hasMetadata(root);
+    }
+  }
+
+  private static boolean hasMetadata(Path root) {
+    return Files.exists(root.resolve(RaftStorage.MARKER_FILE));
   }
 
   public Path root() {
     return root;
-  }
-
-  /** Returns the default directory for partition replicas. */
-  LogDirectory partitions() {
-    return partitions;
   }
 
   /** Returns the file that stores the progress of scrubbing. */
@@ -222,158 +247,188 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns the identity of the node that owns this directory, or empty if the directory is new.
-   */
-  public Optional<LogDirectory.Meta> owner() {
-    return partitions.meta();
-  }
-
-  /** Replaces the record of {@link #owner}, and leaves the other log directories unchanged. */
-  public void restoreOwner(LogDirectory.Meta owner) {
-    partitions.writeMeta(owner);
-  }
-
-  /**
-   * Marks the data directory and all unowned log directories as belonging to this node. It is
-   * called again if the node ID changes.
+   * Returns the owner of this directory, or empty if the directory is new. If either {@code node}
+   * or {@code partitions/meta.properties} is missing or corrupt, it is rebuilt from the other.
    *
-   * @param directoryId the ID of the data directory
+   * @throws StartupException if both are lost, or if they belong to different nodes
    */
-  public void mark(String clusterId, int nodeId, Uuid directoryId) {
-    partitions.writeMeta(new LogDirectory.Meta(clusterId, nodeId, directoryId));
-    for (LogDirectory directory : logs) {
-      if (directory == partitions) {
-        continue;
-      }
-      try {
-        Optional<LogDirectory.Meta> meta = directory.meta();
-        if (meta.isEmpty() || marked.contains(directory)) {
-          Uuid id = meta.map(LogDirectory.Meta::directoryId).orElseGet(Uuid::randomUuid);
-          directory.writeMeta(new LogDirectory.Meta(clusterId, nodeId, id));
-          marked.add(directory);
+  public Optional<Owner> loadOwner() {
+    try {
+      StateFile meta = metaOf(partitions);
+      Owner owner = node.owner().or(meta::owner).orElse(null);
+      if (owner == null) {
+        if (hasMetadata(root) || Files.exists(node.path()) || Files.exists(meta.path())) {
+          throw new DisksFailedException(
+              "%s and %s are missing or corrupt, although this node has run before: restore one of them from a backup. To replace the node instead, unregister it, and start it with an empty data directory and --join"
+                  .formatted(node.path(), meta.path()));
         }
-      } catch (LogFailedException failure) {
-        LOG.warn(
-            "Failed to write meta.properties in log directory {}: {}",
-            directory.path(),
-            failure.getMessage());
+        return Optional.empty();
       }
+      Owner copy = meta.owner().orElse(owner);
+      // An interrupted change of the node ID or the cluster ID leaves the same directory ID.
+      if (!copy.isSameNode(owner) && !copy.directoryId().equals(owner.directoryId())) {
+        throw new DisksFailedException(
+            "%s belongs to %s, but %s belongs to %s: mount or restore this node's own directories"
+                .formatted(meta.path(), copy.describe(), node.path(), owner.describe()));
+      }
+      if (meta.owner().isEmpty()) {
+        beginRebuild(meta);
+      } else if (node.owner().isEmpty() && hasMetadata(root)) {
+        beginRebuild(node);
+        node.set(HAS_SERVED, "true");
+        // Any disk may have been replaced, so a missing log must not be taken for a new one.
+        node.setPaths(LOST_DIR, logPaths, _ -> "");
+      }
+      meta.setOwner(owner);
+      meta.save();
+      node.setOwner(owner);
+      node.trySave();
+      return Optional.of(owner);
+    } catch (IOException failure) {
+      throw unusable(failure);
     }
   }
 
+  private static void beginRebuild(StateFile file) {
+    LOG.warn(
+        "{} is missing or corrupt, and is written again. This node's logs are treated as an old"
+            + " copy until they have caught up; check the disk",
+        file.path());
+    file.assumeOldCopy();
+  }
+
+  private static StateFile metaOf(LogDirectory directory) throws IOException {
+    return new StateFile(directory.path(), DirectoryOwnership.META_FILE);
+  }
+
   /**
-   * Assigns all of a node's directories to another cluster ID. The data directory is updated last,
-   * so that an interrupted operation is repeated.
-   *
-   * @return the new owner of the data directory
+   * Assigns a new data directory to a node, or changes the node ID or the cluster ID of all its
+   * directories. The file {@code node} is written last, so that an interrupted change is repeated.
    */
-  public LogDirectory.Meta moveToCluster(LogDirectory.Meta owner, String clusterId) {
-    for (LogDirectory directory : logs) {
-      Optional<LogDirectory.Meta> meta = directory.meta();
-      if (directory != partitions && meta.isPresent()) {
-        directory.writeMeta(
-            new LogDirectory.Meta(clusterId, owner.nodeId(), meta.get().directoryId()));
+  public void assignTo(Owner owner) {
+    try {
+      for (LogDirectory directory : node.owner().isPresent() ? logs : List.<LogDirectory>of()) {
+        StateFile meta = metaOf(directory);
+        Optional<Owner> before = meta.owner().filter(node.owner().orElseThrow()::isSameNode);
+        if (before.isPresent()) {
+          meta.setOwner(owner.withDirectoryId(before.get().directoryId()));
+          meta.save();
+        }
       }
+      for (StateFile file : List.of(metaOf(partitions), node)) {
+        file.setOwner(owner);
+        file.save();
+      }
+    } catch (IOException failure) {
+      throw unusable(failure);
     }
-    LogDirectory.Meta moved = new LogDirectory.Meta(clusterId, owner.nodeId(), owner.directoryId());
-    partitions.writeMeta(moved);
-    return moved;
   }
 
   /**
-   * Returns the log directories, after verifying that they belong to this node.
+   * Returns the stored cluster secret.
+   *
+   * @throws StartupException if it is missing, or is not the one that {@link #storeSecret} wrote
+   */
+  public String loadSecret() throws IOException {
+    Path file = secretFile();
+    String secret =
+        Files.exists(file)
+            ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip()
+            : "";
+    String expected = node.get(SECRET_CHECKSUM).orElse("");
+    if (secret.isEmpty() || !(expected.isEmpty() || expected.equals(StateFile.checksum(secret)))) {
+      throw new DisksFailedException(
+          "%s is missing or corrupt: copy it from another node of the cluster, or set %s to the same value on all nodes. If you have replaced the file on purpose, delete %s"
+              .formatted(file, ClusterSettings.SECRET, node.path()));
+    }
+    node.set(SECRET_CHECKSUM, StateFile.checksum(secret));
+    return secret;
+  }
+
+  /** Durably replaces the cluster secret. Only the node's user can read it. */
+  public void storeSecret(String secret) throws IOException {
+    if (node.owner().isPresent()) {
+      // A crash must not leave the new secret with the checksum of the old one.
+      node.set(SECRET_CHECKSUM, "");
+      node.save();
+    }
+    AtomicFileWriter.writeSecret(secretFile(), secret);
+    node.set(SECRET_CHECKSUM, StateFile.checksum(secret.strip()));
+  }
+
+  private Path secretFile() {
+    return metadata().resolve("cluster.secret");
+  }
+
+  /**
+   * Returns the log directories, after verifying that they belong to this directory's owner.
    *
    * @throws StartupException if one belongs to another node or cluster
    */
-  public LogDirectories logDirectories(String clusterId, int nodeId) {
-    try {
-      List<Path> known = history.paths();
-      Map<Path, String> knownIds = history.ids();
-      List<LogDirectory> own = ownDirectories(clusterId, nodeId, known, knownIds);
-      Predicate<Path> isIdMissing =
-          path -> knownIds.containsKey(path) && !directoryIds.containsValue(knownIds.get(path));
-      Set<Path> lost = new TreeSet<>(removedDirectories(known, isIdMissing));
-      lost.addAll(replacedDirectories(own, known, isIdMissing));
-      boolean isNewLoss = !lost.isEmpty();
-      // Record the loss before the directories are used, after which it is no longer apparent.
-      lost.addAll(history.lost());
-      history.rememberLost(lost);
-      return LogDirectories.of(logPaths, own, isNewLoss, List.copyOf(lost));
-    } catch (IOException | IllegalArgumentException failure) {
-      throw unusable(root, "cannot update its list of log directories: " + failure, failure);
-    }
-  }
-
-  private List<LogDirectory> ownDirectories(
-      String clusterId, int nodeId, List<Path> known, Map<Path, String> knownIds) {
+  public LogDirectories logDirectories() {
+    Map<Path, String> known = node.paths(LOG_DIR);
+    metaFiles.clear();
     List<LogDirectory> own = new ArrayList<>();
     for (LogDirectory directory : logs) {
       try {
-        Optional<LogDirectory.Meta> meta =
-            readableMeta(directory, clusterId, nodeId, knownIds.get(directory.path()));
-        Uuid id = meta.map(LogDirectory.Meta::directoryId).orElseGet(Uuid::randomUuid);
-        if (meta.isEmpty()) {
-          directory.writeMeta(new LogDirectory.Meta(clusterId, nodeId, id));
-          if (!known.isEmpty() && !known.contains(directory.path())) {
-            // This is a newly added disk, so no records can have been lost from it.
-            directory.markInUse();
-          }
-        } else if (!meta.get().clusterId().equals(clusterId) || meta.get().nodeId() != nodeId) {
-          throw StartupException.wrongConfiguration(
-              "log directory "
-                  + directory.path()
-                  + " belongs to node "
-                  + meta.get().nodeId()
-                  + " of cluster "
-                  + meta.get().clusterId()
-                  + ", not to node "
-                  + nodeId
-                  + " of "
-                  + clusterId
-                  + ": specify another directory in log.dirs");
-        }
+        metaFiles.put(directory.path(), verifiedMeta(directory, known));
         own.add(directory);
-        directoryIds.put(directory.path(), id.toString());
-      } catch (LogFailedException failure) {
-        LOG.error(
-            "Log directory {} cannot be used, so its replicas stay offline: {}",
-            directory.path(),
-            failure.getMessage());
+      } catch (IOException | LogFailedException failure) {
+        var _ = offline(directory.path(), failure.toString());
       }
     }
-    return own;
+    Set<String> ids = new HashSet<>(Set.of(""));
+    metaFiles.values().forEach(meta -> ids.add(idOf(meta)));
+    Predicate<Path> isIdMissing = path -> !ids.contains(known.get(path));
+    Set<Path> lost = new TreeSet<>(removedDirectories(known.keySet(), isIdMissing));
+    lost.addAll(replacedDirectories(own, known.keySet(), isIdMissing));
+    boolean isNewLoss = !lost.isEmpty();
+    Set<Path> recorded = node.paths(LOST_DIR).keySet();
+    lost.addAll(recorded);
+    if (!lost.equals(recorded)) {
+      // Record the loss before the directories are used, after which it is no longer apparent.
+      node.setPaths(LOST_DIR, lost, _ -> "");
+      try {
+        node.save();
+      } catch (IOException failure) {
+        throw unusable(failure);
+      }
+    }
+    return LogDirectories.of(logPaths, own, isNewLoss, List.copyOf(lost));
+  }
+
+  private static String idOf(StateFile meta) {
+    return meta.owner().orElseThrow().directoryId().toString();
   }
 
   /**
-   * Reads the owner of a log directory. A corrupt {@code meta.properties} of a directory that this
-   * node has used counts as missing, so that it is written again. The directory then has a new ID,
-   * and its logs must catch up before they lead.
-   *
-   * @param knownId the ID that the directory at this path last had, or null if it is new
+   * Reads or creates {@code meta.properties}. A directory that has lost the file gets a new ID, and
+   * therefore counts as replaced.
    */
-  private static Optional<LogDirectory.Meta> readableMeta(
-      LogDirectory directory, String clusterId, int nodeId, @Nullable String knownId) {
-    try {
-      Optional<LogDirectory.Meta> meta = directory.meta();
-      if (knownId == null || meta.isEmpty()) {
-        return meta;
+  private StateFile verifiedMeta(LogDirectory directory, Map<Path, String> known)
+      throws IOException {
+    Owner owner = node.owner().orElseThrow();
+    StateFile meta = metaOf(directory);
+    Owner found = meta.owner().orElse(null);
+    if (found == null) {
+      if (!known.getOrDefault(directory.path(), "").isEmpty()) {
+        beginRebuild(meta);
+      } else if (Files.exists(meta.path())) {
+        throw new IOException(
+            meta.path() + " is corrupt. If the directory belongs to this node, delete that file");
       }
-      // The disk of another node has a complete file with another directory ID.
-      Uuid id = meta.get().directoryId();
-      boolean isOwn = meta.get().clusterId().equals(clusterId) && meta.get().nodeId() == nodeId;
-      if (isOwn || !(id.equals(Uuid.ZERO_UUID) || id.toString().equals(knownId))) {
-        return meta;
+      meta.setOwner(owner.withDirectoryId(Uuid.randomUuid()));
+      meta.save();
+      if (!known.isEmpty() && !known.containsKey(directory.path())) {
+        // This is a newly added disk, so no records can have been lost from it.
+        directory.markInUse();
       }
-    } catch (LogFailedException failure) {
-      if (knownId == null || failure.kind() != LogFailedException.Kind.CORRUPT) {
-        throw failure;
-      }
+    } else if (!found.isSameNode(owner)) {
+      throw StartupException.wrongConfiguration(
+          "log directory %s belongs to %s, not to %s: specify another directory in log.dirs"
+              .formatted(directory.path(), found.describe(), owner.describe()));
     }
-    LOG.warn(
-        "The file meta.properties in log directory {} is corrupt, and is written again; check the"
-            + " disk",
-        directory.path());
-    return Optional.empty();
+    return meta;
   }
 
   /**
@@ -382,7 +437,7 @@ public final class DataDirectory implements AutoCloseable {
    * it, because it hides the logs that were created in its mount point.
    */
   private static List<Path> replacedDirectories(
-      List<LogDirectory> opened, List<Path> known, Predicate<Path> isIdMissing) {
+      List<LogDirectory> opened, Set<Path> known, Predicate<Path> isIdMissing) {
     List<Path> replaced =
         opened.stream()
             .filter(each -> known.contains(each.path()))
@@ -403,7 +458,7 @@ public final class DataDirectory implements AutoCloseable {
    *
    * @throws StartupException if a directory that still contains logs is no longer configured
    */
-  private List<Path> removedDirectories(List<Path> known, Predicate<Path> isIdMissing) {
+  private List<Path> removedDirectories(Set<Path> known, Predicate<Path> isIdMissing) {
     List<Path> removed = new ArrayList<>();
     for (Path path : known) {
       if (logPaths.contains(path)) {
@@ -436,20 +491,49 @@ public final class DataDirectory implements AutoCloseable {
    * @param hasLostLogs whether replicas are offline because their logs were in a lost directory
    */
   public void rememberLogDirectories(boolean hasLostLogs) {
-    try {
-      // A directory that cannot be used at present keeps its last ID.
-      Map<Path, String> ids = new HashMap<>(history.ids());
-      ids.putAll(directoryIds);
-      history.remember(logPaths, ids);
-      if (!hasLostLogs) {
-        history.rememberLost(List.of());
-      }
-    } catch (IOException failure) {
-      LOG.warn(
-          "Cannot record the log directories in {}; the next start will retry: {}",
-          root,
-          failure.toString());
+    // A directory that cannot be used at present keeps its last ID.
+    Map<Path, String> ids = node.paths(LOG_DIR);
+    metaFiles.forEach((path, meta) -> ids.put(path, idOf(meta)));
+    node.setPaths(LOG_DIR, logPaths, path -> ids.getOrDefault(path, ""));
+    if (!hasLostLogs) {
+      node.setPaths(LOST_DIR, List.of(), _ -> "");
     }
+    node.set(HAS_SERVED, "true");
+    node.trySave();
+  }
+
+  /**
+   * Records an attempt to register in the data directory and in the usable log directories. The
+   * quorum may commit it even if this process does not live to see the response.
+   *
+   * @return the history before this attempt, or null if no directory has one
+   */
+  public @Nullable RegistrationHistory beginRegistration(
+      Uuid incarnation, LogDirectories directories) {
+    Optional<RegistrationHistory> ofData = node.addAttempt(incarnation);
+    RegistrationHistory ofLogs =
+        usableMetaFiles(directories)
+            .flatMap(meta -> meta.addAttempt(incarnation).stream())
+            .min(
+                Comparator.comparingLong(RegistrationHistory::nodeEpoch)
+                    .thenComparingInt(history -> history.attempts().size()))
+            .orElse(null);
+    return ofData
+        .map(history -> new RegistrationHistory(history.nodeEpoch(), history.attempts(), ofLogs))
+        .orElse(ofLogs);
+  }
+
+  /** Records a completed registration in the same directories as {@link #beginRegistration}. */
+  public void completeRegistration(long nodeEpoch, LogDirectories directories) {
+    Stream.concat(Stream.of(node), usableMetaFiles(directories))
+        .forEach(file -> {
+          file.setNodeEpoch(nodeEpoch);
+          file.trySave();
+        });
+  }
+
+  private Stream<StateFile> usableMetaFiles(LogDirectories directories) {
+    return directories.usable().stream().map(LogDirectory::path).map(metaFiles::get);
   }
 
   @Override

@@ -7,12 +7,11 @@ import io.milena.node.certificates.CaRotation;
 import io.milena.node.certificates.RotationState.Step;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
+import io.milena.node.disks.Owner;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ClusterSecret;
-import io.milena.storage.LogDirectory;
-import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -77,13 +76,11 @@ public record ClusterIdentity(
    * @throws StartupException if the directory belongs to another node or cluster
    */
   public static ClusterIdentity of(NodeConfig config, DataDirectory data) {
-    Optional<LogDirectory.Meta> owner = verifiedOwner(config, data);
+    Optional<Owner> owner = data.loadOwner();
     SecuritySetup.rotate(config, owner.isPresent());
     boolean hasAuthority = SecuritySetup.importAuthority(config, owner.isPresent());
     if (owner.isPresent()) {
-      ClusterIdentity known = ofOwner(config, data, copied(config, data, owner.get()));
-      new IdentityFile(data).record();
-      return known;
+      return ofOwner(config, data, copied(config, data, owner.get()));
     }
     Optional<Integer> configured = configuredId(config);
     ClusterSearch search =
@@ -168,42 +165,7 @@ public record ClusterIdentity(
   }
 
   private void mark(DataDirectory data) {
-    forgetIdentity(data);
-    data.mark(clusterId.toString(), nodeId, directoryId);
-    new IdentityFile(data).record();
-  }
-
-  private static Optional<LogDirectory.Meta> verifiedOwner(NodeConfig config, DataDirectory data) {
-    Optional<LogDirectory.Meta> owner;
-    try {
-      new IdentityFile(data).restoreOwner();
-      owner = data.owner();
-    } catch (IOException failure) {
-      throw unusable(data.root(), failure);
-    } catch (LogFailedException unreadable) {
-      // The record of the identity supplies the remedy.
-      verifyIdentity(config, data, Optional.empty());
-      throw unreadable;
-    }
-    verifyIdentity(config, data, owner);
-    return owner;
-  }
-
-  private static void verifyIdentity(
-      NodeConfig config, DataDirectory data, Optional<LogDirectory.Meta> owner) {
-    try {
-      new IdentityFile(data).verify(owner, config.cluster().secret().isPresent());
-    } catch (IOException failure) {
-      throw unusable(data.root(), failure);
-    }
-  }
-
-  private static void forgetIdentity(DataDirectory data) {
-    try {
-      new IdentityFile(data).delete();
-    } catch (IOException failure) {
-      throw unusable(data.root(), failure);
-    }
+    data.assignTo(new Owner(clusterId.toString(), nodeId, directoryId));
   }
 
   /** Assigns a new node ID to the data directory, because the automatically chosen one is taken. */
@@ -227,20 +189,19 @@ public record ClusterIdentity(
    * Gives a copied data directory the new cluster ID, if one is configured for the copy. It also
    * forgets the addresses of the original nodes, so that the copy cannot contact them.
    */
-  private static LogDirectory.Meta copied(
-      NodeConfig config, DataDirectory data, LogDirectory.Meta owner) {
+  private static Owner copied(NodeConfig config, DataDirectory data, Owner owner) {
     Optional<String> copy = config.cluster().copy().map(Uuid::toString);
     if (copy.isEmpty() || copy.get().equals(owner.clusterId())) {
       return owner;
     }
     KnownNodes known = read(data).orElse(new KnownNodes(true, List.of(), null));
     write(data, known.ofCopy(owner.clusterId()));
-    forgetIdentity(data);
-    return data.moveToCluster(owner, copy.get());
+    Owner moved = new Owner(copy.get(), owner.nodeId(), owner.directoryId());
+    data.assignTo(moved);
+    return moved;
   }
 
-  private static ClusterIdentity ofOwner(
-      NodeConfig config, DataDirectory data, LogDirectory.Meta owner) {
+  private static ClusterIdentity ofOwner(NodeConfig config, DataDirectory data, Owner owner) {
     configuredId(config)
         .filter(id -> id != owner.nodeId())
         .ifPresent(id -> {
@@ -308,23 +269,21 @@ public record ClusterIdentity(
       return new ClusterSecret(configured.get(), clusterId);
     }
     try {
-      SecretFile.write(data.metadata(), secret);
+      data.storeSecret(secret);
       return new ClusterSecret(secret, clusterId);
     } catch (IOException failure) {
       throw unusable(data.metadata(), failure);
     }
   }
 
-  /** Loads the secret. All nodes of a cluster that predates secrets use the cluster ID instead. */
   private static ClusterSecret ownedSecret(NodeConfig config, DataDirectory data, Uuid clusterId) {
     try {
-      Optional<String> stored = SecretFile.read(data.metadata());
-      String text = config.cluster().secret().or(() -> stored).orElseGet(clusterId::toString);
+      Optional<String> configured = config.cluster().secret();
+      String text = configured.isPresent() ? configured.get() : data.loadSecret();
       ClusterSecret secret =
           SecuritySetup.rotatedSecret(config, new ClusterSecret(text, clusterId));
       if (!secret.text().equals(text) && CaRotation.of(data.root()).isAt(Step.RETIRE)) {
-        forgetIdentity(data);
-        SecretFile.write(data.metadata(), secret.text());
+        data.storeSecret(secret.text());
       }
       return secret;
     } catch (IOException failure) {

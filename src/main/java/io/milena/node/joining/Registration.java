@@ -1,5 +1,7 @@
 package io.milena.node.joining;
 
+import io.milena.replication.actor.LogDirectories;
+import io.milena.node.disks.DataDirectory;
 import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
@@ -16,7 +18,6 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.node.certificates.RotationState;
-import io.milena.node.disks.RegistrationFile;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
@@ -96,10 +97,7 @@ public final class Registration {
    *
    * @param endpoints the advertised listeners
    * @param clusterAddress the address at which other nodes reach its actor system
-   * @param mayHaveLostRecords whether its logs may have lost records that were written but not
-   *     flushed
-   * @param hasLostDirectory whether a log directory was replaced or removed
-   * @param history stores the history of registrations
+   * @param data stores the history of registrations
    * @param rotation its state in a rotation of the CA, if one is in progress
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
@@ -107,10 +105,7 @@ public final class Registration {
   public void register(
       List<NodeImage.Endpoint> endpoints,
       NodeImage.ClusterAddress clusterAddress,
-      boolean mayHaveLostRecords,
-      boolean hasLostDirectory,
-      RegistrationFile history,
-      Optional<RotationState> rotation) {
+      DataDirectory data, LogDirectories directories, Optional<RotationState> rotation) {
     Map<String, String> settings = new HashMap<>(staticConfig);
     settings.put(RegisteredSettings.CA_ROTATION, rotation.map(RotationState::text).orElse(""));
     MetadataCommand.RegisterNode command =
@@ -122,14 +117,14 @@ public final class Registration {
             clusterAddress,
             Optional.ofNullable(staticConfig.get("broker.rack")),
             List.of(clusterIdentity.directoryId()),
-            mayHaveLostRecords,
+          directories.mayHaveLostRecords(),
             ConfigDefinitions.DURABILITY_FSYNC.equals(
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
             ClusterFeatures.ofThisRelease(NodeRole.of(staticConfig)),
             Runtime.getRuntime().maxMemory(),
             RegisteredSettings.select(settings),
-            history.beginAttempt(self.incarnation()),
-            hasLostDirectory);
+            data.beginRegistration(self.incarnation(), directories),
+          directories.hasLostDirectory());
     if (clusterIdentity.copyOf().isPresent()) {
       MetadataReply.Done renamed =
           submitUntilDecided(
@@ -143,7 +138,7 @@ public final class Registration {
     }
     throwIfRejected(reply.error(), reply.message(), "register");
     nodeEpoch = reply.nodeEpoch();
-    history.complete(nodeEpoch);
+    data.completeRegistration(nodeEpoch, directories);
     warnOfIgnored(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, metadata.image());
     warnOfIgnored("default.replication.factor", metadata.image());
     warnOfUnenforced(EffectiveConfigs.nodeDefault());

@@ -243,7 +243,7 @@ public final class LogDirectories {
    * Returns the directories that were removed or replaced since the last start, or earlier if their
    * logs were still missing then.
    */
-  List<Path> lost() {
+  public List<Path> lost() {
     return lost;
   }
 

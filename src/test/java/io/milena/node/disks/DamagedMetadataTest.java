@@ -19,7 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -99,38 +98,20 @@ class DamagedMetadataTest {
   }
 
   @Test
-  void nodeRestoresItsOwnerAndRefusesAnotherOneOrALostSecret() throws Exception {
+  void nodeRejectsALostOrChangedSecretUntilItsNodeFileIsDeleted() throws Exception {
     TestNode.start(data(1)).close();
-    Path properties = data(1).resolve("partitions/meta.properties");
-    String original = Files.readString(properties);
-
-    Files.writeString(properties, original.replace("node.id=1", "node.id=3"));
-    assertRestored(properties, original);
-    Files.writeString(properties, original.substring(0, original.length() - 5));
-    assertRestored(properties, original);
-    Files.delete(properties);
-    assertRestored(properties, original);
-    Files.writeString(
-        properties,
-        original
-            .replace("node.id=1", "node.id=3")
-            .replaceAll("directory.id=.*", "directory.id=" + new Uuid(1, 1)));
-    assertRefusal(properties + " has changed", "node.id=1");
-    Files.writeString(properties, original);
-
     Path secret = data(1).resolve("metadata/cluster.secret");
     String text = Files.readString(secret);
+
     Files.delete(secret);
     assertRefusal(secret + " is missing or corrupt", "copy it from another node");
+    Files.writeString(secret, text + "x");
+    assertRefusal(secret + " is missing or corrupt", "delete " + data(1).resolve("node"));
+
+    Files.delete(data(1).resolve("node"));
+    TestNode.start(data(1)).close();
     Files.writeString(secret, text);
-
-    Files.writeString(data(1).resolve("identity"), "version=1\nnone\n0\n");
-    TestNode.start(data(1)).close();
-  }
-
-  private void assertRestored(Path file, String content) throws Exception {
-    TestNode.start(data(1)).close();
-    assertThat(file).hasContent(content);
+    assertRefusal(secret + " is missing or corrupt");
   }
 
   private void assertRefusal(String... parts) {

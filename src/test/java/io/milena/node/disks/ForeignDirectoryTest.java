@@ -123,7 +123,7 @@ class ForeignDirectoryTest {
   }
 
   @Test
-  void directoriesOfAReleaseWithoutTheMarkerStartAndAreMarked() throws Exception {
+  void directoriesThatHaveLostTheMarkerOrGainedThatOfAnOldReleaseStart() throws Exception {
     Path data = root.resolve("data");
     List<Path> disks = List.of(data.resolve("partitions"), root.resolve("disk-2"));
     Map<String, String> settings = Map.of("log.dirs", disks.get(0) + "," + disks.get(1));
@@ -132,7 +132,7 @@ class ForeignDirectoryTest {
       admin.createTopics(List.of(new NewTopic("t", 4, (short) 1))).all().get();
     }
     for (Path disk : disks) {
-      Files.delete(disk.resolve(DirectoryOwnership.MARKER));
+      Files.move(disk.resolve(DirectoryOwnership.MARKER), disk.resolve("milena.marker"));
     }
     try (TestNode node = TestNode.start(data, settings)) {
       assertThat(node.knows("t")).isTrue();

@@ -1,6 +1,7 @@
 package io.milena.node.disks;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -10,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Creates the files that a stopped Apache Kafka 4.4 broker leaves, and detects changes to them. */
-final class KafkaDirectory {
+public final class KafkaDirectory {
 
   static final String CLUSTER_ID = "cFCa_5Mp7M72bTIjAiLnNw";
 
@@ -35,7 +36,7 @@ final class KafkaDirectory {
   }
 
   /** Returns the modification time, permissions and content of everything in a directory tree. */
-  static Map<Path, String> fingerprint(Path root) throws IOException {
+  public static Map<Path, String> fingerprint(Path root) throws IOException {
     Map<Path, String> state = new TreeMap<>();
     try (Stream<Path> paths = Files.walk(root)) {
       for (Path path : paths.toList()) {
@@ -43,7 +44,9 @@ final class KafkaDirectory {
             path,
             Files.getLastModifiedTime(path)
                 + PosixFilePermissions.toString(Files.getPosixFilePermissions(path))
-                + (Files.isRegularFile(path) ? Files.readString(path) : ""));
+                + (Files.isRegularFile(path)
+                    ? Files.readString(path, StandardCharsets.ISO_8859_1)
+                    : ""));
       }
     }
     return state;
