@@ -190,8 +190,7 @@ class MirrorFetchTest {
     follower.lead(EPOCH - 1, List.of(1, 2), List.of(1, 2), 1, 0);
     copy(follower, response(batch(0, 1), batch(2, 1), batch(4, 2)));
     follower.follow(EPOCH, 1);
-    LeaderStream stream =
-        new LeaderStream(new FollowerStream(0, 0, follower.view(), 1_000, false).open(), false);
+    LeaderStream stream = new LeaderStream(new FollowerStream(0, 0, follower.view(), 1_000).open());
     for (long offset : List.of(0L, 2L)) {
       copy(leader, response(batch(offset, 1)));
       assertThat(stream.due(leader.view())).isEqualTo(LeaderStream.Due.OFFSETS);

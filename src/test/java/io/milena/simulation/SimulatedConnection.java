@@ -91,7 +91,7 @@ final class SimulatedConnection implements FollowerSession.Connection {
     }
     if (session != null && socket == null && leader != null) {
       socket = new Socket(leader);
-      session.onConnected(socket.isPolled);
+      session.onConnected();
     }
   }
 
@@ -111,7 +111,6 @@ final class SimulatedConnection implements FollowerSession.Connection {
   /** One attempt to connect, with the leader's end. */
   private final class Socket implements LeaderSession.Connection {
     final SimulatedBroker.Incarnation leader;
-    final boolean isPolled = time.random.nextInt(6) == 0;
     final Fifo toLeader;
     final Fifo toFollower = new Fifo(follower);
     final Fifo leaderLoop;
@@ -123,7 +122,7 @@ final class SimulatedConnection implements FollowerSession.Connection {
       this.leader = leader;
       this.toLeader = new Fifo(leader.process);
       this.leaderLoop = new Fifo(leader.process);
-      this.served = leader.leading.open(this, isPolled);
+      this.served = leader.leading.open(this);
     }
 
     boolean carries(int from, int to) {
@@ -140,7 +139,7 @@ final class SimulatedConnection implements FollowerSession.Connection {
     void onRequest(ReplicaFetchRequest request) {
       if (!isClosedAtLeader) {
         served.onRequest(request);
-        if (request.poll() != null) {
+        if (request.hello() != null) {
           served.onWritable();
         }
       }
@@ -174,7 +173,7 @@ final class SimulatedConnection implements FollowerSession.Connection {
       }
       cluster.onResponseSent(toFollower.tasks.size());
       toFollower.add(cluster.network.delayMs(), () -> onResponse(response));
-      if (!isPolled && response.error() == Errors.NONE) {
+      if (response.error() == Errors.NONE) {
         leader.process.execute(served::onWritable);
       }
     }

@@ -93,8 +93,7 @@ public final class FollowerSession {
   /** The handles that are free after the next response, which may still refer to them. */
   private final BitSet removedHandles = new BitSet();
 
-  private boolean isPolled;
-  private boolean isPollDue;
+  private boolean isHelloDue;
   private int lastStreamId;
   private long receivedResponses;
   private long acknowledgedResponses;
@@ -173,15 +172,10 @@ public final class FollowerSession {
 
   // ---- requests
 
-  /**
-   * Starts all streams again on a new connection.
-   *
-   * @param isLeaderPolled whether the leader runs release 0.2, where each response needs a poll
-   */
-  public void onConnected(boolean isLeaderPolled) {
+  /** Starts all streams again on a new connection. */
+  public void onConnected() {
     forgetStreams();
-    isPolled = isLeaderPolled;
-    isPollDue = true;
+    isHelloDue = true;
     receivedResponses = 0;
     acknowledgedResponses = 0;
     partitions.forEach(marked::add);
@@ -218,21 +212,22 @@ public final class FollowerSession {
     }
     List<ReplicaFetchRequest.Entry> entries = new ArrayList<>();
     marked.drain(partition -> addChanges(partition, entries));
-    if (entries.isEmpty() && !isPollDue && acknowledgedResponses == receivedResponses) {
+    if (entries.isEmpty() && !isHelloDue && acknowledgedResponses == receivedResponses) {
       return;
     }
     ReplicaFetchRequest request =
         new ReplicaFetchRequest(
-            isPollDue && receivedResponses == 0
-                ? new ReplicaFetchRequest.Hello(node.clusterId(), source.leaderId(), node.nodeId())
+            isHelloDue
+                ? new ReplicaFetchRequest.Hello(
+                    node.clusterId(),
+                    source.leaderId(),
+                    node.nodeId(),
+                    settings.limits(source.isInSync()))
                 : null,
             sessions.nodeEpoch.getAsLong(),
-            isPollDue
-                ? settings.poll(isPolled, source.isInSync(), sessions.connector.parallelism())
-                : null,
             receivedResponses,
             entries);
-    isPollDue = false;
+    isHelloDue = false;
     acknowledgedResponses = receivedResponses;
     connection.send(request);
   }
@@ -265,7 +260,7 @@ public final class FollowerSession {
       int handle = stream == null ? assignHandle(partition, entries) : stream.open().handle();
       partition.stream =
           new FollowerStream(
-              handle, nextStreamId(stream), view, settings.partitionMaxBytes(), isPolled);
+              handle, ++lastStreamId & Integer.MAX_VALUE, view, settings.partitionMaxBytes());
       entries.add(partition.stream.open());
     }
   }
@@ -298,23 +293,11 @@ public final class FollowerSession {
     return handle;
   }
 
-  /**
-   * Returns an ID that no response in flight has for the handle. Release 0.2 has only one byte for
-   * it, which suffices for one response at a time.
-   */
-  private int nextStreamId(@Nullable FollowerStream previous) {
-    if (isPolled) {
-      return previous == null ? 0 : (previous.open().streamId() + 1) & 0xFF;
-    }
-    return ++lastStreamId & Integer.MAX_VALUE;
-  }
-
   // ---- responses
 
   /** Passes the entries of a response without an error to their replicas. */
   public void onResponse(ReplicaFetchResponse response, ResponseMemory memory) {
     receivedResponses++;
-    isPollDue = isPolled;
     PeerTraffic.Peer traffic = node.traffic().of(source.leaderId());
     traffic.received.add(response.recordsBytes());
     traffic.onRoundTrip(response.roundTripNanos());

@@ -69,7 +69,6 @@ public final class LeaderSession {
   private final LeaderSessions sessions;
   private final SessionContext node;
   private final Connection connection;
-  private final boolean isPolled;
   private final SendPacer pacer = new SendPacer();
   private final ServedPartitions partitions = new ServedPartitions();
   private final MarkedPartitions<ServedPartition> marked;
@@ -83,7 +82,7 @@ public final class LeaderSession {
   private int follower = UNKNOWN_NODE;
   private long nodeEpoch;
   private Errors sessionError = Errors.NONE;
-  private ReplicaFetchRequest.Poll limits = new ReplicaFetchRequest.Poll(WAIT_MS_MAX, 1, 1);
+  private ReplicaFetchRequest.Limits limits = new ReplicaFetchRequest.Limits(WAIT_MS_MAX, 1, 1);
   private long readingBytes;
   private boolean isWritable;
   private boolean isClosed;
@@ -91,16 +90,15 @@ public final class LeaderSession {
   /** The time at which a response is sent even without records. */
   private long respondByNanos;
 
-  LeaderSession(LeaderSessions sessions, Connection connection, boolean isPolled) {
+  LeaderSession(LeaderSessions sessions, Connection connection) {
     this.sessions = sessions;
     this.node = sessions.node;
     this.connection = connection;
-    this.isPolled = isPolled;
     this.marked = new MarkedPartitions<>(connection, this::proceed);
   }
 
   /**
-   * Applies a request. After a poll, the caller must call {@link #onWritable}.
+   * Applies a request. After the first one, the caller must call {@link #onWritable}.
    *
    * @throws InvalidRequestException if the request contradicts the earlier ones
    */
@@ -112,21 +110,16 @@ public final class LeaderSession {
     if (hello != null) {
       follower = hello.followerId();
       sessionError = sessions.checkHello(hello);
+      limits =
+          new ReplicaFetchRequest.Limits(
+              Math.min(hello.limits().maxWaitMs(), WAIT_MS_MAX),
+              Math.clamp(hello.limits().maxBytes(), 1, RESPONSE_BYTES_MAX),
+              Math.max(1, hello.limits().partitionMaxBytes()));
     }
     nodeEpoch = request.nodeEpoch();
     checkRegistration();
-    if (request.poll()
-        instanceof ReplicaFetchRequest.Poll(int waitMs, int bytes, int partitionBytes)) {
-      limits =
-          new ReplicaFetchRequest.Poll(
-              Math.min(waitMs, WAIT_MS_MAX),
-              Math.clamp(bytes, 1, RESPONSE_BYTES_MAX),
-              Math.max(1, partitionBytes));
-    }
     if (sessionError == Errors.NONE) {
-      if (!isPolled) {
-        pacer.onAcknowledged(request.receivedResponses(), nowNanos());
-      }
+      pacer.onAcknowledged(request.receivedResponses(), nowNanos());
       request.entries().forEach(this::apply);
     }
     proceed();
@@ -186,8 +179,6 @@ public final class LeaderSession {
       case ReplicaFetchRequest.Open open -> open(partitions.get(handle), open);
       case ReplicaFetchRequest.Acknowledge acknowledge ->
           partitions.get(handle).requireStream().onAcknowledge(acknowledge);
-      case ReplicaFetchRequest.Flushed(_, long offset) ->
-          partitions.get(handle).requireStream().onFlushed(offset);
     }
     check(partitions.get(handle));
   }
@@ -199,7 +190,7 @@ public final class LeaderSession {
         && partition.stream.hasSentRecordsAt(open.position())) {
       var _ = partition.replica.repair(open.position().end().offset());
     }
-    partition.stream = new LeaderStream(open, isPolled);
+    partition.stream = new LeaderStream(open);
   }
 
   /** Looks up the replica again, because it may have been created, deleted or recreated. */
@@ -351,9 +342,7 @@ public final class LeaderSession {
         serve(partition, entries);
       }
     }
-    if (!isPolled) {
-      pacer.onSent(bytes, nowNanos());
-    }
+    pacer.onSent(bytes, nowNanos());
     PeerTraffic.Peer traffic = node.traffic().of(follower);
     traffic.sent.add(bytes);
     traffic.onRoundTrip(pacer.roundTripNanos());

@@ -29,13 +29,9 @@ public final class LeaderSessions implements MetadataService.MetadataListener {
     this.node = node;
   }
 
-  /**
-   * Starts the session of a new connection.
-   *
-   * @param isPolled whether the follower runs release 0.2, which requests each response
-   */
-  public LeaderSession open(LeaderSession.Connection connection, boolean isPolled) {
-    LeaderSession session = new LeaderSession(this, connection, isPolled);
+  /** Starts the session of a new connection. */
+  public LeaderSession open(LeaderSession.Connection connection) {
+    LeaderSession session = new LeaderSession(this, connection);
     sessions.add(session);
     return session;
   }

@@ -35,12 +35,9 @@ public record ReplicaFetchSettings(
     }
   }
 
-  /** Returns the limits for the responses of one of several parallel sessions. */
-  ReplicaFetchRequest.Poll poll(boolean isPolled, boolean isInSync, int parallelism) {
-    int streamedBytes = Math.min(maxBytes, isInSync ? STREAMED_BYTES_MAX : CATCH_UP_BYTES_MAX);
-    return new ReplicaFetchRequest.Poll(
-        maxWaitMs,
-        isPolled ? Math.ceilDiv(maxBytes, parallelism) : streamedBytes,
-        partitionMaxBytes);
+  /** Returns the limits for the responses of a session. */
+  ReplicaFetchRequest.Limits limits(boolean isInSync) {
+    int bytes = Math.min(maxBytes, isInSync ? STREAMED_BYTES_MAX : CATCH_UP_BYTES_MAX);
+    return new ReplicaFetchRequest.Limits(maxWaitMs, bytes, partitionMaxBytes);
   }
 }

@@ -34,7 +34,6 @@ public final class FollowerStream {
   }
 
   private final ReplicaFetchRequest.Open open;
-  private final boolean isPolled;
 
   /** The position that the next response has been made for. */
   private LogEnd expected;
@@ -50,13 +49,10 @@ public final class FollowerStream {
    * Starts a stream at the end of a follower's log.
    *
    * @param windowBytes the initial window, at least 1
-   * @param isPolled whether the leader runs release 0.2, where any records end the stream
    */
-  public FollowerStream(
-      int handle, int streamId, ReplicaView view, int windowBytes, boolean isPolled) {
+  public FollowerStream(int handle, int streamId, ReplicaView view, int windowBytes) {
     this.reported = Position.of(view);
     this.open = new ReplicaFetchRequest.Open(handle, streamId, reported, windowBytes);
-    this.isPolled = isPolled;
     this.expected = reported.end();
     this.windowBytes = windowBytes;
     this.grantedBytes = windowBytes;
@@ -167,19 +163,13 @@ public final class FollowerStream {
     Position position = Position.of(view);
     isEnded |=
         position.leaderEpoch() != reported.leaderEpoch()
-            || ((isIdle() || isPolled) && !position.end().equals(expected))
-            || (isPolled && position.logStartOffset() != reported.logStartOffset());
+            || (isIdle() && !position.end().equals(expected));
     // A replica that works off its backlog cannot open another stream yet, but makes progress.
-    if (isEnded && (isPolled || isIdle() || position.leaderEpoch() != reported.leaderEpoch())) {
+    if (isEnded && (isIdle() || position.leaderEpoch() != reported.leaderEpoch())) {
       return null;
     }
     boolean hasMoved = !position.equals(reported);
     reported = position;
-    if (isPolled) {
-      return hasMoved
-          ? new ReplicaFetchRequest.Flushed(open.handle(), position.durableEndOffset())
-          : null;
-    }
     long window =
         switch (isEnded ? Throttling.OVER_QUOTA : throttling) {
           case NONE -> windowBytes;

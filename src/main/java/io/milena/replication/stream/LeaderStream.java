@@ -8,7 +8,6 @@ import io.milena.replication.ReplicaView;
 import io.milena.replication.stream.ReplicaFetchRequest.Position;
 import io.milena.replication.stream.ReplicaFetchResponse.Entry;
 import io.milena.storage.segment.CompactionState;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -34,7 +33,6 @@ public final class LeaderStream {
   private static final long NOT_SENT = -1;
 
   private final ReplicaFetchRequest.Open open;
-  private final boolean isPolled;
 
   private Position reported;
   private boolean isCounted;
@@ -48,17 +46,12 @@ public final class LeaderStream {
   private long sentLogStartOffset = NOT_SENT;
   private boolean isEnded;
 
-  /**
-   * Starts a stream.
-   *
-   * @param isPolled whether the follower runs release 0.2, where any records end the stream
-   */
-  public LeaderStream(ReplicaFetchRequest.Open open, boolean isPolled) {
+  /** Starts a stream. */
+  public LeaderStream(ReplicaFetchRequest.Open open) {
     this.open = open;
-    this.isPolled = isPolled;
     this.reported = open.position();
     this.predicted = reported.end();
-    this.grantedBytes = isPolled ? Long.MAX_VALUE : open.grantedBytes();
+    this.grantedBytes = open.grantedBytes();
   }
 
   /** Applies the follower's progress and its new grant. */
@@ -66,23 +59,6 @@ public final class LeaderStream {
     isCounted &= acknowledge.position().equals(reported);
     reported = acknowledge.position();
     grantedBytes = acknowledge.grantedBytes();
-  }
-
-  /**
-   * Advances the follower's durable end offset.
-   *
-   * @throws InvalidRequestException if it exceeds the follower's log end offset
-   */
-  public void onFlushed(long durableEndOffset) {
-    if (durableEndOffset > reported.end().offset()) {
-      throw new InvalidRequestException(
-          "the follower's durable offset %d exceeds its log end offset %d"
-              .formatted(durableEndOffset, reported.end().offset()));
-    }
-    isCounted = false;
-    reported =
-        new Position(
-            reported.leaderEpoch(), reported.logStartOffset(), reported.end(), durableEndOffset);
   }
 
   /**
@@ -167,7 +143,7 @@ public final class LeaderStream {
    */
   public Entry respond(
       ReplicaView view, BaseRecords records, LogEnd end, CompactionState compaction) {
-    Entry entry = send(view, Errors.NONE, null, compaction, records, isPolled ? null : end);
+    Entry entry = send(view, Errors.NONE, null, compaction, records, end);
     predicted = end;
     return entry;
   }

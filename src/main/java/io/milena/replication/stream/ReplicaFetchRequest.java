@@ -8,22 +8,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message from a follower's node to a leader's node. It contains only what has changed.
  *
- * @param hello identifies the nodes in the first request of a connection, and is null afterwards
+ * @param hello requests all responses of a connection in its first request. It is null in the later
+ *     requests, which are one-way <em>updates</em>.
  * @param nodeEpoch the epoch of the follower's registration
- * @param poll requests all responses of the connection, or only the next one from a node of release
- *     0.2. It is null in a one-way <em>update</em>.
  * @param receivedResponses the number of responses that have arrived on this connection
  * @param entries the changes, which are processed in order
  */
 public record ReplicaFetchRequest(
-    @Nullable Hello hello,
-    long nodeEpoch,
-    @Nullable Poll poll,
-    long receivedResponses,
-    List<Entry> entries) {
+    @Nullable Hello hello, long nodeEpoch, long receivedResponses, List<Entry> entries) {
 
   /** The cluster and the nodes between which the follower intends to connect. */
-  public record Hello(Uuid clusterId, int leaderId, int followerId) {}
+  public record Hello(Uuid clusterId, int leaderId, int followerId, Limits limits) {}
 
   /**
    * The limits of each response. A single batch may exceed both sizes.
@@ -32,7 +27,7 @@ public record ReplicaFetchRequest(
    * @param maxBytes the maximum size of all records
    * @param partitionMaxBytes the maximum size of the records of one partition
    */
-  public record Poll(int maxWaitMs, int maxBytes, int partitionMaxBytes) {}
+  public record Limits(int maxWaitMs, int maxBytes, int partitionMaxBytes) {}
 
   /**
    * The state of a follower's log, which acknowledges all records below its end.
@@ -81,7 +76,4 @@ public record ReplicaFetchRequest(
    * @param grantedBytes replaces the previous grant, and may be lower
    */
   public record Acknowledge(int handle, Position position, long grantedBytes) implements Entry {}
-
-  /** Advances the durable end offset. It takes the place of {@link Acknowledge} in release 0.2. */
-  public record Flushed(int handle, long durableEndOffset) implements Entry {}
 }

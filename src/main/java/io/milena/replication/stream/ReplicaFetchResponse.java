@@ -37,7 +37,7 @@ public record ReplicaFetchResponse(Errors error, long roundTripNanos, List<Entry
    * @param records possibly none. A leader may send a file region, and a follower receives {@link
    *     MemoryRecords}.
    * @param next the end that the follower's log will have after the records. It is null if there
-   *     are no records, or if one of the nodes runs release 0.2.
+   *     are no records.
    */
   public record Entry(
       int handle,
@@ -61,9 +61,7 @@ public record ReplicaFetchResponse(Errors error, long roundTripNanos, List<Entry
 
     /** Returns whether the leader sends nothing more until the follower opens another stream. */
     boolean endsStream() {
-      return error != Errors.NONE
-          || diverging != null
-          || (next == null && records.sizeInBytes() > 0);
+      return error != Errors.NONE || diverging != null;
     }
 
     /** Returns this entry with a copy of its records. */

@@ -77,9 +77,7 @@ public final class ReplicaFetchClient implements FollowerSessions.Connector {
     private final ReconnectingConnection reconnecting;
     private @Nullable FollowerSession session;
     private @Nullable AsyncPeerConnection socket;
-    private short version = ReplicaFetchFormat.VERSION;
-    private RequestCodec requests = new RequestCodec(version);
-    private ResponseCodec responses = new ResponseCodec(version);
+    private final RequestCodec requests = new RequestCodec();
 
     LeaderConnection(int leaderId, NetworkLoop loop) {
       this.loop = loop;
@@ -129,43 +127,29 @@ public final class ReplicaFetchClient implements FollowerSessions.Connector {
     public void send(ReplicaFetchRequest request) {
       AsyncPeerConnection open = Objects.requireNonNull(socket);
       ByteBuffer body = requests.encode(request);
-      if (request.poll() == null) {
-        open.send(PrivateApiKeys.REPLICA_FETCH_UPDATE, version, body, false);
+      if (request.hello() == null) {
+        open.send(PrivateApiKeys.REPLICA_FETCH_UPDATE, ReplicaFetchFormat.VERSION, body, false);
       } else {
-        open.send(PrivateApiKeys.REPLICA_FETCH, version, body, true);
-        if (version != ReplicaFetchFormat.POLLED_VERSION) {
-          open.expectStream();
-        }
+        open.send(PrivateApiKeys.REPLICA_FETCH, ReplicaFetchFormat.VERSION, body, true);
+        open.expectStream();
       }
     }
 
     @Override
     public void connected(AsyncPeerConnection open) {
       socket = open;
-      // Every connection tries the newest version, because the leader may have been upgraded.
-      begin(ReplicaFetchFormat.VERSION);
-    }
-
-    private void begin(short newVersion) {
-      version = newVersion;
-      requests = new RequestCodec(version);
-      responses = new ResponseCodec(version);
-      session().onConnected(version == ReplicaFetchFormat.POLLED_VERSION);
+      session().onConnected();
     }
 
     @Override
     public void onResponse(PeerConnection.Response frame) {
       if (frame.isVersionRejected()) {
-        if (version == ReplicaFetchFormat.VERSION) {
-          begin(ReplicaFetchFormat.POLLED_VERSION);
-        } else {
-          reconnecting.disconnect(
-              ServedVersions.describe(frame.body(), "replication", ReplicaFetchFormat.VERSION));
-        }
+        reconnecting.disconnect(
+            ServedVersions.describe(frame.body(), "replication", ReplicaFetchFormat.VERSION));
         return;
       }
       try {
-        ReplicaFetchResponse response = responses.decode(frame.body());
+        ReplicaFetchResponse response = ResponseCodec.decode(frame.body());
         if (response.error() == Errors.NONE) {
           session().onResponse(response, () -> frame.memory().retain()::release);
           reconnecting.resetBackoff();

@@ -9,29 +9,25 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  * Integers are big-endian, and {@code uvarint} and {@code varlong} (zigzag) are encoded as in
  * Kafka.
  *
- * <p>A poll has the API key REPLICA_FETCH, and an update REPLICA_FETCH_UPDATE. In version 3, a
- * connection has one poll, and all responses carry its correlation ID. In version 2, each response
- * needs a poll, a stream ID is one byte, and the fields that are marked with * are absent.
+ * <p>The first request of a connection has the API key REPLICA_FETCH and a hello, and all responses
+ * carry its correlation ID. The later requests have the key REPLICA_FETCH_UPDATE.
  *
  * <pre>
- * request   byte flags                          bit 0: a hello follows
- *           hello: int64 int64 cluster id | int32 leader's node id | int32 follower's node id
- *           varlong node epoch
- *           in a poll: uvarint max wait ms | uvarint max bytes | uvarint max bytes per partition
- *           varlong received responses*
+ * request   hello: int64 int64 cluster id | int32 leader's node id | int32 follower's node id
+ *                  | uvarint max wait ms | uvarint max bytes | uvarint max bytes per partition
+ *           varlong node epoch | varlong received responses
  *           entries, up to the end of the frame:
  *             uvarint handle &lt;&lt; 2 | kind
  *             0 REMOVE
  *             1 ADD          int64 int64 topic id | uvarint partition
- *             2 OPEN         uvarint stream id | position | varlong granted bytes*
+ *             2 OPEN         uvarint stream id | position | varlong granted bytes
  *             3 ACKNOWLEDGE  position | varlong granted bytes
- *                            in version 2 only: varlong durable end offset
  *
  * position  uvarint leader epoch | varlong log start offset | varlong log end - log start offset
  *           | varlong log end - durable end offset | uvarint latest epoch in the log + 1
  *
  * response  int16 error                         if not NONE, nothing follows
- *           varlong round-trip nanoseconds*
+ *           varlong round-trip nanoseconds
  *           int32 size of the entries in bytes
  *           entries:
  *             uvarint handle | uvarint stream id
@@ -41,18 +37,14 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  *             if bit 2: int16 error
  *             if bit 0: uvarint epoch + 1 | varlong end offset + 1
  *             if bit 3: varlong compacted offset | varlong purged offset | uvarint purge count
- *             if bit 1: uvarint size of the records | varlong next offset*
- *                       | uvarint epoch of the last batch + 1*
+ *             if bit 1: uvarint size of the records | varlong next offset
+ *                       | uvarint epoch of the last batch + 1
  *           the records of the entries, in order, up to the end of the frame
  * </pre>
  */
 final class ReplicaFetchFormat {
 
-  /** The newest version. A follower uses it unless its leader rejects it. */
-  static final short VERSION = 3;
-
-  /** The version of release 0.2, in which each response needs a poll. */
-  static final short POLLED_VERSION = 2;
+  static final short VERSION = 4;
 
   /** The exclusive upper bound for handles. No node follows this many partitions of another. */
   static final int HANDLES_MAX = 1 << 24;
@@ -62,7 +54,7 @@ final class ReplicaFetchFormat {
 
   /** The maximum size of the fields that precede the entries of a request. */
   static final int REQUEST_HEADER_BYTES_MAX =
-      1 + 2 * 8 + 2 * 4 + 2 * VARLONG_BYTES_MAX + 3 * VARINT_BYTES_MAX;
+      2 * 8 + 2 * 4 + 2 * VARLONG_BYTES_MAX + 3 * VARINT_BYTES_MAX;
 
   /** The maximum size of a request or response entry. */
   static final int ENTRY_BYTES_MAX = 3 + 7 * VARINT_BYTES_MAX + 6 * VARLONG_BYTES_MAX;
@@ -97,19 +89,6 @@ final class ReplicaFetchFormat {
       throw new MalformedFrameException(description + " has the invalid value " + value);
     }
     return value;
-  }
-
-  static void writeStreamId(int streamId, boolean isPolled, ByteBuffer to) {
-    if (isPolled) {
-      to.put((byte) streamId);
-    } else {
-      ByteUtils.writeUnsignedVarint(streamId, to);
-    }
-  }
-
-  static int readStreamId(ByteBuffer from, boolean isPolled) throws MalformedFrameException {
-    require(from, 1, "a stream ID");
-    return isPolled ? Byte.toUnsignedInt(from.get()) : readUnsigned(from, "a stream ID");
   }
 
   /** Checks that the frame has enough bytes left for a fixed-size field. */

@@ -6,6 +6,7 @@ import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.handler.PrivateResponse;
+import io.milena.network.handler.SingleVersionApi;
 import io.milena.replication.session.LeaderSession;
 import io.milena.replication.session.LeaderSessions;
 import io.milena.replication.stream.ReplicaFetchResponse;
@@ -15,18 +16,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.InvalidRequestException;
 
-/** Serves the polls or the updates of followers, with a {@link LeaderSession} per connection. */
-public final class ReplicaFetchServer implements PrivateApi {
+/**
+ * Serves the first requests or the updates of followers, with a {@link LeaderSession} per
+ * connection.
+ */
+public final class ReplicaFetchServer extends SingleVersionApi {
 
   private static final CompletionStage<PrivateResponse> NO_RESPONSE =
       CompletableFuture.completedFuture(PrivateResponse.of(new byte[0]));
 
   private final LeaderSessions sessions;
-  private final boolean isPoll;
+  private final boolean hasHello;
 
-  private ReplicaFetchServer(LeaderSessions sessions, boolean isPoll) {
+  private ReplicaFetchServer(LeaderSessions sessions, boolean hasHello) {
+    super(
+        hasHello ? PrivateApiKeys.REPLICA_FETCH : PrivateApiKeys.REPLICA_FETCH_UPDATE,
+        hasHello ? "REPLICA_FETCH" : "REPLICA_FETCH_UPDATE",
+        ReplicaFetchFormat.VERSION,
+        AccessLevel.NODE);
     this.sessions = sessions;
-    this.isPoll = isPoll;
+    this.hasHello = hasHello;
   }
 
   /** Returns the APIs to serve on the Kafka listeners. */
@@ -35,33 +44,13 @@ public final class ReplicaFetchServer implements PrivateApi {
   }
 
   @Override
-  public short key() {
-    return isPoll ? PrivateApiKeys.REPLICA_FETCH : PrivateApiKeys.REPLICA_FETCH_UPDATE;
-  }
-
-  @Override
-  public String name() {
-    return isPoll ? "REPLICA_FETCH" : "REPLICA_FETCH_UPDATE";
-  }
-
-  @Override
-  public short minVersion() {
-    return ReplicaFetchFormat.POLLED_VERSION;
-  }
-
-  @Override
-  public short maxVersion() {
-    return ReplicaFetchFormat.VERSION;
-  }
-
-  @Override
   public boolean isOneWay() {
-    return !isPoll;
+    return !hasHello;
   }
 
   @Override
   public boolean isFollowerFetch() {
-    return isPoll;
+    return hasHello;
   }
 
   @Override
@@ -70,18 +59,14 @@ public final class ReplicaFetchServer implements PrivateApi {
     ServedConnection served =
         context.attachment() instanceof ServedConnection present
             ? present
-            : new ServedConnection(sessions, context, version);
+            : new ServedConnection(sessions, context);
     context.attach(served);
-    if (version != served.version) {
-      throw new MalformedFrameException(
-          "version %d follows version %d on one connection".formatted(version, served.version));
-    }
     try {
-      served.session.onRequest(served.requests.decode(body, isPoll));
+      served.session.onRequest(RequestCodec.decode(body, hasHello));
     } catch (InvalidRequestException invalid) {
       throw new MalformedFrameException(String.valueOf(invalid.getMessage()));
     }
-    return isPoll ? served.next() : NO_RESPONSE;
+    return hasHello ? served.next() : NO_RESPONSE;
   }
 
   /** A connection with its session. The context of its first request remains usable. */
@@ -91,18 +76,13 @@ public final class ReplicaFetchServer implements PrivateApi {
           PrivateResponse.Continuation {
 
     private final ConnectionContext context;
-    private final short version;
-    private final RequestCodec requests;
-    private final ResponseCodec responses;
+    private final ResponseCodec responses = new ResponseCodec();
     private final LeaderSession session;
     private CompletableFuture<PrivateResponse> awaited = new CompletableFuture<>();
 
-    ServedConnection(LeaderSessions sessions, ConnectionContext context, short version) {
+    ServedConnection(LeaderSessions sessions, ConnectionContext context) {
       this.context = context;
-      this.version = version;
-      this.requests = new RequestCodec(version);
-      this.responses = new ResponseCodec(version);
-      this.session = sessions.open(this, version == ReplicaFetchFormat.POLLED_VERSION);
+      this.session = sessions.open(this);
     }
 
     @Override

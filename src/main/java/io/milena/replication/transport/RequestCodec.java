@@ -3,10 +3,8 @@ package io.milena.replication.transport;
 import static io.milena.replication.transport.ReplicaFetchFormat.ENTRY_BYTES_MAX;
 import static io.milena.replication.transport.ReplicaFetchFormat.ensureCapacity;
 import static io.milena.replication.transport.ReplicaFetchFormat.readLong;
-import static io.milena.replication.transport.ReplicaFetchFormat.readStreamId;
 import static io.milena.replication.transport.ReplicaFetchFormat.readUnsigned;
 import static io.milena.replication.transport.ReplicaFetchFormat.require;
-import static io.milena.replication.transport.ReplicaFetchFormat.writeStreamId;
 import static org.apache.kafka.common.utils.internals.ByteUtils.writeUnsignedVarint;
 import static org.apache.kafka.common.utils.internals.ByteUtils.writeVarlong;
 
@@ -16,10 +14,9 @@ import io.milena.replication.stream.ReplicaFetchRequest;
 import io.milena.replication.stream.ReplicaFetchRequest.Acknowledge;
 import io.milena.replication.stream.ReplicaFetchRequest.Add;
 import io.milena.replication.stream.ReplicaFetchRequest.Entry;
-import io.milena.replication.stream.ReplicaFetchRequest.Flushed;
 import io.milena.replication.stream.ReplicaFetchRequest.Hello;
+import io.milena.replication.stream.ReplicaFetchRequest.Limits;
 import io.milena.replication.stream.ReplicaFetchRequest.Open;
-import io.milena.replication.stream.ReplicaFetchRequest.Poll;
 import io.milena.replication.stream.ReplicaFetchRequest.Position;
 import io.milena.replication.stream.ReplicaFetchRequest.Remove;
 import java.nio.ByteBuffer;
@@ -30,36 +27,26 @@ import org.apache.kafka.common.Uuid;
 /** Encodes and decodes the requests of one connection; see {@link ReplicaFetchFormat}. */
 final class RequestCodec {
 
-  private static final byte HELLO = 1;
-
   private static final int REMOVE = 0;
   private static final int ADD = 1;
   private static final int OPEN = 2;
   private static final int ACKNOWLEDGE = 3;
 
-  private final boolean isPolled;
   private ByteBuffer out = ByteBuffer.allocate(ReplicaFetchFormat.REQUEST_HEADER_BYTES_MAX);
-
-  RequestCodec(short version) {
-    this.isPolled = version == ReplicaFetchFormat.POLLED_VERSION;
-  }
 
   /** Returns the body of a request, which is valid until the next call. */
   ByteBuffer encode(ReplicaFetchRequest request) {
-    out.clear().put(request.hello() == null ? 0 : HELLO);
-    if (request.hello() instanceof Hello(Uuid clusterId, int leaderId, int followerId)) {
+    out.clear();
+    if (request.hello()
+        instanceof Hello(Uuid clusterId, int leaderId, int followerId, Limits limits)) {
       write(clusterId);
       out.putInt(leaderId).putInt(followerId);
+      writeUnsignedVarint(limits.maxWaitMs(), out);
+      writeUnsignedVarint(limits.maxBytes(), out);
+      writeUnsignedVarint(limits.partitionMaxBytes(), out);
     }
     writeVarlong(request.nodeEpoch(), out);
-    if (request.poll() instanceof Poll(int maxWaitMs, int maxBytes, int partitionMaxBytes)) {
-      writeUnsignedVarint(maxWaitMs, out);
-      writeUnsignedVarint(maxBytes, out);
-      writeUnsignedVarint(partitionMaxBytes, out);
-    }
-    if (!isPolled) {
-      writeVarlong(request.receivedResponses(), out);
-    }
+    writeVarlong(request.receivedResponses(), out);
     request.entries().forEach(this::write);
     return out.flip();
   }
@@ -76,16 +63,12 @@ final class RequestCodec {
       }
       case Open open -> {
         writeUnsignedVarint(key | OPEN, out);
-        writeStreamId(open.streamId(), isPolled, out);
+        writeUnsignedVarint(open.streamId(), out);
         write(open.position(), open.grantedBytes());
       }
       case Acknowledge acknowledge -> {
         writeUnsignedVarint(key | ACKNOWLEDGE, out);
         write(acknowledge.position(), acknowledge.grantedBytes());
-      }
-      case Flushed flushed -> {
-        writeUnsignedVarint(key | ACKNOWLEDGE, out);
-        writeVarlong(flushed.durableEndOffset(), out);
       }
     }
   }
@@ -96,9 +79,7 @@ final class RequestCodec {
     writeVarlong(position.end().offset() - position.logStartOffset(), out);
     writeVarlong(position.end().offset() - position.durableEndOffset(), out);
     writeUnsignedVarint(position.end().epoch() + 1, out);
-    if (!isPolled) {
-      writeVarlong(grantedBytes, out);
-    }
+    writeVarlong(grantedBytes, out);
   }
 
   private void write(Uuid id) {
@@ -106,43 +87,40 @@ final class RequestCodec {
   }
 
   /**
-   * Decodes the body of a poll or an update.
+   * Decodes the body of a request.
    *
    * @throws MalformedFrameException if it is not a valid request
    */
-  ReplicaFetchRequest decode(ByteBuffer body, boolean isPoll) throws MalformedFrameException {
-    require(body, 1, "the flags");
-    int flags = body.get();
-    if ((flags & ~HELLO) != 0) {
-      throw new MalformedFrameException("invalid request flags " + flags);
-    }
-    Hello hello = flags == HELLO ? readHello(body) : null;
+  static ReplicaFetchRequest decode(ByteBuffer body, boolean hasHello)
+      throws MalformedFrameException {
+    Hello hello = hasHello ? readHello(body) : null;
     long nodeEpoch = readLong(body, 0, "the node epoch");
-    Poll poll =
-        isPoll
-            ? new Poll(
-                readUnsigned(body, "the maximum wait"),
-                readUnsigned(body, "the maximum bytes"),
-                readUnsigned(body, "the maximum bytes per partition"))
-            : null;
-    long receivedResponses = isPolled ? 0 : readLong(body, 0, "the number of responses");
+    long receivedResponses = readLong(body, 0, "the number of responses");
     List<Entry> entries = new ArrayList<>();
     while (body.hasRemaining()) {
       entries.add(readEntry(body));
     }
-    return new ReplicaFetchRequest(hello, nodeEpoch, poll, receivedResponses, entries);
+    return new ReplicaFetchRequest(hello, nodeEpoch, receivedResponses, entries);
   }
 
   private static Hello readHello(ByteBuffer body) throws MalformedFrameException {
     require(body, 24, "the hello");
-    Hello hello = new Hello(readUuid(body), body.getInt(), body.getInt());
+    Hello hello =
+        new Hello(
+            readUuid(body),
+            body.getInt(),
+            body.getInt(),
+            new Limits(
+                readUnsigned(body, "the maximum wait"),
+                readUnsigned(body, "the maximum bytes"),
+                readUnsigned(body, "the maximum bytes per partition")));
     if (hello.followerId() < 0) {
       throw new MalformedFrameException("invalid follower node ID " + hello.followerId());
     }
     return hello;
   }
 
-  private Entry readEntry(ByteBuffer body) throws MalformedFrameException {
+  private static Entry readEntry(ByteBuffer body) throws MalformedFrameException {
     int key = readUnsigned(body, "an entry's handle");
     int handle = key >>> 2;
     if (handle >= ReplicaFetchFormat.HANDLES_MAX) {
@@ -154,16 +132,13 @@ final class RequestCodec {
       case REMOVE -> new Remove(handle);
       case ADD -> new Add(handle, readUuid(body), readUnsigned(body, "a partition"));
       case OPEN ->
-          new Open(handle, readStreamId(body, isPolled), readPosition(body), readGrant(body));
-      default ->
-          isPolled
-              ? new Flushed(handle, readLong(body, 0, "a durable end offset"))
-              : new Acknowledge(handle, readPosition(body), readGrant(body));
+          new Open(handle, readUnsigned(body, "a stream ID"), readPosition(body), readGrant(body));
+      default -> new Acknowledge(handle, readPosition(body), readGrant(body));
     };
   }
 
-  private long readGrant(ByteBuffer body) throws MalformedFrameException {
-    return isPolled ? 0 : readLong(body, 0, "the granted bytes");
+  private static long readGrant(ByteBuffer body) throws MalformedFrameException {
+    return readLong(body, 0, "the granted bytes");
   }
 
   private static Position readPosition(ByteBuffer body) throws MalformedFrameException {

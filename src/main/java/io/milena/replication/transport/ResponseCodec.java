@@ -3,10 +3,8 @@ package io.milena.replication.transport;
 import static io.milena.replication.transport.ReplicaFetchFormat.ENTRY_BYTES_MAX;
 import static io.milena.replication.transport.ReplicaFetchFormat.ensureCapacity;
 import static io.milena.replication.transport.ReplicaFetchFormat.readLong;
-import static io.milena.replication.transport.ReplicaFetchFormat.readStreamId;
 import static io.milena.replication.transport.ReplicaFetchFormat.readUnsigned;
 import static io.milena.replication.transport.ReplicaFetchFormat.require;
-import static io.milena.replication.transport.ReplicaFetchFormat.writeStreamId;
 import static org.apache.kafka.common.utils.internals.ByteUtils.writeUnsignedVarint;
 import static org.apache.kafka.common.utils.internals.ByteUtils.writeVarlong;
 
@@ -25,7 +23,6 @@ import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the responses of one connection; see {@link ReplicaFetchFormat}. This class
@@ -41,19 +38,14 @@ final class ResponseCodec {
   /** Records in memory up to this size join the response buffer, so that one write sends many. */
   private static final int COALESCED_BYTES_MAX = 8 * 1024;
 
-  private final boolean isPolled;
   private ByteBuffer out = ByteBuffer.allocate(ENTRY_BYTES_MAX);
-
-  ResponseCodec(short version) {
-    this.isPolled = version == ReplicaFetchFormat.POLLED_VERSION;
-  }
 
   private record Encoded(
       ByteBuffer header,
       List<Entry> entries,
       int memoryBytes,
       int recordsBytes,
-      PrivateResponse.@Nullable Continuation continuation)
+      PrivateResponse.Continuation continuation)
       implements PrivateResponse {
 
     @Override
@@ -78,16 +70,14 @@ final class ResponseCodec {
   /**
    * Returns the body of a response, which must be written before the next call.
    *
-   * @param next supplies the following response, if the version and this response allow one
+   * @param next supplies the following response, unless this one is a rejection
    */
   PrivateResponse encode(ReplicaFetchResponse response, PrivateResponse.Continuation next) {
     out.clear().putShort(response.error().code());
     if (response.error() != Errors.NONE) {
       return PrivateResponse.of(Utils.toArray(out.flip()));
     }
-    if (!isPolled) {
-      writeVarlong(response.roundTripNanos(), out);
-    }
+    writeVarlong(response.roundTripNanos(), out);
     int entriesStart = out.putInt(0).position();
     int coalescedBytes = 0;
     for (Entry entry : response.entries()) {
@@ -100,7 +90,7 @@ final class ResponseCodec {
         response.entries(),
         out.remaining() + coalescedBytes,
         response.recordsBytes() - coalescedBytes,
-        isPolled ? null : next);
+        next);
   }
 
   private void write(Entry entry) {
@@ -110,7 +100,7 @@ final class ResponseCodec {
     int recordsBytes = entry.records().sizeInBytes();
     out = ensureCapacity(out, ENTRY_BYTES_MAX);
     writeUnsignedVarint(entry.handle(), out);
-    writeStreamId(entry.streamId(), isPolled, out);
+    writeUnsignedVarint(entry.streamId(), out);
     out.put(
         (byte)
             ((diverging == null ? 0 : DIVERGING)
@@ -146,12 +136,12 @@ final class ResponseCodec {
    *
    * @throws MalformedFrameException if it is not a valid response
    */
-  ReplicaFetchResponse decode(ByteBuffer body) throws MalformedFrameException {
+  static ReplicaFetchResponse decode(ByteBuffer body) throws MalformedFrameException {
     Errors error = readError(body);
     if (error != Errors.NONE) {
       return ReplicaFetchResponse.rejection(error);
     }
-    long roundTripNanos = isPolled ? 0 : readLong(body, 0, "the round-trip time");
+    long roundTripNanos = readLong(body, 0, "the round-trip time");
     require(body, Integer.BYTES, "the size of the entries");
     ByteBuffer encodedEntries = take(body, body.getInt(), "the entries");
     List<Entry> entries = new ArrayList<>();
@@ -164,9 +154,10 @@ final class ResponseCodec {
     return new ReplicaFetchResponse(error, roundTripNanos, entries);
   }
 
-  private Entry readEntry(ByteBuffer in, ByteBuffer allRecords) throws MalformedFrameException {
+  private static Entry readEntry(ByteBuffer in, ByteBuffer allRecords)
+      throws MalformedFrameException {
     int handle = readUnsigned(in, "a handle");
-    int streamId = readStreamId(in, isPolled);
+    int streamId = readUnsigned(in, "a stream ID");
     require(in, 1, "an entry");
     int contents = in.get();
     if ((contents & ~(DIVERGING | RECORDS | ERROR | COMPACTION)) != 0) {
@@ -195,7 +186,7 @@ final class ResponseCodec {
             ? MemoryRecords.readableRecords(
                 take(allRecords, readUnsigned(in, "the size of records"), "the records"))
             : MemoryRecords.EMPTY,
-        hasRecords && !isPolled
+        hasRecords
             ? new LogEnd(readLong(in, 0, "a next offset"), readUnsigned(in, "a batch's epoch") - 1)
             : null);
   }

@@ -36,9 +36,9 @@ class StreamsTest {
   private FollowerStream follower;
   private LeaderStream leader;
 
-  private void open(ReplicaView view, boolean isPolled) {
-    follower = new FollowerStream(0, 1, view, WINDOW, isPolled);
-    leader = new LeaderStream(follower.open(), isPolled);
+  private void open(ReplicaView view) {
+    follower = new FollowerStream(0, 1, view, WINDOW);
+    leader = new LeaderStream(follower.open());
   }
 
   private static ReplicaView view(
@@ -86,7 +86,7 @@ class StreamsTest {
 
   @Test
   void onlyReportedPositionsCountAndTheyReopenTheWindow() {
-    open(following(10), false);
+    open(following(10));
     Entry first = sendBatch();
     sendBatch();
     sendBatch();
@@ -103,7 +103,7 @@ class StreamsTest {
 
   @Test
   void windowOfAnIdleReplicaGrowsUnlessItIsThrottled() {
-    open(following(0), false);
+    open(following(0));
     for (int end = 1; end <= 60; end++) {
       follower.onApplied(sendBatch(), following(end));
       acknowledge(end, Throttling.NONE);
@@ -119,7 +119,7 @@ class StreamsTest {
 
   @Test
   void recordsThatWereNotAppendedEndTheStreamAndAreSuspected() {
-    open(following(10), false);
+    open(following(10));
     Entry first = sendBatch();
     Entry second = sendBatch();
     follower.onApplied(first, following(10));
@@ -136,7 +136,7 @@ class StreamsTest {
 
   @Test
   void endedStreamAcknowledgesItsBacklogButGrantsNothing() {
-    open(following(10), false);
+    open(following(10));
     Entry first = sendBatch();
     sendBatch();
     follower.end();
@@ -151,7 +151,7 @@ class StreamsTest {
   @ParameterizedTest
   @CsvSource({"2, 1", "3, 2", "4, 1"})
   void batchesThatReplacedThoseOfADeposedLeaderAreNotAppended(int secondEpoch, int appended) {
-    open(following(10), false);
+    open(following(10));
     ByteBuffer sent = ByteBuffer.allocate(1_000);
     sent.put(
         MemoryRecords.withRecords(10, Compression.NONE, EPOCH, new SimpleRecord(new byte[1]))
@@ -171,13 +171,13 @@ class StreamsTest {
 
   @Test
   void positionsOutsideOfTheLeadersLogAreRejectedAndDoNotCount() {
-    open(following(10), false);
+    open(following(10));
     assertThat(leader.takeAcknowledged(leading(8))).isNull();
     assertThat(leader.due(leading(8))).isEqualTo(Due.REJECTION);
     assertThat(leader.respond(leading(8)).diverging()).isEqualTo(new DivergingEpoch(EPOCH, 8));
     assertThat(leader.due(leading(8))).isEqualTo(Due.NOTHING);
 
-    open(following(10), false);
+    open(following(10));
     Entry entry = leader.respond(view(ReplicaRole.LEADER, EPOCH, 11, 20, 20, 20));
     assertThat(follower.onReceived(entry).error()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
     assertThat(follower.isEnded()).isTrue();
@@ -185,7 +185,7 @@ class StreamsTest {
 
   @Test
   void anotherLeaderEpochSilencesTheLeaderAndEndsTheStream() {
-    open(following(10), false);
+    open(following(10));
     ReplicaView later = view(ReplicaRole.LEADER, EPOCH + 1, 0, 0, 20, 20);
     assertThat(leader.due(later)).isEqualTo(Due.NOTHING);
     assertThat(leader.takeAcknowledged(later)).isNull();
@@ -201,7 +201,7 @@ class StreamsTest {
   @CsvSource({"2, 5, false", "1, 5, true", "2, 4, true"})
   void offsetsAreSentOnceSoAReplicaThatMissedThemStartsAgain(
       long start, long committed, boolean isEnded) {
-    open(following(10), false);
+    open(following(10));
     ReplicaView view = view(ReplicaRole.LEADER, EPOCH, 2, 5, 10, 10);
     assertThat(leader.due(view)).isEqualTo(Due.OFFSETS);
     Entry entry = leader.respond(view);
@@ -213,16 +213,12 @@ class StreamsTest {
   }
 
   @Test
-  void previousReleaseReportsFlushesAndGetsRecordsOncePerPosition() {
-    open(view(ReplicaRole.FOLLOWER, EPOCH, 0, 0, 7, 10), true);
+  void flushIsAcknowledgedWithoutNewRecords() {
+    open(view(ReplicaRole.FOLLOWER, EPOCH, 0, 0, 7, 10));
     assertThat(leader.takeAcknowledged(leading(10)).durableEndOffset()).isEqualTo(7);
-    assertThat(follower.report(following(10), Throttling.NONE))
-        .isEqualTo(new ReplicaFetchRequest.Flushed(0, 10));
-    leader.onFlushed(10);
-    assertThat(leader.takeAcknowledged(leading(10)).durableEndOffset()).isEqualTo(10);
 
-    sendBatch();
-    assertThat(leader.due(leading(99))).isEqualTo(Due.NOTHING);
-    assertThat(follower.isEnded()).isTrue();
+    acknowledge(10, Throttling.NONE);
+
+    assertThat(leader.takeAcknowledged(leading(10)).durableEndOffset()).isEqualTo(10);
   }
 }

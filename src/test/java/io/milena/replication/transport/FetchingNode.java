@@ -16,7 +16,6 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.KafkaServer;
 import io.milena.network.WireServer;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.settings.ListenAddress;
 import io.milena.network.settings.NetworkConfig;
@@ -30,7 +29,6 @@ import io.milena.replication.session.ReplicaFetchSettings;
 import io.milena.replication.session.ReplicationThrottle;
 import io.milena.replication.session.SessionContext;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,9 +72,6 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
   /** The epoch that this node believes its registration has. */
   volatile long nodeEpoch;
 
-  /** The newest version of the replica fetch protocol that this node serves as a leader. */
-  volatile short newestVersion = ReplicaFetchFormat.VERSION;
-
   FetchingNode(int id, Path directory) throws IOException {
     this(id, directory, 1);
   }
@@ -94,7 +89,7 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
         KafkaServer.bind(
             List.of(new ListenAddress("PLAINTEXT", "127.0.0.1", 0)),
             List.of(),
-            ReplicaFetchServer.apis(leading).stream().map(this::withNewestVersion).toList(),
+            ReplicaFetchServer.apis(leading),
             WireServer.GUARD,
             PeerSecurity.NONE,
             new NetworkConfig(
@@ -120,17 +115,6 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
     listeners.add(following);
     server.start();
     this.relay = new Relay(server.ports().get("PLAINTEXT"));
-  }
-
-  private PrivateApi withNewestVersion(PrivateApi api) {
-    return (PrivateApi)
-        Proxy.newProxyInstance(
-            PrivateApi.class.getClassLoader(),
-            new Class<?>[] {PrivateApi.class},
-            (_, method, arguments) ->
-                method.getName().equals("maxVersion")
-                    ? newestVersion
-                    : method.invoke(api, arguments));
   }
 
   /** Returns the port that other nodes connect to. */

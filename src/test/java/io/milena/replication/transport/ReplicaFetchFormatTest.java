@@ -10,10 +10,9 @@ import io.milena.replication.stream.ReplicaFetchRequest;
 import io.milena.replication.stream.ReplicaFetchRequest.Acknowledge;
 import io.milena.replication.stream.ReplicaFetchRequest.Add;
 import io.milena.replication.stream.ReplicaFetchRequest.Entry;
-import io.milena.replication.stream.ReplicaFetchRequest.Flushed;
 import io.milena.replication.stream.ReplicaFetchRequest.Hello;
+import io.milena.replication.stream.ReplicaFetchRequest.Limits;
 import io.milena.replication.stream.ReplicaFetchRequest.Open;
-import io.milena.replication.stream.ReplicaFetchRequest.Poll;
 import io.milena.replication.stream.ReplicaFetchRequest.Position;
 import io.milena.replication.stream.ReplicaFetchRequest.Remove;
 import io.milena.replication.stream.ReplicaFetchResponse;
@@ -30,8 +29,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that messages survive a round trip, and that malformed input causes no other failure. */
 class ReplicaFetchFormatTest {
@@ -42,17 +39,16 @@ class ReplicaFetchFormatTest {
 
   private final Random random = new Random(1);
 
-  @ParameterizedTest
-  @ValueSource(shorts = {2, 3})
-  void requestsRoundTripOrFailCleanly(short version) throws Exception {
-    RequestCodec codec = new RequestCodec(version);
+  @Test
+  void requestsRoundTripOrFailCleanly() throws Exception {
+    RequestCodec codec = new RequestCodec();
     for (int i = 0; i < SEEDS; i++) {
-      ReplicaFetchRequest request = anyRequest(version == 2);
+      ReplicaFetchRequest request = anyRequest();
       ByteBuffer body = codec.encode(request);
-      boolean isPoll = request.poll() != null;
-      assertThat(codec.decode(body.duplicate(), isPoll)).isEqualTo(request);
+      boolean hasHello = request.hello() != null;
+      assertThat(RequestCodec.decode(body.duplicate(), hasHello)).isEqualTo(request);
       try {
-        for (Entry entry : codec.decode(corrupted(body), isPoll).entries()) {
+        for (Entry entry : RequestCodec.decode(corrupted(body), hasHello).entries()) {
           if (entry instanceof Open(_, _, Position position, _)) {
             assertThat(position.logStartOffset()).isBetween(0L, position.end().offset());
             assertThat(position.durableEndOffset()).isBetween(0L, position.end().offset());
@@ -64,19 +60,16 @@ class ReplicaFetchFormatTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(shorts = {2, 3})
-  void responsesRoundTripOrFailCleanly(short version) throws Exception {
-    ResponseCodec codec = new ResponseCodec(version);
+  @Test
+  void responsesRoundTripOrFailCleanly() throws Exception {
+    ResponseCodec codec = new ResponseCodec();
     for (int i = 0; i < SEEDS; i++) {
       ReplicaFetchResponse response =
-          i == 1
-              ? ReplicaFetchResponse.rejection(Errors.STALE_BROKER_EPOCH)
-              : anyResponse(version == 2);
+          i == 1 ? ReplicaFetchResponse.rejection(Errors.STALE_BROKER_EPOCH) : anyResponse();
       ByteBuffer body = body(codec, response);
-      assertThat(codec.decode(body.duplicate())).isEqualTo(response);
+      assertThat(ResponseCodec.decode(body.duplicate())).isEqualTo(response);
       try {
-        codec.decode(corrupted(body));
+        ResponseCodec.decode(corrupted(body));
       } catch (MalformedFrameException e) {
         assertThat(e).hasMessageMatching("\\S.*");
       }
@@ -84,16 +77,12 @@ class ReplicaFetchFormatTest {
   }
 
   @Test
-  void version2HasTheLayoutOfThePreviousRelease() {
+  void layoutDoesNotChangeWithinAVersion() {
     List<Entry> entries =
-        List.of(
-            new Open(1, 200, new Position(3, 4, new LogEnd(9, 2), 8), 0),
-            new Flushed(1, 9),
-            new Remove(1));
-    ByteBuffer request =
-        new RequestCodec((short) 2)
-            .encode(new ReplicaFetchRequest(null, 7, new Poll(1, 2, 3), 0, entries));
-    assertThat(Utils.toArray(request)).asHexString().isEqualTo("000E01020306C803080A0203071204");
+        List.of(new Open(1, 200, new Position(3, 4, new LogEnd(9, 2), 8), 0), new Remove(1));
+
+    ByteBuffer request = new RequestCodec().encode(new ReplicaFetchRequest(null, 7, 1, entries));
+    assertThat(Utils.toArray(request)).asHexString().isEqualTo("0E0206C80103080A02030004");
 
     ReplicaFetchResponse.Entry entry =
         new ReplicaFetchResponse.Entry(
@@ -106,13 +95,12 @@ class ReplicaFetchFormatTest {
             null,
             CompactionState.of(5, 2, 1),
             MemoryRecords.readableRecords(ByteBuffer.wrap(new byte[] {-1})),
-            null);
+            new LogEnd(10, 3));
     ByteBuffer response =
-        body(
-            new ResponseCodec((short) 2), new ReplicaFetchResponse(Errors.NONE, 0, List.of(entry)));
+        body(new ResponseCodec(), new ReplicaFetchResponse(Errors.NONE, 0, List.of(entry)));
     assertThat(Utils.toArray(response))
         .asHexString()
-        .isEqualTo("00000000000A01C80A0312080A040101FF");
+        .isEqualTo("0000000000000D01C8010A0312080A0401011404FF");
   }
 
   private static ByteBuffer body(ResponseCodec codec, ReplicaFetchResponse response) {
@@ -140,7 +128,7 @@ class ReplicaFetchFormatTest {
     return random.nextInt() >>> random.nextInt(1, 32);
   }
 
-  private ReplicaFetchRequest anyRequest(boolean isPolled) {
+  private ReplicaFetchRequest anyRequest() {
     Uuid id = new Uuid(random.nextLong(), random.nextLong());
     List<Entry> entries = new ArrayList<>();
     for (int i = random.nextInt(100); i > 0; i--) {
@@ -156,23 +144,20 @@ class ReplicaFetchFormatTest {
           switch (random.nextInt(4)) {
             case 0 -> new Remove(handle);
             case 1 -> new Add(handle, id, anyInt());
-            case 2 ->
-                isPolled
-                    ? new Open(handle, random.nextInt(256), position, 0)
-                    : new Open(handle, anyInt(), position, anyLong());
-            default ->
-                isPolled ? new Flushed(handle, end) : new Acknowledge(handle, position, anyLong());
+            case 2 -> new Open(handle, anyInt(), position, anyLong());
+            default -> new Acknowledge(handle, position, anyLong());
           });
     }
     return new ReplicaFetchRequest(
-        random.nextBoolean() ? new Hello(id, anyInt(), anyInt()) : null,
+        random.nextBoolean()
+            ? new Hello(id, anyInt(), anyInt(), new Limits(anyInt(), anyInt(), anyInt()))
+            : null,
         anyLong(),
-        random.nextBoolean() ? new Poll(anyInt(), anyInt(), anyInt()) : null,
-        isPolled ? 0 : anyLong(),
+        anyLong(),
         entries);
   }
 
-  private ReplicaFetchResponse anyResponse(boolean isPolled) {
+  private ReplicaFetchResponse anyResponse() {
     List<ReplicaFetchResponse.Entry> entries = new ArrayList<>();
     for (int i = random.nextInt(12); i > 0; i--) {
       byte[] records = new byte[random.nextInt(20_000) >> random.nextInt(20)];
@@ -180,7 +165,7 @@ class ReplicaFetchFormatTest {
       entries.add(
           new ReplicaFetchResponse.Entry(
               anyInt(),
-              isPolled ? random.nextInt(256) : anyInt(),
+              anyInt(),
               anyInt(),
               anyLong(),
               anyLong(),
@@ -190,8 +175,8 @@ class ReplicaFetchFormatTest {
                   ? CompactionState.NONE
                   : CompactionState.of(anyLong(), anyLong(), anyInt()),
               MemoryRecords.readableRecords(ByteBuffer.wrap(records)),
-              isPolled || records.length == 0 ? null : new LogEnd(anyLong(), anyInt() - 1)));
+              records.length == 0 ? null : new LogEnd(anyLong(), anyInt() - 1)));
     }
-    return new ReplicaFetchResponse(Errors.NONE, isPolled ? 0 : anyLong(), entries);
+    return new ReplicaFetchResponse(Errors.NONE, anyLong(), entries);
   }
 }

@@ -6,17 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.network.WireServer;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.peer.BlockingPeerConnection;
+import io.milena.network.peer.PeerConnection;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
+import io.milena.network.transport.Awaited;
+import io.milena.network.transport.BufferPool;
 import io.milena.replication.stream.LogEnd;
 import io.milena.replication.stream.ReplicaFetchRequest;
+import io.milena.replication.stream.ReplicaFetchRequest.Acknowledge;
 import io.milena.replication.stream.ReplicaFetchRequest.Add;
 import io.milena.replication.stream.ReplicaFetchRequest.Entry;
-import io.milena.replication.stream.ReplicaFetchRequest.Flushed;
 import io.milena.replication.stream.ReplicaFetchRequest.Hello;
+import io.milena.replication.stream.ReplicaFetchRequest.Limits;
 import io.milena.replication.stream.ReplicaFetchRequest.Open;
-import io.milena.replication.stream.ReplicaFetchRequest.Poll;
 import io.milena.replication.stream.ReplicaFetchRequest.Position;
 import io.milena.replication.stream.ReplicaFetchRequest.Remove;
 import io.milena.replication.stream.ReplicaFetchResponse;
@@ -24,6 +26,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -40,13 +43,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicaFetchServerTest {
   private static final Uuid TOPIC = new Uuid(5, 5);
   private static final long FOLLOWER_EPOCH = 22;
-  private static final int TIMEOUT_MS = 60_000;
 
-  private static final Hello HELLO = new Hello(FetchingNode.CLUSTER, 1, 2);
+  private static final Limits LIMITS = new Limits(20, 1_000, 1_000);
+  private static final Hello HELLO = new Hello(FetchingNode.CLUSTER, 1, 2, LIMITS);
   private static final Add ADD = new Add(0, TOPIC, 0);
-
-  /** A blocking client can read only one response to each request. */
-  private static final short VERSION = ReplicaFetchFormat.POLLED_VERSION;
 
   private FetchingNode leader;
 
@@ -67,60 +67,75 @@ class ReplicaFetchServerTest {
   }
 
   private static Open open(int handle, int leaderEpoch, long end) {
-    return new Open(handle, 1, new Position(leaderEpoch, 0, new LogEnd(end, -1), end), 0);
+    return new Open(handle, 1, new Position(leaderEpoch, 0, new LogEnd(end, -1), end), 1_000);
   }
 
-  private static ByteBuffer poll(Hello hello, long nodeEpoch, int maxWaitMs, Entry... entries) {
-    return new RequestCodec(VERSION)
-        .encode(
-            new ReplicaFetchRequest(
-                hello, nodeEpoch, new Poll(maxWaitMs, 1_000, 1_000), 0, List.of(entries)));
+  private static ByteBuffer request(Hello hello, long nodeEpoch, Entry... entries) {
+    return new RequestCodec()
+        .encode(new ReplicaFetchRequest(hello, nodeEpoch, 0, List.of(entries)));
   }
 
-  private BlockingPeerConnection connect() throws IOException {
-    return PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
-        .connect(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port()), TIMEOUT_MS);
-  }
+  /** A connection that has sent its first request, and blocks to read the responses. */
+  private final class Session implements AutoCloseable {
+    private final BufferPool pool = new BufferPool(Long.MAX_VALUE);
+    private final PeerConnection connection;
 
-  private static ReplicaFetchResponse call(BlockingPeerConnection session, ByteBuffer body)
-      throws Exception {
-    return new ResponseCodec(VERSION)
-        .decode(
-            session.call(
-                PrivateApiKeys.REPLICA_FETCH,
-                VERSION,
-                body,
-                BlockingPeerConnection.deadlineIn(TIMEOUT_MS)));
+    Session(ByteBuffer request) throws IOException {
+      var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), leader.port());
+      connection =
+          PrivateClient.ofNode(PeerSecurity.NONE, WireServer.GUARD.secret())
+              .newConnection(SocketChannel.open(), address, pool, () -> null, 1 << 20);
+      while (connection.establish() != Awaited.NOTHING) {
+        // Each step blocks, because the socket does.
+      }
+      connection.send(PrivateApiKeys.REPLICA_FETCH, ReplicaFetchFormat.VERSION, request);
+      connection.expectStream();
+    }
+
+    ReplicaFetchResponse next() throws Exception {
+      while (connection.hasUnsent()) {
+        connection.write();
+      }
+      PeerConnection.Response frame;
+      while ((frame = connection.poll()) == null) {
+        connection.read(pool.acquire(4_096));
+      }
+      return ResponseCodec.decode(frame.body());
+    }
+
+    @Override
+    public void close() {
+      connection.close();
+    }
   }
 
   private Errors roundTrip(ByteBuffer body) throws Exception {
-    try (BlockingPeerConnection session = connect()) {
-      return call(session, body).error();
+    try (Session session = new Session(body)) {
+      return session.next().error();
     }
   }
 
   private Errors responseTo(Hello hello, Entry... entries) throws Exception {
-    return roundTrip(poll(hello, FOLLOWER_EPOCH, 0, entries));
+    return roundTrip(request(hello, FOLLOWER_EPOCH, entries));
   }
 
   @Test
   void servesOnlyCurrentIncarnationsOfClusterNodes() throws Exception {
     assertThat(responseTo(HELLO)).isEqualTo(Errors.NONE);
-    assertThat(responseTo(new Hello(new Uuid(8, 8), 1, 2)))
+    assertThat(responseTo(new Hello(new Uuid(8, 8), 1, 2, LIMITS)))
         .isEqualTo(Errors.INCONSISTENT_CLUSTER_ID);
-    assertThat(responseTo(new Hello(FetchingNode.CLUSTER, 3, 2)))
+    assertThat(responseTo(new Hello(FetchingNode.CLUSTER, 3, 2, LIMITS)))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(responseTo(new Hello(FetchingNode.CLUSTER, 1, 9)))
+    assertThat(responseTo(new Hello(FetchingNode.CLUSTER, 1, 9, LIMITS)))
         .isEqualTo(Errors.BROKER_ID_NOT_REGISTERED);
     for (long epoch : new long[] {FOLLOWER_EPOCH - 1, FOLLOWER_EPOCH + 1}) {
-      assertThat(roundTrip(poll(HELLO, epoch, 0))).isEqualTo(Errors.STALE_BROKER_EPOCH);
+      assertThat(roundTrip(request(HELLO, epoch))).isEqualTo(Errors.STALE_BROKER_EPOCH);
     }
   }
 
   @Test
   void ignoresPositionsOfRejectedNodes() throws Exception {
-    roundTrip(poll(HELLO, FOLLOWER_EPOCH - 1, 0, ADD, open(0, 1, 0)));
+    roundTrip(request(HELLO, FOLLOWER_EPOCH - 1, ADD, open(0, 1, 0)));
     assertThat(leader.replica("t", 0).positions).hasValue(0);
     responseTo(HELLO, ADD, open(0, 1, 0));
     assertThat(leader.replica("t", 0).positions).hasValue(1);
@@ -130,12 +145,12 @@ class ReplicaFetchServerTest {
   void malformedFramesCloseConnection() throws Exception {
     Entry[][] wrong = {
       {new Remove(0)},
-      {new Flushed(0, 5)},
+      {new Acknowledge(0, open(0, 1, 0).position(), 0)},
       {open(3, 1, 0)},
       {new Add(1, TOPIC, 0)},
       {ADD, ADD},
-      {ADD, new Flushed(0, 0)},
-      {ADD, open(0, 1, 4), new Flushed(0, 5)}
+      {ADD, new Acknowledge(0, open(0, 1, 0).position(), 0)},
+      {ADD, open(0, 1, 4), new Acknowledge(0, new Position(1, 0, new LogEnd(4, -1), 5), 0)}
     };
     for (Entry[] entries : wrong) {
       assertThatThrownBy(() -> responseTo(HELLO, entries))
@@ -150,21 +165,24 @@ class ReplicaFetchServerTest {
   void waitsForPartitionsThatAreNotLocalYet() throws Exception {
     Uuid later = new Uuid(9, 9);
     ByteBuffer first =
-        poll(
+        request(
             HELLO,
             FOLLOWER_EPOCH,
-            0,
             new Add(0, later, 0),
             open(0, 1, 0),
             new Add(1, TOPIC, 77),
             open(1, 1, 0),
             new Add(2, TOPIC, 0),
             open(2, 7, 0));
-    try (BlockingPeerConnection session = connect()) {
-      assertThat(call(session, first).entries()).as("unknown topic, partition or epoch").isEmpty();
+    try (Session session = new Session(first)) {
+      assertThat(session.next().entries()).as("unknown topic, partition or epoch").isEmpty();
 
       leader.apply(new MetadataRecord.TopicCreated("later", later, false, List.of(0)));
-      assertThat(call(session, poll(null, FOLLOWER_EPOCH, TIMEOUT_MS / 2)).entries())
+      ReplicaFetchResponse response;
+      do {
+        response = session.next();
+      } while (response.entries().isEmpty());
+      assertThat(response.entries())
           .singleElement()
           .matches(entry -> entry.handle() == 0 && entry.error() == Errors.NONE);
       assertThat(leader.replica("later", 0).positions).hasValue(1);
@@ -175,13 +193,11 @@ class ReplicaFetchServerTest {
   void survivesRandomBytes() throws Exception {
     for (long seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
-      ByteBuffer valid = poll(HELLO, FOLLOWER_EPOCH, 0, ADD, open(0, 1, 0));
+      ByteBuffer valid = request(HELLO, FOLLOWER_EPOCH, ADD, open(0, 1, 0));
       byte[] bytes = new byte[valid.remaining()];
       valid.get(bytes);
-      // Corrupt a byte after the hello, so that parsing gets past it.
+      // Corrupt a byte after the IDs and the maximum wait, which would delay the response.
       bytes[25 + random.nextInt(bytes.length - 25)] = (byte) random.nextInt();
-      // A maximum wait above 0 would delay the response.
-      bytes[26] = 0;
       try {
         roundTrip(ByteBuffer.wrap(bytes));
       } catch (IOException e) {

@@ -176,26 +176,17 @@ class ReplicaFetchTest {
           .apply(registered(4, 4, newer.ports().get("PLAINTEXT")), led(SET, List.of(4, 2), 4, 2));
       await(
           "refusal",
-          () -> logged.contains("replication versions 4 to 5, but the request has version 3"));
+          () -> logged.contains("replication versions 5 to 6, but the request has version 4"));
     } finally {
       newer.stop(0).join();
     }
   }
 
   @Test
-  void followerUsesThePreviousVersionUntilItsLeaderIsUpgraded() {
-    node(1).newestVersion = ReplicaFetchFormat.POLLED_VERSION;
-    node(1).relay().cut();
+  void followerAdoptsTheCompactedOffsetOfItsLeader() {
     append(1, 0, 10).outcome();
     catchUpWithCompactedLeader(2);
     assertThat(replica(2, 0).view().log().compaction().compactedOffset()).isEqualTo(2);
-    assertAcknowledged(appendMany(1, 100));
-    replica(1, 0).advanceLogStartOffset(1);
-    await("node 2 follows", () -> replica(2, 0).view().log().logStartOffset() == 1);
-
-    node(1).newestVersion = ReplicaFetchFormat.VERSION;
-    node(1).relay().cut();
-    leaderSendsWithoutAcknowledgementsUntilTheWindowIsFull();
   }
 
   @Test
