@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 /** TIER_CUT: passes a phase of a restore point to this node's {@link CutParticipant}. */
 final class CutApi extends RpcHandler<CutParticipant.Request, CutParticipant.Response> {
   static final Rpc<CutParticipant.Request, CutParticipant.Response> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.TIER_CUT,
           "TIER_CUT",
           AccessLevel.NODE,

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 /** TIER: the operations of {@code bin/milena tier} and {@code bin/milena topics restore}. */
 final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
   static final Rpc<Request, Response> RPC =
-      Rpc.json(PrivateApiKeys.TIER, "TIER", AccessLevel.USER, Request.class, Response.class);
+      Rpc.of(PrivateApiKeys.TIER, "TIER", AccessLevel.USER, Request.class, Response.class);
 
   /** How long a request waits for a restore point. */
   static final Duration BACKUP_TIMEOUT = Duration.ofMinutes(2);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.broker.nodes.ClusterInfoApi;
 import io.milena.http.HttpClients;
 import io.milena.network.TestCertificates;
 import io.milena.network.handler.PrivateApiKeys;
@@ -394,7 +395,7 @@ class SaslTest {
         .call(
             new InetSocketAddress(address.getHost(), address.getPort()),
             PrivateApiKeys.CLUSTER_INFO,
-            (short) 0,
+            ClusterInfoApi.RPC.version(),
             ByteBuffer.allocate(0),
             20_000);
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
 import io.milena.Seeds;
+import io.milena.broker.nodes.ClusterInfoApi;
 import io.milena.network.TlsFuzzer;
 import io.milena.network.WireClient;
 import io.milena.network.handler.PrivateApiKeys;
@@ -316,7 +317,7 @@ class SecuredNodesTest {
     client.call(
         new InetSocketAddress(address.host(), address.port()),
         api,
-        (short) 0,
+        ClusterInfoApi.RPC.version(),
         ByteBuffer.allocate(0),
         30_000);
   }

@@ -3,6 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.broker.nodes.ClusterInfoApi;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.security.Acl;
 import io.milena.network.handler.PrivateApiKeys;
@@ -148,7 +149,11 @@ class SecurityAdminTest {
       // The response contains the cluster secret, which grants full access.
       assertThatThrownBy(() ->
               PrivateClient.ANONYMOUS.call(
-                  listener, PrivateApiKeys.CLUSTER_INFO, (short) 0, ByteBuffer.allocate(0), 20_000))
+                  listener,
+                  PrivateApiKeys.CLUSTER_INFO,
+                  ClusterInfoApi.RPC.version(),
+                  ByteBuffer.allocate(0),
+                  20_000))
           .hasMessageContaining("closed the connection");
       Acl ofJoiningNodes =
           new Acl(

@@ -1,7 +1,5 @@
 package io.milena.broker.balance;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.milena.metadata.balance.BalanceStatus;
 import io.milena.metadata.image.NodeMode;
 import io.milena.network.handler.Caller;
@@ -20,22 +18,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Handles BALANCE, through which the CLI calls the {@link BalanceOperations} of any node. */
-public final class BalanceApi extends RpcHandler<BalanceApi.Envelope, BalanceApi.Response> {
+public final class BalanceApi extends RpcHandler<BalanceApi.Request, BalanceApi.Response> {
 
-  public static final Rpc<Envelope, Response> RPC =
-      Rpc.json(PrivateApiKeys.BALANCE, "BALANCE", AccessLevel.USER, Envelope.class, Response.class);
+  public static final Rpc<Request, Response> RPC =
+      Rpc.of(PrivateApiKeys.BALANCE, "BALANCE", AccessLevel.USER, Request.class, Response.class);
 
-  /** A request. Its JSON has the name of the record in the field {@code operation}. */
-  @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME, property = "operation")
-  @JsonSubTypes({
-    @JsonSubTypes.Type(GetStatus.class),
-    @JsonSubTypes.Type(GetModes.class),
-    @JsonSubTypes.Type(Rebalance.class),
-    @JsonSubTypes.Type(CancelRebalance.class),
-    @JsonSubTypes.Type(ChangeMode.class),
-    @JsonSubTypes.Type(ChangeReplicationFactor.class),
-    @JsonSubTypes.Type(ForceUnregister.class)
-  })
+  /** An operation and its arguments. */
   public sealed interface Request {}
 
   /** Requests the progress of the current work. */
@@ -58,8 +46,6 @@ public final class BalanceApi extends RpcHandler<BalanceApi.Envelope, BalanceApi
   /** Unregisters a node even if it may have the only copy of records. */
   public record ForceUnregister(int node) implements Request {}
 
-  record Envelope(Request request) {}
-
   record Response(@Nullable BalanceStatus status, @Nullable Modes modes) {}
 
   record Modes(Map<Integer, NodeMode> byNode) {}
@@ -80,20 +66,19 @@ public final class BalanceApi extends RpcHandler<BalanceApi.Envelope, BalanceApi
   public static Optional<BalanceStatus> call(
       PrivateClient client, InetSocketAddress node, Request request, int timeoutMs)
       throws IOException {
-    return Optional.ofNullable(RPC.call(client, node, new Envelope(request), timeoutMs).status());
+    return Optional.ofNullable(RPC.call(client, node, request, timeoutMs).status());
   }
 
   /** Returns the modes of the nodes that are not active. Unlike a status, this costs nothing. */
   public static Map<Integer, NodeMode> modes(
       PrivateClient client, InetSocketAddress node, int timeoutMs) throws IOException {
-    return Objects.requireNonNull(
-            RPC.call(client, node, new Envelope(new GetModes()), timeoutMs).modes())
+    return Objects.requireNonNull(RPC.call(client, node, new GetModes(), timeoutMs).modes())
         .byNode();
   }
 
   @Override
-  protected CompletionStage<Response> respond(ConnectionContext context, Envelope request) {
-    return execute((Caller) context, request.request()).thenApply(BalanceApi::success);
+  protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
+    return execute((Caller) context, request).thenApply(BalanceApi::success);
   }
 
   private CompletionStage<?> execute(Caller caller, Request request) {

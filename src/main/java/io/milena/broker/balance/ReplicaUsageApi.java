@@ -36,7 +36,7 @@ public final class ReplicaUsageApi
     extends RpcHandler<ReplicaUsageApi.Request, ReplicaUsageApi.Response> implements UsageSource {
 
   public static final Rpc<Request, Response> RPC =
-      Rpc.compact(
+      Rpc.of(
           PrivateApiKeys.REPLICA_USAGE,
           "REPLICA_USAGE",
           AccessLevel.NODE,

@@ -1,5 +1,7 @@
 package io.milena.broker.group;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.OptionalLong;
 import org.apache.kafka.common.Uuid;
 
@@ -21,4 +23,16 @@ public record CommittedOffset(
     String metadata,
     long commitTimestampMs,
     OptionalLong expireTimestampMs,
-    Uuid topicId) {}
+    Uuid topicId) {
+
+  /** A node's report has only the offset and its time, because the metadata can be large. */
+  @JsonValue
+  long[] toReport() {
+    return new long[] {offset, commitTimestampMs};
+  }
+
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  static CommittedOffset fromReport(long[] values) {
+    return new CommittedOffset(values[0], -1, "", values[1], OptionalLong.empty(), Uuid.ZERO_UUID);
+  }
+}

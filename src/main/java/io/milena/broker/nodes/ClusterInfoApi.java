@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
 public final class ClusterInfoApi extends RpcHandler<Empty, ClusterInfo> {
 
   public static final Rpc<Empty, ClusterInfo> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.CLUSTER_INFO,
           "CLUSTER_INFO",
           AccessLevel.JOINING_NODE,

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 public final class ClusterLoadApi extends RpcHandler<Empty, LoadInfo> {
 
   public static final Rpc<Empty, LoadInfo> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.CLUSTER_LOAD,
           "CLUSTER_LOAD",
           AccessLevel.CLIENT,

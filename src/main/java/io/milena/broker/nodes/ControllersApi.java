@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class ControllersApi extends RpcHandler<Empty, ControllersApi.Response> {
 
   public static final Rpc<Empty, Response> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.CONTROLLERS,
           "CONTROLLERS",
           AccessLevel.CLIENT,

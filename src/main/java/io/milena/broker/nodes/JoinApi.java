@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
 
   public static final Rpc<Request, JoinResponse> RPC =
-      Rpc.fixed(JOIN, "JOIN", AccessLevel.UNAUTHENTICATED, Request.class, JoinResponse.class);
+      Rpc.of(JOIN, "JOIN", AccessLevel.UNAUTHENTICATED, Request.class, JoinResponse.class);
 
   /** The ID and the secret of a token. */
   public record Request(String id, String secret) {}

@@ -1,7 +1,6 @@
 package io.milena.broker.nodes;
 
 import io.milena.cluster.ClusterInfo;
-import io.milena.network.rpc.Remainder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,10 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     node.
  */
 public record JoinResponse(
-    String rejectionReason,
-    String authority,
-    String trusted,
-    @Remainder @Nullable ClusterInfo cluster) {
+    String rejectionReason, String authority, String trusted, @Nullable ClusterInfo cluster) {
 
   static JoinResponse rejected(String reason) {
     return new JoinResponse(reason, "", "", null);

@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 public final class NodeAddressApi extends RpcHandler<NodeAddressInfo, NodeAddressInfo> {
 
   public static final Rpc<NodeAddressInfo, NodeAddressInfo> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.NODE_ADDRESS,
           "NODE_ADDRESS",
           AccessLevel.NODE,

@@ -146,7 +146,7 @@ public final class NodeDiagnosticsClient {
             try {
               InetSocketAddress address =
                   new InetSocketAddress(node.getHostString(), node.getPort());
-              reports.put(id, content.apply(rpc.call(client, address, Empty.BODY, TIMEOUT_MS)));
+              reports.put(id, content.apply(rpc.query(client, address, Empty.BODY, TIMEOUT_MS)));
             } catch (IOException failure) {
               LOG.debug("Failed to get diagnostics from node {}: {}", id, failure.toString());
             }

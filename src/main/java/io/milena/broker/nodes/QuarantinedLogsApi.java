@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 public final class QuarantinedLogsApi extends RpcHandler<Empty, QuarantinedLogs> {
 
   public static final Rpc<Empty, QuarantinedLogs> RPC =
-      Rpc.compact(
+      Rpc.of(
           PrivateApiKeys.QUARANTINED_LOGS,
           "QUARANTINED_LOGS",
           AccessLevel.CLIENT,

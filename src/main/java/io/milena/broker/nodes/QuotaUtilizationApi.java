@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 public final class QuotaUtilizationApi extends RpcHandler<Empty, QuotaUtilizationApi.Response> {
 
   public static final Rpc<Empty, Response> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.QUOTA_UTILIZATION,
           "QUOTA_UTILIZATION",
           AccessLevel.CLIENT,

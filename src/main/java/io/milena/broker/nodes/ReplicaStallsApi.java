@@ -25,7 +25,7 @@ import java.util.concurrent.CompletionStage;
 public final class ReplicaStallsApi extends RpcHandler<Empty, ReplicaStallsApi.Response> {
 
   public static final Rpc<Empty, Response> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.REPLICA_STALLS,
           "REPLICA_STALLS",
           AccessLevel.CLIENT,

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 public final class TaskFailuresApi extends RpcHandler<Empty, TaskFailuresApi.Response> {
 
   public static final Rpc<Empty, Response> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.TASK_FAILURES,
           "TASK_FAILURES",
           AccessLevel.CLIENT,

@@ -11,7 +11,6 @@ import io.milena.network.rpc.Rpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -97,20 +96,6 @@ public final class PeerCalls implements MetadataService.MetadataListener, AutoCl
         (connection, deadlineNanos) ->
             responseType.cast(
                 connection.call(caller, api, version, clientId, request, deadlineNanos)));
-  }
-
-  /**
-   * Calls an inter-node API as this node. The outcomes are those of a Kafka request.
-   *
-   * @return the body of the response
-   */
-  public CompletionStage<ByteBuffer> call(
-      int nodeId, short key, short version, ByteBuffer body, Duration timeout) {
-    return call(
-        THIS_NODE,
-        nodeId,
-        timeout,
-        (connection, deadlineNanos) -> connection.call(key, version, body, deadlineNanos));
   }
 
   /** Calls a typed inter-node API as this node. A rejection fails the stage with its exception. */

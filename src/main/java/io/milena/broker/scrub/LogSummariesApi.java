@@ -21,7 +21,7 @@ public final class LogSummariesApi
     extends RpcHandler<LogSummariesApi.Request, LogSummariesApi.Response> {
 
   public static final Rpc<Request, Response> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.LOG_SUMMARIES,
           "LOG_SUMMARIES",
           AccessLevel.NODE,

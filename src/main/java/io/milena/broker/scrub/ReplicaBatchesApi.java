@@ -17,7 +17,6 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ReplicaNotAvailableException;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * REPLICA_BATCHES: verifies batches of a local replica, whether it is the leader or not, for
@@ -27,23 +26,16 @@ public final class ReplicaBatchesApi
     extends RpcHandler<ReplicaBatchesApi.Request, ReplicaBatchesApi.Response> {
 
   public static final Rpc<Request, Response> RPC =
-      Rpc.json(
-              PrivateApiKeys.REPLICA_BATCHES,
-              "REPLICA_BATCHES",
-              AccessLevel.NODE,
-              Request.class,
-              Response.class)
-          .withErrorFields("errorCode", "error", Errors.REPLICA_NOT_AVAILABLE);
+      Rpc.of(
+          PrivateApiKeys.REPLICA_BATCHES,
+          "REPLICA_BATCHES",
+          AccessLevel.NODE,
+          Request.class,
+          Response.class);
 
   private static final int TIMEOUT_MS = 10_000;
 
-  record Request(
-      long topicIdHigh,
-      long topicIdLow,
-      String topic,
-      int partition,
-      long offset,
-      boolean withBytes) {}
+  record Request(Uuid topicId, TopicPartition partition, long offset, boolean withBytes) {}
 
   record Response(VerifiedBatches batches) {}
 
@@ -64,14 +56,7 @@ public final class ReplicaBatchesApi
   /** Returns a client of this API, which opens a connection for each request. */
   public static PeerReader client(PrivateClient client, Supplier<MetadataImage> images) {
     return (nodeId, topicId, partition, offset, withBytes) -> {
-      Request request =
-          new Request(
-              topicId.getMostSignificantBits(),
-              topicId.getLeastSignificantBits(),
-              partition.topic(),
-              partition.partition(),
-              offset,
-              withBytes);
+      Request request = new Request(topicId, partition, offset, withBytes);
       return RPC.call(client, images.get(), nodeId, request, TIMEOUT_MS).batches();
     };
   }
@@ -85,10 +70,7 @@ public final class ReplicaBatchesApi
     try {
       return new Response(
           replicas.readForPeer(
-              new Uuid(request.topicIdHigh(), request.topicIdLow()),
-              new TopicPartition(request.topic(), request.partition()),
-              request.offset(),
-              request.withBytes()));
+              request.topicId(), request.partition(), request.offset(), request.withBytes()));
     } catch (IOException failure) {
       throw new ReplicaNotAvailableException(failure.toString(), failure);
     } catch (InterruptedException interrupted) {

@@ -10,7 +10,6 @@ import io.milena.replication.actor.scrub.Scrubber;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * SCRUB: returns the progress of scrubbing on this node for {@code bin/milena scrub}, which needs
@@ -19,8 +18,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class ScrubApi extends RpcHandler<ScrubApi.Request, ScrubApi.Response> {
 
   public static final Rpc<Request, Response> RPC =
-      Rpc.json(PrivateApiKeys.SCRUB, "SCRUB", AccessLevel.USER, Request.class, Response.class)
-          .withErrorFields("error", "denial", Errors.CLUSTER_AUTHORIZATION_FAILED);
+      Rpc.of(PrivateApiKeys.SCRUB, "SCRUB", AccessLevel.USER, Request.class, Response.class);
 
   /** Requests the status, and with {@code start} starts a pass first. */
   public record Request(boolean start) {}

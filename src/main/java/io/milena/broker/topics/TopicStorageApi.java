@@ -27,7 +27,7 @@ import org.apache.kafka.common.resource.ResourceType;
 public final class TopicStorageApi
     extends RpcHandler<TopicStorageApi.Request, TopicStorageApi.Response> {
   public static final Rpc<Request, Response> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.TOPIC_STORAGE,
           "TOPIC_STORAGE",
           AccessLevel.USER,

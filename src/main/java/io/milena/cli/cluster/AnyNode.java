@@ -26,7 +26,7 @@ final class AnyNode {
     for (Node node : nodes) {
       try {
         return Optional.of(
-            rpc.call(
+            rpc.query(
                 client, new InetSocketAddress(node.host(), node.port()), Empty.BODY, TIMEOUT_MS));
       } catch (IOException other) {
         // Try the next node.

@@ -18,7 +18,7 @@ public final class ServiceJava {
 
   /** The libraries for logging, compression, authentication, private APIs and schemas. */
   private static final String COMMON_LIBRARIES =
-      "jackson-(core|databind|annotations)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni"
+      "jackson-(core|databind|annotations|dataformat-cbor)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni"
           + "|avro|protobuf-java(-util)?|proto-google-common-protos|gson|wire-\\w+-jvm|okio-jvm|kotlin-stdlib"
           + "|json-schema-validator|itu|re2j|jspecify";
 

@@ -4,7 +4,6 @@ import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Empty;
-import io.milena.network.rpc.Remainder;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import java.io.IOException;
@@ -21,7 +20,7 @@ import java.util.function.Supplier;
 public final class HttpAddressApi extends RpcHandler<Empty, HttpAddressApi.Response> {
 
   public static final Rpc<Empty, Response> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.HTTP_ADDRESS,
           "HTTP_ADDRESS",
           AccessLevel.USER,
@@ -29,7 +28,7 @@ public final class HttpAddressApi extends RpcHandler<Empty, HttpAddressApi.Respo
           Response.class);
 
   /** Has {@code HOST:PORT}, or an empty string if the node has no HTTP port. */
-  public record Response(@Remainder String address) {}
+  public record Response(String address) {}
 
   private final Supplier<String> address;
 
@@ -51,7 +50,7 @@ public final class HttpAddressApi extends RpcHandler<Empty, HttpAddressApi.Respo
    */
   public static Optional<String> request(
       PrivateClient client, InetSocketAddress node, int timeoutMs) throws IOException {
-    return Optional.of(RPC.call(client, node, Empty.BODY, timeoutMs).address())
+    return Optional.of(RPC.query(client, node, Empty.BODY, timeoutMs).address())
         .filter(address -> !address.isEmpty())
         .map(address -> address.contains("://") ? address : "http://" + address);
   }

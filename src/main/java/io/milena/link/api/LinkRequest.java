@@ -26,8 +26,7 @@ public record LinkRequest(
 
   /** The API for clients. */
   public static final Rpc<LinkRequest, LinkResponse> RPC =
-      Rpc.json(
-          PrivateApiKeys.LINK, "LINK", AccessLevel.USER, LinkRequest.class, LinkResponse.class);
+      Rpc.of(PrivateApiKeys.LINK, "LINK", AccessLevel.USER, LinkRequest.class, LinkResponse.class);
 
   /** The operations. */
   public enum Action {

@@ -29,7 +29,7 @@ public final class LinkReplicasApi
     extends RpcHandler<LinkReplicasApi.Request, LinkReplicasApi.Response> {
 
   static final Rpc<Request, Response> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.LINK_REPLICAS,
           "LINK_REPLICAS",
           AccessLevel.NODE,

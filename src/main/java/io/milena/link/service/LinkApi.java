@@ -43,7 +43,7 @@ import org.apache.kafka.common.resource.ResourceType;
 final class LinkApi extends RpcHandler<LinkRequest, LinkResponse> {
 
   private static final Rpc<LinkRequest, LinkResponse> FORWARD =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.LINK_FORWARD,
           "LINK_FORWARD",
           AccessLevel.NODE,

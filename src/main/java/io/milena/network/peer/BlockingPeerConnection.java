@@ -181,8 +181,7 @@ public final class BlockingPeerConnection implements Closeable {
       }
       try {
         if (response.isVersionRejected()) {
-          throw new VersionRejectedException(
-              ServedVersions.describe(response.body(), api, version));
+          throw new IOException(ServedVersions.describe(response.body(), api, version));
         }
         return ByteBuffer.wrap(Utils.toArray(response.body()));
       } finally {

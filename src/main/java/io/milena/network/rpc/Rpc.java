@@ -10,10 +10,15 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * The declaration of an inter-node API, and its blocking client. It is a constant in the API's
  * {@link RpcHandler}.
+ *
+ * <p>A request is a body in {@link Cbor}, or has no bytes if it is {@link Empty}. A response is an
+ * int16 error code, followed by the body or else by the error's message in UTF-8.
  *
  * @param key one of {@link io.milena.network.handler.PrivateApiKeys}
  * @param name the name for log messages and metrics
@@ -26,53 +31,16 @@ public record Rpc<Q, R>(
     String name,
     short version,
     AccessLevel accessLevel,
-    BodyCodec<Q> request,
-    BodyCodec<R> response) {
+    Class<Q> request,
+    Class<R> response) {
 
-  /**
-   * Declares an API whose bodies are records in JSON. A failure of the handler reaches the caller
-   * as an {@link ApiException}, in the fields {@code error} and {@code message}, so the response
-   * must not have components with these names.
-   */
-  public static <Q extends Record, R extends Record> Rpc<Q, R> json(
-      short key, String name, AccessLevel accessLevel, Class<Q> request, Class<R> response) {
-    JsonCodec.ErrorFields errors =
-        new JsonCodec.ErrorFields("error", "message", Errors.UNKNOWN_SERVER_ERROR);
-    return of(
-        key, name, accessLevel, new JsonCodec<>(request, null), new JsonCodec<>(response, errors));
-  }
+  /** Releases up to 0.3.0 used the lower versions, with other encodings. */
+  private static final short FIRST_VERSION = 3;
 
-  /** Declares an API of release 0.2.0 whose bodies have the {@link BinaryCodec#fixed} layout. */
-  public static <Q, R> Rpc<Q, R> fixed(
-      short key, String name, AccessLevel accessLevel, Class<Q> request, Class<R> response) {
-    return of(key, name, accessLevel, BinaryCodec.fixed(request), BinaryCodec.fixed(response));
-  }
-
-  /** Declares an API of release 0.2.0 whose bodies have the {@link BinaryCodec#compact} layout. */
-  public static <Q, R> Rpc<Q, R> compact(
-      short key, String name, AccessLevel accessLevel, Class<Q> request, Class<R> response) {
-    return of(key, name, accessLevel, BinaryCodec.compact(request), BinaryCodec.compact(response));
-  }
-
-  /** Declares version 0 of an API. */
+  /** Declares the first version of an API, whose bodies are records or sealed interfaces. */
   public static <Q, R> Rpc<Q, R> of(
-      short key,
-      String name,
-      AccessLevel accessLevel,
-      BodyCodec<Q> request,
-      BodyCodec<R> response) {
-    return new Rpc<>(key, name, (short) 0, accessLevel, request, response);
-  }
-
-  /**
-   * Returns a copy of a JSON API that reports errors in the fields that release 0.2.0 uses for it.
-   *
-   * @param implied the error of a response that has a message but no code
-   */
-  public Rpc<Q, R> withErrorFields(String code, String message, Errors implied) {
-    JsonCodec.ErrorFields errors = new JsonCodec.ErrorFields(code, message, implied);
-    Class<R> type = ((JsonCodec<R>) response).type();
-    return new Rpc<>(key, name, version, accessLevel, request, new JsonCodec<>(type, errors));
+      short key, String name, AccessLevel accessLevel, Class<Q> request, Class<R> response) {
+    return new Rpc<>(key, name, FIRST_VERSION, accessLevel, request, response);
   }
 
   /**
@@ -100,8 +68,18 @@ public record Rpc<Q, R>(
       throw new IOException("node " + nodeId + " is not running");
     }
     NodeImage.Endpoint endpoint = node.endpointForNodes();
+    return query(client, new InetSocketAddress(endpoint.host(), endpoint.port()), body, timeoutMs);
+  }
+
+  /**
+   * Sends a request on a new connection, for a caller that handles all failures alike.
+   *
+   * @throws IOException if the node does not respond, or rejects the request
+   */
+  public R query(PrivateClient client, InetSocketAddress node, Q body, int timeoutMs)
+      throws IOException {
     try {
-      return call(client, new InetSocketAddress(endpoint.host(), endpoint.port()), body, timeoutMs);
+      return call(client, node, body, timeoutMs);
     } catch (ApiException rejected) {
       throw new IOException(rejected.getMessage(), rejected);
     }
@@ -117,13 +95,46 @@ public record Rpc<Q, R>(
   }
 
   public ByteBuffer encodeRequest(Q body) {
-    return ByteBuffer.wrap(request.encode(body));
+    return ByteBuffer.wrap(body instanceof Empty ? new byte[0] : Cbor.encode(request, body));
   }
 
-  /** Decodes a response, and fails like {@link BodyCodec#decode}. */
+  Q decodeRequest(ByteBuffer body) throws IOException {
+    if (request == Empty.class) {
+      return request.cast(Empty.BODY);
+    }
+    return accessLevel == AccessLevel.NODE
+        ? Cbor.decode(request, body)
+        : Cbor.decodeUntrusted(request, body);
+  }
+
+  public byte[] encodeResponse(R body) {
+    return withCode(Errors.NONE, Cbor.encode(response, body));
+  }
+
+  static byte[] encodeError(ApiError error) {
+    return withCode(error.error(), Utils.utf8(error.messageWithFallback()));
+  }
+
+  private static byte[] withCode(Errors error, byte[] rest) {
+    return ByteBuffer.allocate(Short.BYTES + rest.length).putShort(error.code()).put(rest).array();
+  }
+
+  /**
+   * Decodes a response. The result does not refer to the buffer.
+   *
+   * @throws IOException if it is malformed
+   * @throws ApiException if it reports an error
+   */
   public R decodeResponse(ByteBuffer body) throws IOException {
     try {
-      return response.decode(body);
+      if (body.remaining() < Short.BYTES) {
+        throw new IOException("it has no error code");
+      }
+      Errors error = Errors.forCode(body.getShort());
+      if (error != Errors.NONE) {
+        throw error.exception(Utils.utf8(body));
+      }
+      return Cbor.decode(response, body);
     } catch (IOException malformed) {
       throw new IOException(
           "the " + name + " response is malformed: " + malformed.getMessage(), malformed);

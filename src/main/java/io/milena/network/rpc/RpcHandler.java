@@ -9,7 +9,6 @@ import io.milena.network.handler.SingleVersionApi;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.Errors;
@@ -19,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base class of the inter-node APIs that are not on the data path. It rejects requests that are
- * too large or malformed, and encodes responses and errors.
+ * The base class of the inter-node APIs other than replication. It rejects requests that are too
+ * large or malformed, and encodes responses and errors.
  *
  * @param <Q> the request
  * @param <R> the response
@@ -32,6 +31,8 @@ public abstract class RpcHandler<Q, R> extends SingleVersionApi {
   /** The maximum request size of an API that clients may call. Nodes have the listener's limit. */
   private static final int CLIENT_REQUEST_BYTES_MAX = 4 << 20;
 
+  private static final int UNAUTHENTICATED_REQUEST_BYTES_MAX = 4 << 10;
+
   private final Rpc<Q, R> rpc;
 
   protected RpcHandler(Rpc<Q, R> rpc) {
@@ -42,8 +43,7 @@ public abstract class RpcHandler<Q, R> extends SingleVersionApi {
   /**
    * Handles a request on the connection's network thread, so it must not block.
    *
-   * @return the response. A failure, whether thrown or returned, is reported to the caller of a
-   *     {@linkplain Rpc#json JSON API}, and closes the connection otherwise.
+   * @return the response. A failure, whether thrown or returned, is reported to the caller.
    * @throws MalformedFrameException if no correct client sends such a request
    */
   protected abstract CompletionStage<? extends R> respond(ConnectionContext context, Q request)
@@ -52,10 +52,13 @@ public abstract class RpcHandler<Q, R> extends SingleVersionApi {
   @Override
   public final CompletionStage<PrivateResponse> handle(
       ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    if (accessLevel() != AccessLevel.NODE && body.remaining() > CLIENT_REQUEST_BYTES_MAX) {
+    int limit =
+        accessLevel() == AccessLevel.UNAUTHENTICATED
+            ? UNAUTHENTICATED_REQUEST_BYTES_MAX
+            : CLIENT_REQUEST_BYTES_MAX;
+    if (accessLevel() != AccessLevel.NODE && body.remaining() > limit) {
       throw new MalformedFrameException(
-          "the %s request exceeds the limit of %d bytes"
-              .formatted(name(), CLIENT_REQUEST_BYTES_MAX));
+          "the %s request exceeds the limit of %d bytes".formatted(name(), limit));
     }
     CompletionStage<? extends R> response;
     try {
@@ -64,7 +67,7 @@ public abstract class RpcHandler<Q, R> extends SingleVersionApi {
       response = CompletableFuture.failedStage(failure);
     }
     return response
-        .thenApply(rpc.response()::encode)
+        .thenApply(rpc::encodeResponse)
         .exceptionally(this::encodeFailure)
         .thenApply(PrivateResponse::of);
   }
@@ -90,24 +93,20 @@ public abstract class RpcHandler<Q, R> extends SingleVersionApi {
 
   private Q decode(ByteBuffer body) throws MalformedFrameException {
     try {
-      return rpc.request().decode(body);
+      return rpc.decodeRequest(body);
     } catch (IOException malformed) {
       // Jackson's messages quote the request, which must not reach the log.
       String reason =
-          malformed instanceof JacksonException ? "its JSON is invalid" : malformed.getMessage();
+          malformed instanceof JacksonException ? "its CBOR is invalid" : malformed.getMessage();
       throw new MalformedFrameException("the " + name() + " request is malformed: " + reason);
     }
   }
 
   private byte[] encodeFailure(Throwable failure) {
     ApiError error = ApiError.fromThrowable(failure);
-    byte[] body =
-        rpc.response()
-            .encodeError(error)
-            .orElseThrow(() -> new CompletionException(Errors.maybeUnwrapException(failure)));
     if (error.error() == Errors.UNKNOWN_SERVER_ERROR) {
       LOG.error("A {} request failed", name(), failure);
     }
-    return body;
+    return Rpc.encodeError(error);
   }
 }

@@ -3,7 +3,6 @@ package io.milena.node.joining;
 import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.rpc.Empty;
-import io.milena.network.rpc.Remainder;
 import io.milena.network.rpc.Rpc;
 import java.util.Collection;
 import java.util.Collections;
@@ -33,11 +32,11 @@ import org.apache.kafka.common.Uuid;
  * @param group the last observed tokens of all join addresses, plus this node's own; empty while
  *     one is missing
  */
-public record BootstrapCandidate(Uuid token, @Remainder Set<Uuid> group) {
+public record BootstrapCandidate(Uuid token, Set<Uuid> group) {
 
   /** Requests the state of a candidate, which serves it with a {@code PrivateServer}. */
   public static final Rpc<Empty, BootstrapCandidate> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.PEER_DISCOVERY,
           "PEER_DISCOVERY",
           AccessLevel.JOINING_NODE,

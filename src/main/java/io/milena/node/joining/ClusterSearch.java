@@ -228,7 +228,7 @@ final class ClusterSearch {
                     address,
                     BootstrapCandidate.RPC.key(),
                     BootstrapCandidate.RPC.version(),
-                    () -> BootstrapCandidate.RPC.response().encode(self)));
+                    () -> BootstrapCandidate.RPC.encodeResponse(self)));
       } catch (IOException failure) {
         listening.close();
         throw StartupException.inUse(
@@ -258,7 +258,7 @@ final class ClusterSearch {
 
   private <R> R request(HostPort name, Rpc<Empty, R> rpc, int timeoutMs) throws IOException {
     try {
-      return rpc.call(
+      return rpc.query(
           client, new InetSocketAddress(name.host(), name.port()), Empty.BODY, timeoutMs);
     } catch (IOException failure) {
       if (failure.getCause() instanceof SaslException rejected) {

@@ -109,7 +109,7 @@ final class JoinClient {
       int timeoutMs)
       throws IOException {
     InetSocketAddress address = new InetSocketAddress(name.host(), name.port());
-    JoinResponse joinResponse = JoinApi.RPC.call(client, address, request, timeoutMs);
+    JoinResponse joinResponse = JoinApi.RPC.query(client, address, request, timeoutMs);
     if (!joinResponse.rejectionReason().isEmpty()) {
       throw StartupException.wrongConfiguration(
           "%s rejected the join request: %s".formatted(name, joinResponse.rejectionReason()));

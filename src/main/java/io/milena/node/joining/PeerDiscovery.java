@@ -105,7 +105,7 @@ public final class PeerDiscovery implements AutoCloseable {
   private void query(HostPort address) {
     try {
       note(
-          NodeAddressApi.RPC.call(
+          NodeAddressApi.RPC.query(
               client,
               new InetSocketAddress(address.host(), address.port()),
               self,

@@ -193,7 +193,7 @@ public final class QuorumContactProbe {
     NodeImage.Endpoint endpoint = node.endpointForNodes();
     try {
       return ClusterInfoApi.RPC
-          .call(
+          .query(
               client,
               new InetSocketAddress(endpoint.host(), endpoint.port()),
               Empty.BODY,

@@ -110,7 +110,7 @@ final class PartitionLeaderClient implements AutoCloseable {
       return appends.inTurn(expectedEnd, records).join();
     }
     NodeImage.Endpoint endpoint = leader.endpointForNodes();
-    return SchemaAppendApi.RPC.call(
+    return SchemaAppendApi.RPC.query(
         nodes,
         new InetSocketAddress(endpoint.host(), endpoint.port()),
         new SchemaAppendApi.Request(expectedEnd, records.buffer()),

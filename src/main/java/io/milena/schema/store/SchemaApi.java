@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaApi.SchemaResponse> {
 
   public static final Rpc<SchemaRequest, SchemaResponse> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.SCHEMA,
           "SCHEMA",
           AccessLevel.USER,

@@ -3,7 +3,6 @@ package io.milena.schema.store;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.rpc.Remainder;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
@@ -32,7 +31,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 final class SchemaAppendApi extends RpcHandler<SchemaAppendApi.Request, SchemaAppendApi.Outcome> {
 
   public static final Rpc<Request, Outcome> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.SCHEMA_APPEND,
           "SCHEMA_APPEND",
           AccessLevel.NODE,
@@ -48,7 +47,7 @@ final class SchemaAppendApi extends RpcHandler<SchemaAppendApi.Request, SchemaAp
   /** The most recent append. The next one starts when it completes. */
   private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-  record Request(long expectedEnd, @Remainder ByteBuffer batch) {}
+  record Request(long expectedEnd, ByteBuffer batch) {}
 
   /** The result of a request. */
   record Outcome(Errors error, long endOffset) {}

@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SubjectsApi extends RpcHandler<SubjectsApi.Request, SubjectsApi.Response> {
   public static final Rpc<Request, Response> RPC =
-      Rpc.json(
-          PrivateApiKeys.SUBJECTS, "SUBJECTS", AccessLevel.USER, Request.class, Response.class);
+      Rpc.of(PrivateApiKeys.SUBJECTS, "SUBJECTS", AccessLevel.USER, Request.class, Response.class);
 
   private static final int PAGE_SIZE = 500;
 

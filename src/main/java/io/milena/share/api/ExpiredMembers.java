@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class ExpiredMembers extends RpcHandler<ReleaseLocks, Empty> {
 
   public static final Rpc<ReleaseLocks, Empty> RPC =
-      Rpc.compact(
+      Rpc.of(
           PrivateApiKeys.SHARE_MEMBERS_EXPIRED,
           "SHARE_MEMBERS_EXPIRED",
           AccessLevel.NODE,

@@ -50,7 +50,7 @@ public final class ShareStatusApi
     implements ShareGroupReader {
 
   public static final Rpc<StatusRequest, StatusResponse> RPC =
-      Rpc.json(
+      Rpc.of(
           PrivateApiKeys.SHARE_STATUS,
           "QUEUE_STATUS",
           AccessLevel.NODE,

@@ -5,7 +5,6 @@ import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
-import io.milena.network.rpc.BinaryCodec;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Replica;
@@ -19,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,14 +34,14 @@ public final class UnblockKeyApi
           PrivateApiKeys.UNBLOCK_KEY,
           "UNBLOCK_KEY",
           AccessLevel.USER,
-          BinaryCodec.compact(UnblockRequest.class),
-          BinaryCodec.fixed(Response.class));
+          UnblockRequest.class,
+          Response.class);
 
   private static final Logger LOG = LoggerFactory.getLogger(UnblockKeyApi.class);
 
   record UnblockRequest(String group, String topic, int partition, Unblock unblock) {}
 
-  record Response(Errors error, long offset) {}
+  record Response(long offset) {}
 
   private final LeaderLookup lookup;
   private final SharePartitions partitions;
@@ -70,17 +68,12 @@ public final class UnblockKeyApi
       throws IOException {
     UnblockRequest body =
         new UnblockRequest(group, partition.topic(), partition.partition(), request);
-    Response response = RPC.call(client, leader, body, timeoutMs);
-    response.error().maybeThrow();
-    return response.offset();
+    return RPC.call(client, leader, body, timeoutMs).offset();
   }
 
   @Override
   protected CompletionStage<Response> respond(ConnectionContext context, UnblockRequest request) {
-    return CompletableFuture.completedFuture((Caller) context)
-        .thenCompose(caller -> unblock(caller, request))
-        .thenApply(offset -> new Response(Errors.NONE, offset))
-        .exceptionally(failure -> new Response(Errors.forException(failure), Unblock.NOT_FOUND));
+    return unblock((Caller) context, request).thenApply(Response::new);
   }
 
   private CompletionStage<Long> unblock(Caller caller, UnblockRequest request) {

@@ -1,23 +1,19 @@
 package io.milena.share.relay;
 
 import io.milena.broker.peer.PeerCalls;
-import io.milena.broker.peer.PeerVersions;
-import io.milena.common.UnreadableBytesException;
-import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
 import io.milena.share.SharePartitionKey;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.kafka.common.requests.ApiError;
-import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Both sides of the inter-node API SHARE_RELAY. No request waits for jobs, so waiting workers
@@ -26,7 +22,14 @@ import org.apache.kafka.common.utils.Utils;
  * <p>This class is thread-safe. Its stages complete on any thread, and fail like {@link
  * PeerCalls#call}.
  */
-public final class ShareRelayApi implements PrivateApi {
+public final class ShareRelayApi extends RpcHandler<RelayRequest, ShareRelayApi.Response> {
+
+  public static final Rpc<RelayRequest, Response> RPC =
+      Rpc.of(
+          PrivateApiKeys.SHARE_RELAY, "JOBS", AccessLevel.NODE, RelayRequest.class, Response.class);
+
+  /** Has the result of a take, or the outcome of each acknowledgement, or neither. */
+  record Response(@Nullable TakeResult taken, List<ApiError> outcomes) {}
 
   /** The client ID of HTTP workers in group descriptions, dead letters and statistics. */
   static final String CLIENT_ID = "milena-http";
@@ -40,18 +43,17 @@ public final class ShareRelayApi implements PrivateApi {
   /** Longer than a leader waits for the replication of an acknowledgement. */
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private static final CompletionStage<byte[]> EMPTY =
-      CompletableFuture.completedFuture(new byte[0]);
+  private static final CompletionStage<Response> EMPTY =
+      CompletableFuture.completedFuture(new Response(null, List.of()));
 
   private final RelayEnvironment environment;
   private final LeaderRelay leader;
-  private final PeerVersions versions =
-      new PeerVersions(RelayFrames.VERSION_MIN, RelayFrames.VERSION_MAX);
   private volatile Consumer<SharePartitionKey> wakeListener = _ -> {};
 
   /** Creates the API, which has no timer or connection until it is used. */
   public ShareRelayApi(RelayEnvironment environment) {
 
+    super(RPC);
     this.environment = environment;
     this.leader = new LeaderRelay(environment, this::send);
   }
@@ -65,14 +67,7 @@ public final class ShareRelayApi implements PrivateApi {
 
   /** Takes jobs from a leader. If the stage fails, jobs may have been locked nevertheless. */
   public CompletionStage<TakeResult> take(int leaderId, RelayRequest.Take request) {
-    NodeImage peer = environment.lookup().image().nodes().get(leaderId);
-    short version = versions.of(peer);
-    return call(leaderId, request, version)
-        .thenApply(body -> RelayFrames.decodeTakeResult(body, version))
-        .exceptionallyCompose(failure ->
-            version > RelayFrames.VERSION_MIN && versions.onFailure(peer, failure)
-                ? take(leaderId, request)
-                : CompletableFuture.failedFuture(failure));
+    return call(leaderId, request).thenApply(response -> Objects.requireNonNull(response.taken()));
   }
 
   /**
@@ -81,65 +76,35 @@ public final class ShareRelayApi implements PrivateApi {
    */
   public CompletionStage<List<ApiError>> acknowledge(
       int leaderId, List<RelayRequest.Decision> decisions) {
-    return call(leaderId, new RelayRequest.Acknowledge(decisions), RelayFrames.VERSION_MIN)
-        .thenApply(RelayFrames::decodeErrors);
+    return call(leaderId, new RelayRequest.Acknowledge(decisions)).thenApply(Response::outcomes);
   }
 
   /** Unlocks jobs. If the request is lost, their locks expire instead, so the stage never fails. */
   public CompletionStage<Void> giveBack(int leaderId, RelayRequest.GiveBack request) {
-    return call(leaderId, request, RelayFrames.VERSION_MIN).handle((_, _) -> null);
+    return call(leaderId, request).handle((_, _) -> null);
   }
 
   private void send(int nodeId, RelayRequest request) {
-    var _ = call(nodeId, request, RelayFrames.VERSION_MIN);
+    var _ = call(nodeId, request);
   }
 
-  private CompletionStage<byte[]> call(int nodeId, RelayRequest request, short version) {
+  private CompletionStage<Response> call(int nodeId, RelayRequest request) {
     return nodeId == environment.nodeId()
-        ? serve(request, version)
-        : environment
-            .peers()
-            .call(nodeId, key(), version, ByteBuffer.wrap(RelayFrames.encode(request)), TIMEOUT)
-            .thenApply(Utils::toArray);
+        ? serve(request)
+        : environment.peers().call(nodeId, RPC, request, TIMEOUT);
   }
 
   @Override
-  public short key() {
-    return PrivateApiKeys.SHARE_RELAY;
+  protected CompletionStage<Response> respond(ConnectionContext context, RelayRequest request) {
+    return serve(request);
   }
 
-  @Override
-  public String name() {
-    return "JOBS";
-  }
-
-  @Override
-  public short minVersion() {
-    return RelayFrames.VERSION_MIN;
-  }
-
-  @Override
-  public short maxVersion() {
-    return RelayFrames.VERSION_MAX;
-  }
-
-  @Override
-  public CompletionStage<PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    try {
-      return serve(RelayFrames.decodeRequest(Utils.toArray(body)), version)
-          .thenApply(PrivateResponse::of);
-    } catch (UnreadableBytesException malformed) {
-      throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
-    }
-  }
-
-  private CompletionStage<byte[]> serve(RelayRequest request, short version) {
+  private CompletionStage<Response> serve(RelayRequest request) {
     return switch (request) {
       case RelayRequest.Take take ->
-          leader.take(take).thenApply(result -> RelayFrames.encode(result, version));
+          leader.take(take).thenApply(result -> new Response(result, List.of()));
       case RelayRequest.Acknowledge(List<RelayRequest.Decision> decisions) ->
-          leader.acknowledge(decisions).thenApply(RelayFrames::encode);
+          leader.acknowledge(decisions).thenApply(outcomes -> new Response(null, outcomes));
       case RelayRequest.GiveBack giveBack -> {
         leader.giveBack(giveBack);
         yield EMPTY;

@@ -28,14 +28,17 @@ public final class PackedRanges extends AbstractList<StateRange> {
         : new PackedRanges(RangeBlock.pack(ranges));
   }
 
-  /** Reads the output of {@link #write}. */
-  public static PackedRanges read(BytesReader in) {
+  /** Reads the output of {@link #toBytes}. */
+  public static PackedRanges read(byte[] bytes) {
+    BytesReader in = new BytesReader(bytes, "The packed share state");
     return new PackedRanges(in.list(() -> RangeBlock.of(in.bytes())));
   }
 
   /** Serializes the ranges. Only nodes that support format level 9 can read them. */
-  public void write(BytesWriter out) {
+  public byte[] toBytes() {
+    BytesWriter out = new BytesWriter();
     out.list(blocks, block -> out.bytes(block.bytes));
+    return out.toByteArray();
   }
 
   List<RangeBlock> blocks() {

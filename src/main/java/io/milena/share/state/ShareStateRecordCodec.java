@@ -2,8 +2,6 @@ package io.milena.share.state;
 
 import io.milena.broker.coordinator.RecordWriter;
 import io.milena.broker.monitor.share.SkipCounts;
-import io.milena.common.BytesReader;
-import io.milena.common.BytesWriter;
 import io.milena.share.SharePartitionKey;
 import io.milena.share.state.ShareStateRecord.Header;
 import io.milena.share.state.ShareStateRecord.Snapshot;
@@ -82,9 +80,7 @@ final class ShareStateRecordCodec {
   }
 
   private static ByteBuffer endWithPacked(RecordWriter out, PackedRanges ranges) {
-    BytesWriter field = new BytesWriter();
-    ranges.write(field);
-    byte[] bytes = field.toByteArray();
+    byte[] bytes = ranges.toBytes();
     ByteBuffer start = out.varint(PACKED_TAG).varint(bytes.length).toBuffer();
     return ByteBuffer.allocate(start.remaining() + bytes.length).put(start).put(bytes).flip();
   }
@@ -164,7 +160,7 @@ final class ShareStateRecordCodec {
     Map<Integer, byte[]> tags = readTags(in);
     byte[] packed = tags.get(PACKED_TAG);
     if (packed != null) {
-      ranges = PackedRanges.read(new BytesReader(packed, "The share snapshot"));
+      ranges = PackedRanges.read(packed);
     }
     ByteBuffer tag = ownTag(tags, SNAPSHOT_TAG_BYTES);
     long sequence = tag.getLong();

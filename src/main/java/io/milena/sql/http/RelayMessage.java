@@ -1,6 +1,5 @@
 package io.milena.sql.http;
 
-import io.milena.network.rpc.Remainder;
 import java.util.UUID;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
@@ -30,7 +29,7 @@ public sealed interface RelayMessage {
       boolean isOperator,
       String resource,
       String accept,
-      @Remainder byte[] body)
+      byte[] body)
       implements RelayMessage {}
 
   /**
@@ -40,12 +39,7 @@ public sealed interface RelayMessage {
    * @param isDelimited whether the body has one JSON value per line, rather than one in total
    */
   record Chunk(
-      UUID id,
-      long sequence,
-      short status,
-      boolean isDelimited,
-      boolean isLast,
-      @Remainder byte[] data)
+      UUID id, long sequence, short status, boolean isDelimited, boolean isLast, byte[] data)
       implements RelayMessage {
 
     /** The maximum size of {@link #data}. */

@@ -4,7 +4,6 @@ import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.rpc.BinaryCodec;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.sql.http.RelayMessage.Chunk;
@@ -31,27 +30,13 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  */
 public final class SqlRelayApi extends RpcHandler<RelayMessage, RelayMessage> {
 
-  private static final BinaryCodec<RelayMessage> CODEC =
-      BinaryCodec.fixed(RelayMessage.class)
-          .tagged(
-              Map.of(
-                  'P',
-                  Poll.class,
-                  'Q',
-                  RelayMessage.Request.class,
-                  'C',
-                  Chunk.class,
-                  'R',
-                  Rejection.class,
-                  'A',
-                  Signal.ACCEPTED,
-                  'W',
-                  Signal.AGAIN,
-                  'X',
-                  Signal.CANCELLED));
-
   public static final Rpc<RelayMessage, RelayMessage> RPC =
-      Rpc.of(PrivateApiKeys.SQL_RELAY, "SQL_RELAY", AccessLevel.USER, CODEC, CODEC);
+      Rpc.of(
+          PrivateApiKeys.SQL_RELAY,
+          "SQL_RELAY",
+          AccessLevel.USER,
+          RelayMessage.class,
+          RelayMessage.class);
 
   /** The longest time for which a node delays a response. */
   public static final int WAIT_MS = 10_000;

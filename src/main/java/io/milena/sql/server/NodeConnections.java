@@ -13,6 +13,7 @@ import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.ApiException;
 
 /** A pool of connections for SQL_RELAY requests to one node. This class is thread-safe. */
 final class NodeConnections implements Closeable {
@@ -67,6 +68,8 @@ final class NodeConnections implements Closeable {
       ByteBuffer response = SqlRelayApi.RPC.send(connection, request, REQUEST_TIMEOUT_MS);
       isPooled = idle.offerFirst(connection);
       return SqlRelayApi.RPC.decodeResponse(response);
+    } catch (ApiException failure) {
+      throw new IOException(failure.getMessage(), failure);
     } finally {
       if (!isPooled) {
         open.remove(connection);

@@ -27,7 +27,7 @@ class NodeReportTest {
 
   /** A TopicPartition caches its hash code in a field, so its fields must not be compared. */
   private static void assertRoundTrips(NodeReport report) throws IOException {
-    byte[] bytes = NodeReporter.RPC.response().encode(report);
+    byte[] bytes = NodeReporter.RPC.encodeResponse(report);
     assertThat(NodeReporter.RPC.decodeResponse(ByteBuffer.wrap(bytes)))
         .usingRecursiveComparison()
         .withEqualsForType(TopicPartition::equals, TopicPartition.class)

@@ -9,14 +9,15 @@ import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateResponse;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,12 +29,8 @@ class RpcHandlerTest {
 
   private record Items(List<Item> items) {}
 
-  private record Names(List<String> names) {}
-
-  private static final Rpc<Items, Items> JSON =
-      Rpc.json(PrivateApi.KEY_MAX, "ECHO", AccessLevel.USER, Items.class, Items.class);
-  private static final Rpc<Names, Names> BINARY =
-      Rpc.fixed(PrivateApi.KEY_MAX, "ECHO", AccessLevel.NODE, Names.class, Names.class);
+  private static final Rpc<Items, Items> ECHO =
+      Rpc.of(PrivateApi.KEY_MAX, "ECHO", AccessLevel.USER, Items.class, Items.class);
 
   private static <T> T exchange(
       Rpc<T, T> rpc, ByteBuffer request, Function<T, CompletionStage<T>> responder)
@@ -52,36 +49,75 @@ class RpcHandlerTest {
     return rpc.decodeResponse(bytes.flip());
   }
 
-  private static Items echo(String json) throws Exception {
-    return exchange(JSON, ByteBuffer.wrap(Utils.utf8(json)), CompletableFuture::completedStage);
+  private static Items echo(String hex) throws Exception {
+    return exchange(
+        ECHO, ByteBuffer.wrap(HexFormat.of().parseHex(hex)), CompletableFuture::completedStage);
   }
 
   @Test
   void returnsTheResponseOfTheHandler() throws Exception {
     Items items = new Items(List.of(new Item("a", new Uuid(1, -2)), new Item("b", null)));
-    assertThat(exchange(JSON, JSON.encodeRequest(items), CompletableFuture::completedStage))
+    assertThat(exchange(ECHO, ECHO.encodeRequest(items), CompletableFuture::completedStage))
         .isEqualTo(items);
   }
 
   @Test
-  void ignoresUnknownFields() throws Exception {
-    assertThat(echo("{\"items\":[],\"later\":1}").items()).isEmpty();
+  void componentsCanBeAppended() throws Exception {
+    // [[["a"]], 1] has an item without an ID, and an unknown second component.
+    assertThat(echo("828181616101").items()).containsExactly(new Item("a", null));
+  }
+
+  @Test
+  void rejectsDeepNesting() {
+    assertThatThrownBy(() -> echo("8280" + "81".repeat(100_000) + "01"))
+        .isInstanceOf(MalformedFrameException.class);
+  }
+
+  @Test
+  void textWithHalfOfASurrogatePairCanBeSent() throws Exception {
+    Items items = new Items(List.of(new Item("a" + Character.MIN_HIGH_SURROGATE, null)));
+
+    assertThat(ECHO.decodeRequest(ECHO.encodeRequest(items)).items().getFirst().name())
+        .startsWith("a");
+  }
+
+  @Test
+  void randomRequestsAreServedOrRejectedAsMalformed() throws Exception {
+    Random random = new Random(1);
+    Items valid = new Items(List.of(new Item("a", new Uuid(1, 2)), new Item("b", null)));
+    for (int i = 0; i < 5_000; i++) {
+      ByteBuffer request = ECHO.encodeRequest(valid);
+      for (int changes = random.nextInt(4); changes >= 0; changes--) {
+        request.put(random.nextInt(request.limit()), (byte) random.nextInt());
+      }
+      try {
+        assertThat(exchange(ECHO, request, CompletableFuture::completedStage).items())
+            .doesNotContainNull();
+      } catch (MalformedFrameException rejected) {
+        assertThat(rejected).hasMessageContaining("the ECHO request is malformed");
+      }
+    }
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
         "",
-        "null",
-        "[]",
-        "{}",
-        "{\"items\":[null]}",
-        "{\"items\":[{}]}",
-        "{\"items\":secret}",
-        "{\"items\":[{\"name\":\"a\",\"id\":\"secret\"}]}"
+        "f6", // null
+        "a0", // a map
+        "80", // no list
+        "8181f6", // a null item
+        "818180", // an item without a name
+        "818000", // a trailing value
+        "818182616166736563726574", // the ID "secret"
+        "819a7fffffff", // 2 billion items
+        "8181817a7fffffff", // a name of 2 GB
+        "82805a7fffffff", // an unknown component of 2 GB
+        "d901008182816361626381d81900", // a name that refers to an earlier string
+        "8280c4821a7ffffff001" // a number with 2 billion digits
       })
-  void rejectsMalformedAndIncompleteRequestsWithoutQuotingThem(String json) {
-    assertThatThrownBy(() -> echo(json))
+  void rejectsMalformedAndIncompleteRequestsWithoutQuotingThem(String hex) {
+    assertThatThrownBy(() -> echo(hex))
         .isInstanceOf(MalformedFrameException.class)
         .hasMessageContaining("the ECHO request is malformed")
         .hasMessageNotContaining("secret");
@@ -89,17 +125,9 @@ class RpcHandlerTest {
 
   @Test
   void limitsTheRequestsOfClients() {
-    assertThatThrownBy(() -> echo("{\"items\":[]}" + " ".repeat(4 << 20)))
+    assertThatThrownBy(() -> echo("00".repeat((4 << 20) + 1)))
         .isInstanceOf(MalformedFrameException.class)
         .hasMessageContaining("exceeds the limit");
-  }
-
-  @Test
-  void rejectsACountThatExceedsTheBody() {
-    ByteBuffer request = ByteBuffer.allocate(8).putInt(0, Integer.MAX_VALUE);
-    assertThatThrownBy(() -> exchange(BINARY, request, CompletableFuture::completedStage))
-        .isInstanceOf(MalformedFrameException.class)
-        .hasMessageContaining("declares 2147483647 items");
   }
 
   @Test
@@ -112,20 +140,9 @@ class RpcHandlerTest {
               throw denied;
             });
     for (Function<Items, CompletionStage<Items>> responder : responders) {
-      assertThatThrownBy(() -> exchange(JSON, JSON.encodeRequest(new Items(List.of())), responder))
+      assertThatThrownBy(() -> exchange(ECHO, ECHO.encodeRequest(new Items(List.of())), responder))
           .isInstanceOf(TopicAuthorizationException.class)
           .hasMessage("ana may not read it");
     }
-  }
-
-  @Test
-  void failsTheStageIfTheEncodingHasNoErrors() {
-    RuntimeException failure = new IllegalStateException("failed");
-    assertThatThrownBy(() ->
-            exchange(
-                BINARY,
-                BINARY.encodeRequest(new Names(List.of())),
-                _ -> CompletableFuture.failedStage(failure)))
-        .hasCause(failure);
   }
 }

@@ -80,7 +80,7 @@ class BootstrapCandidateTest {
     for (BootstrapCandidate each : List.of(FIRST, new BootstrapCandidate(C, Set.of()))) {
       assertThat(
               BootstrapCandidate.RPC.decodeResponse(
-                  ByteBuffer.wrap(BootstrapCandidate.RPC.response().encode(each))))
+                  ByteBuffer.wrap(BootstrapCandidate.RPC.encodeResponse(each))))
           .isEqualTo(each);
     }
     assertThatThrownBy(() -> BootstrapCandidate.RPC.decodeResponse(ByteBuffer.allocate(17)))

@@ -56,7 +56,7 @@ class RegistryClientTest {
       int correlationId = ByteBuffer.wrap(in.readNBytes(in.readInt())).getInt(2 * Short.BYTES);
       requests.incrementAndGet();
       if (response != null) {
-        byte[] body = SchemaApi.RPC.response().encode(response);
+        byte[] body = SchemaApi.RPC.encodeResponse(response);
         socket
             .getOutputStream()
             .write(

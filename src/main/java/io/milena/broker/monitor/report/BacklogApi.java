@@ -4,7 +4,6 @@ import io.milena.broker.monitor.Backlog;
 import io.milena.broker.monitor.Backlog.Position;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.rpc.Remainder;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.ReplicaDirectory;
@@ -20,8 +19,7 @@ import java.util.concurrent.CompletionStage;
 public final class BacklogApi extends RpcHandler<BacklogApi.Request, BacklogApi.Response> {
 
   public static final Rpc<Request, Response> RPC =
-      Rpc.fixed(
-          PrivateApiKeys.BACKLOGS, "BACKLOGS", AccessLevel.NODE, Request.class, Response.class);
+      Rpc.of(PrivateApiKeys.BACKLOGS, "BACKLOGS", AccessLevel.NODE, Request.class, Response.class);
 
   /** The entry of a position whose backlog this node does not know. */
   static final Backlog UNKNOWN = new Backlog(-1, Backlog.NONE);
@@ -29,7 +27,7 @@ public final class BacklogApi extends RpcHandler<BacklogApi.Request, BacklogApi.
   record Request(List<Position> positions) {}
 
   /** Has one entry for each position of the request, in order. */
-  record Response(@Remainder List<Backlog> backlogs) {}
+  record Response(List<Backlog> backlogs) {}
 
   private final BacklogReader reader;
 

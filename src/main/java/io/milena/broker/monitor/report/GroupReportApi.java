@@ -32,13 +32,12 @@ public final class GroupReportApi
     extends RpcHandler<GroupReportApi.ReportRequest, GroupReportApi.GroupReport> {
 
   public static final Rpc<ReportRequest, GroupReport> RPC =
-      Rpc.json(
-              PrivateApiKeys.GROUP_REPORT,
-              "GROUP_REPORT",
-              AccessLevel.USER,
-              ReportRequest.class,
-              GroupReport.class)
-          .withErrorFields("errorCode", "message", Errors.UNKNOWN_SERVER_ERROR);
+      Rpc.of(
+          PrivateApiKeys.GROUP_REPORT,
+          "GROUP_REPORT",
+          AccessLevel.USER,
+          ReportRequest.class,
+          GroupReport.class);
 
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(8);
 

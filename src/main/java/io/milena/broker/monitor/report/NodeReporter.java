@@ -13,7 +13,6 @@ import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.peer.PrivateClient;
-import io.milena.network.rpc.BinaryCodec;
 import io.milena.network.rpc.Empty;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
@@ -36,14 +35,12 @@ import org.apache.kafka.common.protocol.Errors;
 public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
 
   public static final Rpc<Empty, NodeReport> RPC =
-      new Rpc<>(
+      Rpc.of(
           PrivateApiKeys.NODE_REPORT,
           "NODE_REPORT",
-          (short) 1,
           AccessLevel.NODE,
-          BinaryCodec.compact(Empty.class),
-          BinaryCodec.compact(NodeReport.class)
-              .with(GroupStatus.class, GroupStatusCodec::write, GroupStatusCodec::read));
+          Empty.class,
+          NodeReport.class);
 
   private final int nodeId;
   private final MetadataService metadata;

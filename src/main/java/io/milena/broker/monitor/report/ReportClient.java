@@ -27,6 +27,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +93,8 @@ public final class ReportClient implements AutoCloseable {
     responses.forEach((node, response) -> {
       try {
         reports.put(node, NodeReporter.RPC.decodeResponse(response));
+      } catch (ApiException failure) {
+        onFailure(node, failure);
       } catch (IOException malformed) {
         throw new UncheckedIOException(malformed);
       }
@@ -161,16 +164,20 @@ public final class ReportClient implements AutoCloseable {
           threads.execute(() -> {
             try {
               responses.put(id, request.run(id, connection(node)));
-            } catch (IOException failure) {
-              LOG.debug("Failed to get a report from node {}: {}", id, failure.toString());
-              unresponsive.add(id);
-              disconnect(id);
+            } catch (IOException | ApiException failure) {
+              onFailure(id, failure);
             }
           });
         }
       }
     }
     return responses;
+  }
+
+  private void onFailure(int node, Exception failure) {
+    LOG.debug("Failed to get a report from node {}: {}", node, failure.toString());
+    unresponsive.add(node);
+    disconnect(node);
   }
 
   private BlockingPeerConnection connection(NodeImage node) throws IOException {

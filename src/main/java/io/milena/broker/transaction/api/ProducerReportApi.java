@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 public final class ProducerReportApi extends RpcHandler<Empty, ProducerReport> {
 
   public static final Rpc<Empty, ProducerReport> RPC =
-      Rpc.fixed(
+      Rpc.of(
           PrivateApiKeys.PRODUCER_REPORT,
           "PRODUCER_REPORT",
           AccessLevel.CLIENT,

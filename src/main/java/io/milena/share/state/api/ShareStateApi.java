@@ -1,63 +1,66 @@
 package io.milena.share.state.api;
 
 import io.milena.broker.coordinator.actor.Coordinator;
-import io.milena.common.UnreadableBytesException;
 import io.milena.network.handler.ConnectionContext;
-import io.milena.network.handler.MalformedFrameException;
-import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateApiKeys;
-import io.milena.network.handler.PrivateResponse;
+import io.milena.network.rpc.Rpc;
+import io.milena.network.rpc.RpcHandler;
+import io.milena.share.state.PackedRanges;
 import io.milena.share.state.ShareStateRequest;
 import io.milena.share.state.ShareStateResponse;
-import java.nio.ByteBuffer;
+import io.milena.share.state.ShareStateSummary;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Handles SHARE_STATE, which passes other nodes' requests to this node's share state coordinator.
  * It takes the place of Kafka's APIs 83 to 87, which cannot order retried writes and late
  * deletions.
  */
-public record ShareStateApi(Coordinator coordinator) implements PrivateApi {
+public final class ShareStateApi extends RpcHandler<ShareStateApi.Request, ShareStateApi.Response> {
 
-  @Override
-  public short key() {
-    return PrivateApiKeys.SHARE_STATE;
-  }
+  public static final Rpc<Request, Response> RPC =
+      Rpc.of(
+          PrivateApiKeys.SHARE_STATE,
+          "SHARE_STATE",
+          AccessLevel.NODE,
+          Request.class,
+          Response.class);
 
-  @Override
-  public String name() {
-    return "SHARE_STATE";
-  }
+  record Request(List<ShareStateRequest> items) {}
 
-  @Override
-  public short minVersion() {
-    return ShareStateFrames.VERSION_MIN;
-  }
+  /** Has one result for each item of the request, in order. */
+  record Response(List<Result> results) {}
 
-  @Override
-  public short maxVersion() {
-    return ShareStateFrames.VERSION_MAX;
-  }
-
-  @Override
-  public CompletionStage<PrivateResponse> handle(
-      ConnectionContext context, short version, ByteBuffer body) throws MalformedFrameException {
-    List<ShareStateRequest> requests;
-    try {
-      requests = ShareStateFrames.decodeRequests(body, version);
-    } catch (UnreadableBytesException malformed) {
-      throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
+  /** A {@link ShareStateResponse} whose ranges are packed, because there can be millions. */
+  @SuppressWarnings("ArrayRecordComponent") // It is only encoded and decoded.
+  record Result(Errors error, ShareStateSummary summary, int writerEpoch, byte[] ranges) {
+    static Result of(ShareStateResponse response) {
+      byte[] ranges = PackedRanges.of(response.ranges()).toBytes();
+      return new Result(response.error(), response.summary(), response.writerEpoch(), ranges);
     }
-    List<CompletableFuture<ShareStateResponse>> responses =
-        requests.stream()
-            .map(request -> coordinator.submit(request).toCompletableFuture())
+
+    ShareStateResponse toResponse() {
+      return new ShareStateResponse(error, summary, writerEpoch, PackedRanges.read(ranges));
+    }
+  }
+
+  private final Coordinator coordinator;
+
+  public ShareStateApi(Coordinator coordinator) {
+    super(RPC);
+    this.coordinator = coordinator;
+  }
+
+  @Override
+  protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
+    List<CompletableFuture<Result>> results =
+        request.items().stream()
+            .map(item -> coordinator.submit(item).thenApply(Result::of).toCompletableFuture())
             .toList();
-    return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
-        .thenApply(_ ->
-            PrivateResponse.of(
-                ShareStateFrames.encodeResponses(
-                    responses.stream().map(CompletableFuture::join).toList(), version)));
+    return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> new Response(results.stream().map(CompletableFuture::join).toList()));
   }
 }

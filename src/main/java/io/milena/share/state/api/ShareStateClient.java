@@ -3,15 +3,12 @@ package io.milena.share.state.api;
 import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.monitor.share.SkipCounts;
 import io.milena.broker.peer.PeerCalls;
-import io.milena.broker.peer.PeerVersions;
 import io.milena.broker.peer.RequestBatcher;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.network.handler.PrivateApiKeys;
 import io.milena.share.SharePartitionKey;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.ShareState;
@@ -21,7 +18,6 @@ import io.milena.share.state.ShareStateStore;
 import io.milena.share.state.ShareStateSummary;
 import io.milena.share.state.ShareStateWriter;
 import io.milena.share.state.StateRange;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -52,8 +48,6 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   private final PeerCalls peers;
   private final RequestBatcher<Lane, Item> batches =
       new RequestBatcher<>((lane, items) -> sendToNode(lane.node(), items));
-  private final PeerVersions versions =
-      new PeerVersions(ShareStateFrames.VERSION_PREVIOUS, ShareStateFrames.VERSION_MAX);
   private volatile boolean isClosed;
 
   /** The requests that may share a batch. Those that need no flush do not wait for one. */
@@ -225,15 +219,12 @@ public final class ShareStateClient implements ShareStateStore, AutoCloseable {
   }
 
   private CompletionStage<?> sendToNode(int node, List<Item> items) {
-    NodeImage peer = metadata.image().nodes().get(node);
-    short version = versions.of(peer);
-    byte[] body =
-        ShareStateFrames.encodeRequests(items.stream().map(Item::request).toList(), version);
+    var request = new ShareStateApi.Request(items.stream().map(Item::request).toList());
     return peers
-        .call(node, PrivateApiKeys.SHARE_STATE, version, ByteBuffer.wrap(body), PEER_TIMEOUT)
-        .thenApply(response -> ShareStateFrames.decodeResponses(response, version))
+        .call(node, ShareStateApi.RPC, request, PEER_TIMEOUT)
+        .thenApply(
+            response -> response.results().stream().map(ShareStateApi.Result::toResponse).toList())
         .whenComplete((responses, failure) -> {
-          versions.onFailure(peer, failure);
           for (int i = 0; i < items.size(); i++) {
             boolean hasResponse = failure == null && i < responses.size();
             items
