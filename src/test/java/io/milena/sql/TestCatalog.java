@@ -1,7 +1,6 @@
 package io.milena.sql;
 
 import io.milena.sql.model.Definition;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Parser;
@@ -35,14 +34,10 @@ public final class TestCatalog implements Catalog {
   }
 
   public Translation translate(String statement) {
-    return translate(statement, PlanVersion.LATEST);
-  }
-
-  public Translation translate(String statement, PlanVersion version) {
     return switch (parse(statement)) {
       case Statement.Select select -> Translator.select(select.query(), this);
-      case Statement.CreateAs create -> Translator.createAs(create, this, version);
-      case Statement.InsertSelect insert -> Translator.insertInto(insert, this, version);
+      case Statement.CreateAs create -> Translator.createAs(create, this);
+      case Statement.InsertSelect insert -> Translator.insertInto(insert, this);
       default -> throw new AssertionError("The statement has no query: " + statement);
     };
   }

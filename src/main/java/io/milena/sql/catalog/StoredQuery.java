@@ -2,12 +2,12 @@ package io.milena.sql.catalog;
 
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
-import io.milena.sql.plan.PlanVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A persistent query, with everything that is needed to translate it again after a restart.
@@ -22,8 +22,7 @@ import java.util.stream.Stream;
  * @param properties the session's settings at its creation
  * @param startOffsets the first offset of each partition of the streams, by topic. A topic that is
  *     missing is read from the beginning
- * @param planVersion the rules of the translation. An entry of release 0.2.0 has none, which means
- *     V0
+ * @param planVersion the rules of the translation. It is null in the oldest entries.
  */
 public record StoredQuery(
     String id,
@@ -39,7 +38,13 @@ public record StoredQuery(
     Map<String, String> properties,
     Map<String, List<Long>> startOffsets,
     boolean isPaused,
-    PlanVersion planVersion) {
+    @Nullable String planVersion) {
+
+  /**
+   * The only version that this release runs. A change to the columns, the operators or the state of
+   * a translation needs a new one, because checkpoints and records depend on them.
+   */
+  public static final String PLAN_VERSION = "V2";
 
   /** Rejects an incomplete entry of the metastore, and a UUID that is not safe as a file name. */
   public StoredQuery {
@@ -56,7 +61,6 @@ public record StoredQuery(
             properties,
             startOffsets)
         .forEach(Objects::requireNonNull);
-    planVersion = Objects.requireNonNullElse(planVersion, PlanVersion.V0);
     uuid = UUID.fromString(uuid).toString();
   }
 

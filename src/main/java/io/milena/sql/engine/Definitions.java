@@ -19,7 +19,6 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
@@ -166,8 +165,7 @@ final class Definitions {
     }
     Translation translation =
         Setting.applyCache(
-            Translator.createAs(create, request.catalog(), PlanVersion.LATEST),
-            request.session().settings());
+            Translator.createAs(create, request.catalog()), request.session().settings());
     Translation.Sink sink = requireNonNull(translation.sink());
     Definition definition = sink.definition();
     String prefix =
@@ -294,7 +292,7 @@ final class Definitions {
       return Entities.status(
           request, "Query " + applied.get().id() + " already exists.", applied.get().id());
     }
-    Translation translation = Translator.insertInto(insert, request.catalog(), PlanVersion.LATEST);
+    Translation translation = Translator.insertInto(insert, request.catalog());
     Definition target = requireNonNull(translation.sink()).definition();
     requireWritable(request, target, insert.position());
     String id =
@@ -398,7 +396,7 @@ final class Definitions {
         Map.copyOf(request.session().settings()),
         startOffsets,
         false,
-        PlanVersion.LATEST);
+        StoredQuery.PLAN_VERSION);
   }
 
   /**

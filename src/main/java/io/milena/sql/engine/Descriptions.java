@@ -14,7 +14,6 @@ import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlException;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Statement;
@@ -186,10 +185,8 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
     Translation translation =
         switch (statement) {
           case Statement.Select select -> Translator.select(select.query(), request.catalog());
-          case Statement.CreateAs create ->
-              Translator.createAs(create, request.catalog(), PlanVersion.LATEST);
-          case Statement.InsertSelect insert ->
-              Translator.insertInto(insert, request.catalog(), PlanVersion.LATEST);
+          case Statement.CreateAs create -> Translator.createAs(create, request.catalog());
+          case Statement.InsertSelect insert -> Translator.insertInto(insert, request.catalog());
           default ->
               throw new SqlException(
                   statement.position(), "This statement has no plan.", "EXPLAIN a query.");

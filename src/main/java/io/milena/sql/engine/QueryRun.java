@@ -110,7 +110,7 @@ final class QueryRun {
   }
 
   /**
-   * Translates a stored query with the definitions and the rules that it was created with.
+   * Translates a stored query with the definitions that it was created with.
    *
    * @throws StatementException if this release rejects the statement, or would write other records
    */
@@ -118,10 +118,13 @@ final class QueryRun {
     String problem;
     try {
       Translation translation = translateStatement(query);
-      if (requireNonNull(translation.sink()).definition().equals(query.sink())) {
+      if (!StoredQuery.PLAN_VERSION.equals(query.planVersion())) {
+        problem = "It was created by a release with other query plans.";
+      } else if (requireNonNull(translation.sink()).definition().equals(query.sink())) {
         return translation;
+      } else {
+        problem = "It would change the columns or the formats of " + query.sink().name() + ".";
       }
-      problem = "It would change the columns or the formats of " + query.sink().name() + ".";
     } catch (SqlException rejected) {
       problem = rejected.getMessage();
     }
@@ -134,10 +137,8 @@ final class QueryRun {
     Catalog catalog = TopicCatalog.of(query.definitions());
     return switch (Parser.parse(Script.Entry.of(query.statement()), query.types())) {
       case Statement.CreateAs create ->
-          Setting.applyCache(
-              Translator.createAs(create, catalog, query.planVersion()), query.properties());
-      case Statement.InsertSelect insert ->
-          Translator.insertInto(insert, catalog, query.planVersion());
+          Setting.applyCache(Translator.createAs(create, catalog), query.properties());
+      case Statement.InsertSelect insert -> Translator.insertInto(insert, catalog);
       default ->
           throw new StatementException(
               "The stored statement of " + query.id() + " is not a query.");

@@ -24,15 +24,13 @@ final class TimedSplit extends KafkaPartitionSplit {
     return split instanceof TimedSplit timed ? timed.streamTime : SourceClock.NONE;
   }
 
-  /** Writes the stream time before the connector's format, and also reads that format alone. */
+  /** Writes the stream time before the connector's format. */
   record Serializer(SimpleVersionedSerializer<KafkaPartitionSplit> connector)
       implements SimpleVersionedSerializer<KafkaPartitionSplit> {
-    /** This is added to the connector's version, which the checkpoints of release 0.2.0 have. */
-    private static final int TIMED = 1 << 16;
 
     @Override
     public int getVersion() {
-      return TIMED + connector.getVersion();
+      return connector.getVersion();
     }
 
     @Override
@@ -46,11 +44,8 @@ final class TimedSplit extends KafkaPartitionSplit {
 
     @Override
     public KafkaPartitionSplit deserialize(int version, byte[] data) throws IOException {
-      if (version < TIMED) {
-        return connector.deserialize(version, data);
-      }
       return new TimedSplit(
-          connector.deserialize(version - TIMED, Arrays.copyOfRange(data, Long.BYTES, data.length)),
+          connector.deserialize(version, Arrays.copyOfRange(data, Long.BYTES, data.length)),
           ByteBuffer.wrap(data).getLong());
     }
   }

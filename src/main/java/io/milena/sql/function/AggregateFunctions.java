@@ -168,10 +168,9 @@ final class AggregateFunctions {
   }
 
   private static boolean needsExactSums(CallSite call, SqlType type) {
-    return !call.hasV0State()
-        && (type instanceof Decimal decimal
-            ? decimal.precision() > SAFELY_SUMMED_DIGITS
-            : type == Primitive.DOUBLE && call.retractsRows());
+    return type instanceof Decimal decimal
+        ? decimal.precision() > SAFELY_SUMMED_DIGITS
+        : type == Primitive.DOUBLE && call.retractsRows();
   }
 
   private static Aggregator exact(ExactStatistic.Kind kind) {

@@ -34,9 +34,6 @@ public interface CallSite {
    */
   boolean retractsRows();
 
-  /** Returns whether the aggregates must have the state that release 0.2.0 has given them. */
-  boolean hasV0State();
-
   /** Makes the query return a row for each element of an array, and returns the element. */
   Term explode(Term array);
 }

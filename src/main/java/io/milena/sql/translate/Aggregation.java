@@ -159,9 +159,7 @@ final class Aggregation {
     List<Slot> keySlots = keys.stream().map(KeyColumn::slot).toList();
     // A record cannot update a table without a key.
     List<String> hasKey = keySlots.stream().map(key -> plan.sql(key) + " IS NOT NULL").toList();
-    if (plan.isV0()) {
-      hasKey.forEach(stage::filter);
-    } else if (plan.isContinuous() && !hasKey.isEmpty()) {
+    if (plan.isContinuous() && !hasKey.isEmpty()) {
       stage.filter(plan.orSkip(String.join(" AND ", hasKey)));
     }
     Grouping grouping = new Grouping(plan, input, keySlots, List.copyOf(measures.values()));

@@ -285,11 +285,6 @@ final class Binder {
     }
 
     @Override
-    public boolean hasV0State() {
-      return plan.isV0();
-    }
-
-    @Override
     public Term explode(Term array) {
       requireNoLambda("EXPLODE");
       if (explosion == null) {

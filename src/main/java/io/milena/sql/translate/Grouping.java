@@ -57,7 +57,7 @@ final class Grouping {
 
   void byWindow(WindowClause window, Query.Emit emit, Bounds bounds) {
     long graceMs = Windows.graceMs(window, emit, plan.mode());
-    if (emit == Query.Emit.FINAL && (window.type() != Window.Type.SESSION || plan.isV0())) {
+    if (emit == Query.Emit.FINAL && window.type() != Window.Type.SESSION) {
       closedWindows(window, graceMs, bounds);
     } else if (window.type() == Window.Type.SESSION) {
       sessions(window, emit, graceMs, bounds);
@@ -124,7 +124,7 @@ final class Grouping {
 
   private void closedWindows(WindowClause window, long graceMs, Bounds bounds) {
     boolean overlaps = window.advanceMs() < window.sizeMs();
-    if (!plan.isV0() && !overlaps) {
+    if (!overlaps) {
       dropLate(Windows.tumblingEnd(window, input.time()), graceMs);
     }
     List<String> calls = calls(measures);
@@ -133,19 +133,11 @@ final class Grouping {
     plan.define(start, "window_start");
     plan.define(end, "window_end");
     stage.replace("SELECT * FROM TABLE(" + windowFunction(window) + ")");
-    if (!plan.isV0() && overlaps) {
+    if (overlaps) {
       dropLate(Windows.millis(Term.of(end)), graceMs);
     }
     groupBy(concat(keys, List.of(start, end)), calls);
-    // Flink's session ends one gap after its last record, and ksqlDB's ends at that record.
-    long excess = window.type() == Window.Type.SESSION ? window.sizeMs() : 0;
-    Term lastMs =
-        Term.strict(
-            "END",
-            Primitive.BIGINT,
-            List.of(Windows.millis(Term.of(end))),
-            a -> a.bigint(0) - excess);
-    select(bounds.slots(), List.of(Windows.millis(Term.of(start)), lastMs));
+    select(bounds.slots(), List.of(Windows.millis(Term.of(start)), Windows.millis(Term.of(end))));
     // Kafka Streams has no windows that start before the epoch.
     stage.filter(plan.sql(bounds.start()) + " >= 0");
   }
@@ -186,12 +178,9 @@ final class Grouping {
     String time = ", DESCRIPTOR(" + plan.sql(attribute) + "), ";
     String size = Plan.interval(window.sizeMs(), window.position());
     String advance = Plan.interval(window.advanceMs(), window.position());
-    String partitions = keys.isEmpty() ? "" : " PARTITION BY (" + plan.sql(keys) + ")";
-    return switch (window.type()) {
-      case TUMBLING -> "TUMBLE(" + stage.from() + time + size + ")";
-      case HOPPING -> "HOP(" + stage.from() + time + advance + ", " + size + ")";
-      case SESSION -> "SESSION(" + stage.from() + partitions + time + size + ")";
-    };
+    return window.type() == Window.Type.TUMBLING
+        ? "TUMBLE(" + stage.from() + time + size + ")"
+        : "HOP(" + stage.from() + time + advance + ", " + size + ")";
   }
 
   private void sessions(WindowClause window, Query.Emit emit, long graceMs, Bounds bounds) {

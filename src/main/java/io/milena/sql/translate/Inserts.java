@@ -12,7 +12,6 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.plan.Mode;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Statement;
@@ -92,9 +91,7 @@ public final class Inserts {
           throw new InvalidCallException(
               "VALUES cannot contain a subquery.", "Use INSERT INTO ... SELECT.");
         };
-    Term value =
-        new Binder(new Plan(Mode.ONE_SHOT, PlanVersion.LATEST), new Scope(List.of()), none)
-            .bind(expression);
+    Term value = new Binder(new Plan(Mode.ONE_SHOT), new Scope(List.of()), none).bind(expression);
     // Marking the term as constant evaluates a call such as UUID() once, and reports its errors.
     Term once =
         new Term(value.type(), value.evaluator(), List.of(), true, value.fingerprint(), null);

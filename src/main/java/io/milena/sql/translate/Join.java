@@ -186,36 +186,29 @@ final class Join {
   private Term isWithin(Query.Within within) {
     long before = within.beforeMs();
     long after = within.afterMs();
-    if (!plan.isV0()) {
-      long grace =
-          Objects.requireNonNullElse(
-              within.graceMs(), plan.isContinuous() ? Windows.DEFAULT_GRACE_MS : Long.MAX_VALUE);
-      List<Term> times =
-          Stream.of(
-                  left.time().rowtime(),
-                  right.time().rowtime(),
-                  left.time().streamTime(),
-                  right.time().streamTime())
-              .map(Term::of)
-              .toList();
-      return Term.strict(
-          "WITHIN",
-          Primitive.BOOLEAN,
-          times,
-          a -> {
-            long leftEnd = a.bigint(0) + after;
-            long rightEnd = a.bigint(1) + before;
-            return a.bigint(0) <= rightEnd
-                && a.bigint(1) <= leftEnd
-                && a.bigint(2) - rightEnd <= grace
-                && a.bigint(3) - leftEnd <= grace;
-          });
-    }
+    long grace =
+        Objects.requireNonNullElse(
+            within.graceMs(), plan.isContinuous() ? Windows.DEFAULT_GRACE_MS : Long.MAX_VALUE);
+    List<Term> times =
+        Stream.of(
+                left.time().rowtime(),
+                right.time().rowtime(),
+                left.time().streamTime(),
+                right.time().streamTime())
+            .map(Term::of)
+            .toList();
     return Term.strict(
         "WITHIN",
         Primitive.BOOLEAN,
-        List.of(Term.of(left.time().rowtime()), Term.of(right.time().rowtime())),
-        a -> a.bigint(0) - a.bigint(1) <= before && a.bigint(1) - a.bigint(0) <= after);
+        times,
+        a -> {
+          long leftEnd = a.bigint(0) + after;
+          long rightEnd = a.bigint(1) + before;
+          return a.bigint(0) <= rightEnd
+              && a.bigint(1) <= leftEnd
+              && a.bigint(2) - rightEnd <= grace
+              && a.bigint(3) - leftEnd <= grace;
+        });
   }
 
   private void joinRows() {
@@ -342,7 +335,7 @@ final class Join {
     Query.Within within = clause.within();
     return new Time(
         later(a.rowtime(), b.rowtime()),
-        plan.isV0() || within == null
+        within == null
             ? either(a.streamTime(), b.streamTime())
             : later(a.streamTime(), b.streamTime()),
         either(a.offset(), b.offset()),

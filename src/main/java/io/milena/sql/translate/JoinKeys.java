@@ -62,7 +62,7 @@ record JoinKeys(Plan plan, JoinType type, Relation left, Relation right, JoinCon
   }
 
   private boolean keepsEarlierKey() {
-    return !plan.isV0() && (type == JoinType.INNER || type == JoinType.LEFT);
+    return type == JoinType.INNER || type == JoinType.LEFT;
   }
 
   /** Returns a key column for each equality. */
@@ -88,7 +88,7 @@ record JoinKeys(Plan plan, JoinType type, Relation left, Relation right, JoinCon
     List<Term> preferred = type == JoinType.RIGHT ? sides.reversed() : sides;
     Term value = type == JoinType.FULL ? Operators.coalesce(sides) : preferred.getFirst();
     List<String> fingerprints = new ArrayList<>(List.of(value.fingerprint()));
-    if (type == JoinType.RIGHT && !plan.isV0()) {
+    if (type == JoinType.RIGHT) {
       // If both sides are selected, ksqlDB names the key after the left one.
       fingerprints.addFirst(equality.left().fingerprint());
     }

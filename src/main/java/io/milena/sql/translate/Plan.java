@@ -12,7 +12,6 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.DirectQuery;
 import io.milena.sql.plan.Mode;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
@@ -39,7 +38,6 @@ final class Plan {
   private static final int MAX_INTERVAL_DAYS = 999;
 
   private final Mode mode;
-  private final PlanVersion version;
   private final List<Scan> scans = new ArrayList<>();
   private final Map<String, Routine> routines = new LinkedHashMap<>();
 
@@ -52,14 +50,8 @@ final class Plan {
   private boolean combinesTables;
   private Translation.Buffering buffering = Translation.Buffering.NONE;
 
-  Plan(Mode mode, PlanVersion version) {
+  Plan(Mode mode) {
     this.mode = mode;
-    this.version = version;
-  }
-
-  /** Returns whether the query must keep the columns and the state that it had in release 0.2.0. */
-  boolean isV0() {
-    return version == PlanVersion.V0;
   }
 
   Mode mode() {
@@ -107,17 +99,7 @@ final class Plan {
 
   /** Sets the records that the most recent scan reads. */
   void select(Scan.Selection selection) {
-    select(selection, true);
-  }
-
-  /**
-   * Like {@link #select(Scan.Selection)}, for a selection that may have needed no routine in V0.
-   */
-  void select(Scan.Selection selection, boolean wasRoutine) {
     scans.add(scans.removeLast().with(selection));
-    // In V0, the stream time and the filter were routines. The name of a later operator identifies
-    // its state in a checkpoint, so its number must not change.
-    routineNumbers += wasRoutine ? 1 : 0;
   }
 
   /** Records that a column is computed from the value of a record. */

@@ -98,18 +98,16 @@ final class QueryPlanner {
   /** As in ksqlDB, {@code *} has the new key first, and each source's old key after its values. */
   private Relation repartitioned(Relation rows, List<KeyColumn> keys) {
     List<Field> fields = new ArrayList<>(rows.fields());
-    if (!plan.isV0()) {
-      List<Slot> newKey = keys.stream().map(KeyColumn::slot).toList();
-      List<Slot> oldKeys =
-          sources.stream().flatMap(source -> source.relation().identity().stream()).toList();
-      List<Identifier> aliases = new Scope(fields).sources();
-      fields.sort(
-          Comparator.<Field>comparingInt(field ->
-                  newKey.contains(field.slot()) ? newKey.indexOf(field.slot()) : newKey.size())
-              .thenComparingInt(field ->
-                  field.source() == null ? aliases.size() : aliases.indexOf(field.source()))
-              .thenComparing(field -> oldKeys.contains(field.slot())));
-    }
+    List<Slot> newKey = keys.stream().map(KeyColumn::slot).toList();
+    List<Slot> oldKeys =
+        sources.stream().flatMap(source -> source.relation().identity().stream()).toList();
+    List<Identifier> aliases = new Scope(fields).sources();
+    fields.sort(
+        Comparator.<Field>comparingInt(field ->
+                newKey.contains(field.slot()) ? newKey.indexOf(field.slot()) : newKey.size())
+            .thenComparingInt(
+                field -> field.source() == null ? aliases.size() : aliases.indexOf(field.source()))
+            .thenComparing(field -> oldKeys.contains(field.slot())));
     return new Relation(rows.stage(), rows.kind(), fields, keys, null, rows.time());
   }
 

@@ -55,7 +55,7 @@ final class Source {
       streamTime = plan.slot("STREAM_TIME", SqlType.Primitive.BIGINT);
       columns += ", " + Names.quote(Scan.STREAM_TIME) + " AS " + plan.sql(streamTime);
     }
-    absent = isStream && !plan.isV0() ? plan.slot("ABSENT", SqlType.Primitive.INTEGER) : null;
+    absent = isStream ? plan.slot("ABSENT", SqlType.Primitive.INTEGER) : null;
     if (absent != null) {
       columns += ", " + Names.quote(Scan.ABSENT) + " AS " + plan.sql(absent);
     }
@@ -79,12 +79,10 @@ final class Source {
    * a record that is filtered out closes no window.
    */
   void filter(Term condition) {
-    boolean keepsWatermarks = plan.isV0() && relation.time().attribute() != null;
-    if (relation.isTable() || keepsWatermarks || !slots().containsAll(condition.inputs())) {
+    if (relation.isTable() || !slots().containsAll(condition.inputs())) {
       relation.stage().filter(condition);
     } else {
-      plan.select(
-          new Scan.Selection(slots(), condition.evaluator(), false), condition.slot() == null);
+      plan.select(new Scan.Selection(slots(), condition.evaluator(), false));
     }
     isFiltered = true;
   }

@@ -14,7 +14,6 @@ import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
 import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Mode;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
@@ -42,9 +41,9 @@ public final class Translator {
   private final Planned planned;
   private final Relation rows;
 
-  private Translator(Query query, Mode mode, Catalog catalog, PlanVersion version) {
+  private Translator(Query query, Mode mode, Catalog catalog) {
     this.query = query;
-    plan = new Plan(mode, version);
+    plan = new Plan(mode);
     planner = new QueryPlanner(plan, catalog);
     planned = planner.plan(query);
     rows = planned.rows();
@@ -53,21 +52,18 @@ public final class Translator {
   /** Translates a SELECT. It is a push query if it has EMIT, and otherwise a one-shot query. */
   public static Translation select(Query query, Catalog catalog) {
     Mode mode = query.emit() == Query.Emit.NONE ? Mode.ONE_SHOT : Mode.PUSH;
-    return new Translator(query, mode, catalog, PlanVersion.LATEST).toClient();
+    return new Translator(query, mode, catalog).toClient();
   }
 
   /** Translates CREATE ... AS SELECT. The sink is the new stream or table. */
-  public static Translation createAs(
-      Statement.CreateAs statement, Catalog catalog, PlanVersion version) {
-    return new Translator(statement.query(), Mode.PERSISTENT, catalog, version)
-        .toNewSink(statement);
+  public static Translation createAs(Statement.CreateAs statement, Catalog catalog) {
+    return new Translator(statement.query(), Mode.PERSISTENT, catalog).toNewSink(statement);
   }
 
   /** Translates INSERT INTO ... SELECT. The sink is the existing stream. */
-  public static Translation insertInto(
-      Statement.InsertSelect statement, Catalog catalog, PlanVersion version) {
+  public static Translation insertInto(Statement.InsertSelect statement, Catalog catalog) {
     Definition target = find(statement.target(), catalog);
-    return new Translator(statement.query(), Mode.PERSISTENT, catalog, version)
+    return new Translator(statement.query(), Mode.PERSISTENT, catalog)
         .toStream(statement.target(), target);
   }
 

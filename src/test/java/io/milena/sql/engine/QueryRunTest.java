@@ -8,7 +8,6 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import java.io.IOException;
 import java.util.List;
@@ -16,7 +15,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Translates the entries that release 0.2.0 has stored, which have no plan version. */
+/** Translates the stored queries of other releases. */
 class QueryRunTest {
   private static final TestCatalog CATALOG =
       new TestCatalog(
@@ -24,8 +23,8 @@ class QueryRunTest {
               + " 'DELIMITED')");
   private static final String REKEY = "CREATE STREAM x AS SELECT * FROM s PARTITION BY c";
 
-  private static StoredQuery stored(String statement, PlanVersion layout) throws IOException {
-    Translation translation = CATALOG.translate(REKEY, layout);
+  private static StoredQuery stored(String statement, String version) throws IOException {
+    Translation translation = CATALOG.translate(REKEY);
     List<Definition> sources = List.of(translation.scans().getFirst().definition());
     StoredQuery query =
         new StoredQuery(
@@ -42,27 +41,36 @@ class QueryRunTest {
             Map.of(),
             Map.of(),
             false,
-            PlanVersion.V1);
-    return Metastore.parseQuery(Metastore.toJson(query).replace(",\"planVersion\":\"V1\"", ""));
+            version);
+    return Metastore.parseQuery(Metastore.toJson(query));
   }
 
   @Test
-  void oldQueryKeepsItsColumns() throws IOException {
-    assertThat(QueryRun.translate(stored(REKEY, PlanVersion.V0)).sink().definition().columns())
+  void onlyQueriesOfTheCurrentPlanVersionRun() throws IOException {
+    assertThat(
+            QueryRun.translate(stored(REKEY, StoredQuery.PLAN_VERSION))
+                .sink()
+                .definition()
+                .columns())
         .map(Column::name)
-        .containsExactly("C", "K", "N");
+        .containsExactly("C", "N", "K");
+    for (String version : new String[] {null, "V1"}) {
+      assertThatThrownBy(() -> QueryRun.translate(stored(REKEY, version)))
+          .hasMessageContainingAll("other query plans", "TERMINATE");
+    }
   }
 
   @Test
   void queryWhoseColumnsWouldChangeIsRejected() {
-    assertThatThrownBy(() -> QueryRun.translate(stored(REKEY, PlanVersion.V1)))
+    assertThatThrownBy(
+            () -> QueryRun.translate(stored(REKEY.replace("*", "c, n"), StoredQuery.PLAN_VERSION)))
         .hasMessageContainingAll("would change the columns", "TERMINATE");
   }
 
   @Test
   void queryWithAnInvalidConstantIsRejected() {
     String statement = REKEY.replace("PARTITION", "WHERE n <> 'many' PARTITION");
-    assertThatThrownBy(() -> QueryRun.translate(stored(statement, PlanVersion.V0)))
+    assertThatThrownBy(() -> QueryRun.translate(stored(statement, StoredQuery.PLAN_VERSION)))
         .hasMessageContainingAll("'many' is not a number", "TERMINATE");
   }
 }

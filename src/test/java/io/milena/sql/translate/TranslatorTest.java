@@ -10,7 +10,6 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.Window;
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -87,39 +86,13 @@ class TranslatorTest {
         .isEqualTo(columns);
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '#',
-      textBlock =
-          """
-          STREAM x AS SELECT * FROM s PARTITION BY c        # C | ID N A
-          TABLE x AS SELECT * FROM t RIGHT JOIN u ON id = k # U_K | T_ID T_R U_V
-          STREAM x AS SELECT s.id, r FROM s JOIN p WITHIN 1 DAY ON s.id = p.id JOIN t ON p.id = t.id # ID | S_ID R
-          """)
-  void aQueryOfTheFirstPlanVersionKeepsItsColumns(String statement, String columns) {
-    Definition sink = CATALOG.translate("CREATE " + statement, PlanVersion.V0).sink().definition();
-    assertThat(names(sink, Column.Role.KEY) + " | " + names(sink, Column.Role.VALUE))
-        .isEqualTo(columns);
-  }
-
+  /** The name identifies the state in checkpoints, so a change needs a new plan version. */
   @Test
-  void aQueryOfTheFirstPlanVersionKeepsTheNameOfItsState() {
+  void aQueryKeepsTheNameOfItsState() {
     String statement =
         "CREATE TABLE x AS SELECT c, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 HOUR) WHERE n > 0"
             + " GROUP BY c";
-    assertThat(CATALOG.translate(statement, PlanVersion.V0).routines()).containsKey("PROCESSED_4");
-  }
-
-  /** Release 0.2.0 had no routine for such a filter, so its state has a lower number. */
-  @Test
-  void aQueryOfTheFirstPlanVersionThatFiltersOnABooleanKeepsTheNameOfItsState() {
-    TestCatalog catalog =
-        new TestCatalog(
-            "CREATE STREAM s (c INT, ok BOOLEAN) WITH (KAFKA_TOPIC = 's', VALUE_FORMAT = 'JSON')");
-    String statement =
-        "CREATE TABLE x AS SELECT c, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 HOUR) WHERE ok GROUP"
-            + " BY c";
-    assertThat(catalog.translate(statement, PlanVersion.V0).routines()).containsKey("PROCESSED_3");
+    assertThat(CATALOG.translate(statement).routines()).containsKey("PROCESSED_3");
   }
 
   @Test
