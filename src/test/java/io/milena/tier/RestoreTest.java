@@ -73,6 +73,19 @@ class RestoreTest {
   }
 
   @Test
+  void bucketOfAnUnsupportedReleaseIsRejectedAndLeftUnchanged() throws IOException {
+    Path old = Files.createDirectories(bucket().resolve("cluster-0123456789abcdef"));
+    Files.writeString(old.resolve("owner"), "the cluster ID\n");
+    Map<Path, String> before = contents(bucket());
+
+    assertThatThrownBy(() -> start("new").close()).hasMessageContainingAll("0.3.0", "cluster link");
+    assertThatThrownBy(() -> start("restored", restore()).close())
+        .hasMessageContainingAll("0.3.0", "cluster link");
+
+    assertThat(contents(bucket())).isEqualTo(before);
+  }
+
+  @Test
   void largerClusterContinuesFromTheChosenRestorePoint() throws Exception {
     Instant at;
     try (TieredNode original = start("original", SECRET, "log.retention.hours=-1");

@@ -34,6 +34,7 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
     List<TierState.Point> candidates = new ArrayList<>();
     List<String> ranges = new ArrayList<>();
     for (long each : namespace.isPresent() ? List.of(namespace.getAsLong()) : bucket.namespaces()) {
+      bucket.requireSupported(each);
       List<TierState.Point> points = bucket.points(each);
       points.reversed().stream()
           .filter(point -> point.timeMs() <= atMs)

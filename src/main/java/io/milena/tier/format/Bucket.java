@@ -2,6 +2,7 @@ package io.milena.tier.format;
 
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
+import io.milena.common.OldRelease;
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.storage.batch.BatchLayout;
@@ -35,7 +36,7 @@ import org.apache.kafka.common.utils.Utils;
  * Names, writes and verifies the objects in a store. The methods block, and are thread-safe.
  *
  * <pre>
- * cluster-NAMESPACE/owner                          the cluster's ID
+ * cluster-NAMESPACE/cluster-id                     the cluster's ID
  * cluster-NAMESPACE/objects/SE/SERIAL-GENERATION   chunks, a manifest or a restore point
  * cluster-NAMESPACE/points/TIME_SERIAL-GENERATION  publishes a restore point
  * </pre>
@@ -44,7 +45,12 @@ import org.apache.kafka.common.utils.Utils;
  * CRC-32C.
  */
 public final class Bucket {
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
+  private static final String MARKER = "/cluster-id";
+
+  /** Release 0.3.0 had this in place of {@link #MARKER}. */
+  private static final String OLD_MARKER = "/owner";
+
   private static final Pattern DIRECTORY = Pattern.compile("cluster-([0-9a-f]{16})/?");
   private static final Pattern OBJECT = Pattern.compile("([0-9a-f]{16})-(\\d{1,9})(\\..*\\.tmp)?");
   private static final Pattern POINT = Pattern.compile("(\\d{1,18})_([0-9a-f]{16}-\\d{1,9})");
@@ -79,24 +85,39 @@ public final class Bucket {
   /** Creates a directory for a cluster, and returns its namespace. */
   public long createNamespace(Uuid clusterId) throws IOException {
     long namespace = random.getAsLong();
-    putVerified(directory(namespace) + "/owner", Content.of(Utils.utf8(clusterId + "\n")));
+    putVerified(directory(namespace) + MARKER, Content.of(Utils.utf8(clusterId + "\n")));
     return namespace;
   }
 
   /** Returns whether the store has the directory that {@link #createNamespace} created. */
   public boolean hasNamespace(long namespace) throws IOException {
+    return exists(directory(namespace) + MARKER);
+  }
+
+  /** Fails if a cluster's directory was written by a release whose formats are not supported. */
+  public void requireSupported(long namespace) throws IOException {
+    if (exists(directory(namespace) + OLD_MARKER)) {
+      throw new IOException(OldRelease.rejection("its directory " + directory(namespace)));
+    }
+  }
+
+  private boolean exists(String key) throws IOException {
     try {
-      store.get(
-          directory(namespace) + "/owner", 0, ObjectStore.TO_END, OutputStream.nullOutputStream());
+      store.get(key, 0, ObjectStore.TO_END, OutputStream.nullOutputStream());
       return true;
     } catch (NoSuchFileException _) {
       return false;
     }
   }
 
-  /** Checks that objects can be listed, written, read and deleted. */
+  /**
+   * Checks that the store has no unsupported data, and that objects can be listed, written, read
+   * and deleted.
+   */
   public void probe() throws IOException {
-    var _ = namespaces();
+    for (long namespace : namespaces()) {
+      requireSupported(namespace);
+    }
     String key = "probe-" + HexFormat.of().toHexDigits(random.getAsLong());
     putVerified(key, Content.of(new byte[1]));
     store.delete(key);
