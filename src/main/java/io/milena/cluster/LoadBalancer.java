@@ -7,7 +7,6 @@ import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.milena.common.ClusterMessage;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -19,7 +18,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
@@ -54,14 +52,10 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
   /**
    * A node's report on the load of the sets that it leads.
    *
-   * @param withLongLocks see {@link ClusterLoad#hasLongLocks}; null if the node has an older
-   *     release
+   * @param withLongLocks see {@link ClusterLoad#hasLongLocks}
    */
   record LoadReport(
-      int nodeId,
-      long nodeEpoch,
-      Map<Integer, Long> loadBySet,
-      @JsonProperty("withLongJobs") @Nullable Set<Integer> withLongLocks)
+      int nodeId, long nodeEpoch, Map<Integer, Long> loadBySet, Set<Integer> withLongLocks)
       implements Command, ClusterMessage {}
 
   private enum Internal implements Command {
@@ -143,11 +137,7 @@ public final class LoadBalancer extends AbstractOnMessageBehavior<LoadBalancer.C
     NodeImage node = metadata.image().nodes().get(report.nodeId());
     if (node != null && node.nodeEpoch() == report.nodeEpoch()) {
       reports.put(
-          report.nodeId(),
-          new ReceivedReport(
-              report.loadBySet(),
-              Objects.requireNonNullElse(report.withLongLocks(), Set.of()),
-              check));
+          report.nodeId(), new ReceivedReport(report.loadBySet(), report.withLongLocks(), check));
       publishLongLocks();
     }
   }

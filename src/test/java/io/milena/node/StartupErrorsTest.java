@@ -75,8 +75,6 @@ public class StartupErrorsTest {
     "milena.http-port.cors-origins, good.example",
     "milena.http-port.cors-origins, http://good.example/page",
     "milena.http-port.advertised, good.example",
-    "milena.cluster.silence.timeout, 5 s",
-    "milena.http-port.connections-max, 100",
     "listeners, 9092",
     "listeners, SSL://127.0.0.1:0",
     "advertised.listeners, PLAINTEXT://127.0.0.1",

@@ -6,7 +6,7 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 /**
  * The tagged field (KIP-482) that marks a {@linkplain Transaction durable transaction} in the
  * AddPartitionsToTxn responses and WriteTxnMarkers requests that nodes exchange. The field has no
- * content, and a node of an earlier release ignores it.
+ * content.
  */
 public final class DurabilityTag {
 

@@ -99,7 +99,7 @@ public final class BalanceClient {
         return BalanceApi.modes(
             client, new InetSocketAddress(node.host(), node.port()), MODES_TIMEOUT_MS);
       } catch (IOException | ApiException other) {
-        // Kafka and older releases have no modes, so try the next node.
+        // Kafka has no modes, so try the next node.
       }
     }
     return Map.of();

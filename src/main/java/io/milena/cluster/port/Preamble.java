@@ -25,8 +25,7 @@ record Preamble(String systemName, boolean isEncrypted) {
   private static final ByteString ARTERY_MAGIC = ByteString.fromString("AKKA");
 
   private static final String SAME_ON_ALL_NODES =
-      ". If it is a node, give all nodes the same inter-broker protocol and milena.cluster.tls,"
-          + " which must be off while any node without milena.secure runs release 0.3.0 or earlier";
+      ". If it is a node, give all nodes the same inter-broker protocol and milena.cluster.tls";
 
   /** The result of a check. */
   sealed interface Verdict {}

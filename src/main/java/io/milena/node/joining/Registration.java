@@ -1,7 +1,5 @@
 package io.milena.node.joining;
 
-import io.milena.replication.actor.LogDirectories;
-import io.milena.node.disks.DataDirectory;
 import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
@@ -18,9 +16,11 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.node.certificates.RotationState;
+import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
+import io.milena.replication.actor.LogDirectories;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -32,8 +32,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -105,7 +103,9 @@ public final class Registration {
   public void register(
       List<NodeImage.Endpoint> endpoints,
       NodeImage.ClusterAddress clusterAddress,
-      DataDirectory data, LogDirectories directories, Optional<RotationState> rotation) {
+      DataDirectory data,
+      LogDirectories directories,
+      Optional<RotationState> rotation) {
     Map<String, String> settings = new HashMap<>(staticConfig);
     settings.put(RegisteredSettings.CA_ROTATION, rotation.map(RotationState::text).orElse(""));
     MetadataCommand.RegisterNode command =
@@ -117,14 +117,14 @@ public final class Registration {
             clusterAddress,
             Optional.ofNullable(staticConfig.get("broker.rack")),
             List.of(clusterIdentity.directoryId()),
-          directories.mayHaveLostRecords(),
+            directories.mayHaveLostRecords(),
             ConfigDefinitions.DURABILITY_FSYNC.equals(
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
             ClusterFeatures.ofThisRelease(NodeRole.of(staticConfig)),
             Runtime.getRuntime().maxMemory(),
             RegisteredSettings.select(settings),
             data.beginRegistration(self.incarnation(), directories),
-          directories.hasLostDirectory());
+            directories.hasLostDirectory());
     if (clusterIdentity.copyOf().isPresent()) {
       MetadataReply.Done renamed =
           submitUntilDecided(
@@ -141,28 +141,6 @@ public final class Registration {
     data.completeRegistration(nodeEpoch, directories);
     warnOfIgnored(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, metadata.image());
     warnOfIgnored("default.replication.factor", metadata.image());
-    warnOfUnenforced(EffectiveConfigs.nodeDefault());
-    warnOfUnenforced(
-        new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(self.nodeId())));
-  }
-
-  /**
-   * Earlier releases stored dynamic settings that they did not enforce, and that are rejected now.
-   */
-  private void warnOfUnenforced(ConfigResource resource) {
-    metadata
-        .image()
-        .overrides(resource)
-        .forEach((name, value) -> {
-          try {
-            ConfigDefinitions.validateNode(Map.of(name, value));
-          } catch (ConfigException invalid) {
-            LOG.warn(
-                "The dynamic setting {} is not enforced; delete it with kafka-configs. {}",
-                name,
-                invalid.getMessage());
-          }
-        });
   }
 
   /**

@@ -58,7 +58,6 @@ public record NodeConfig(
   public static NodeConfig load(StartOptions options) {
     Sources sources = Sources.of(options, System.getenv());
     Config akka = sources.merged().withFallback(DEFAULTS).resolve();
-    ObsoleteSettings.reject(akka);
     boolean isSecured = akka.getBoolean(SecuredDefaults.SECURE);
     ListenerSettings listeners =
         ListenerSettings.of(sources.kafka(), isSecured ? Optional.empty() : options.kafka());

@@ -37,8 +37,7 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
    * A request for the schema with a GUID or, if the GUID is null, for the schema selected for a
    * topic.
    *
-   * @param candidate a schema whose registration under the selected subject is only checked. It is
-   *     not part of the choice, because a node of release 0.1.0 would register it
+   * @param candidate a schema whose registration under the selected subject is only checked
    */
   public record SchemaRequest(
       String topic, SchemaChoice choice, @Nullable UUID guid, @Nullable SchemaContent candidate) {}

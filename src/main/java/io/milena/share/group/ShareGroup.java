@@ -447,7 +447,6 @@ public final class ShareGroup implements GroupProtocol {
             members.stream().filter(id -> !id.startsWith(ShareRequest.HTTP_MEMBER_PREFIX)).toList();
         assignable.add(new SimpleAssignor.Topic(entry.id(), entry.initialized(), assignees));
         // The set of a topic's initialized partitions only grows, so its size identifies it.
-        // Release 0.2.0 used another factor, so its narrower assignments are replaced.
         hash = (hash + entry.id().getLeastSignificantBits()) * 37 + entry.initialized().size();
       }
     }

@@ -27,10 +27,7 @@ class UnknownSettingsTest {
     try (Stream<Path> files = Files.walk(sources)) {
       StringBuilder text = new StringBuilder();
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        // ObsoleteSettings lists the former names, which are no longer read.
-        if (!file.endsWith("ObsoleteSettings.java")) {
-          text.append(Files.readString(file));
-        }
+        text.append(Files.readString(file));
       }
       Set<String> settings =
           SETTING
