@@ -10,6 +10,7 @@ import io.milena.share.Acquisition;
 import io.milena.share.SharePartitionKey;
 import io.milena.share.Unblock;
 import io.milena.share.partition.SharePartition;
+import io.milena.share.partition.StateLimits;
 import io.milena.share.partition.StateWrite;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateWriter;
@@ -76,7 +77,7 @@ final class ActivePartition {
     this.actor = actor;
     this.stateEpoch = state.stateEpoch();
     this.config = environment.configs().of(key.groupId()).share();
-    this.partition = new SharePartition(state, config, environment.limits().get(), requestedAt);
+    this.partition = new SharePartition(state, config, StateLimits.DEFAULT, requestedAt);
     this.scanner =
         new LogScanner(partition, decoder, environment, key.groupId(), replica.partition().topic());
     this.deadLetters =

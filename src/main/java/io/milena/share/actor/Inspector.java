@@ -11,6 +11,7 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import io.milena.share.SharePartitionKey;
 import io.milena.share.partition.SharePartition;
+import io.milena.share.partition.StateLimits;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateSummary;
 import java.io.IOException;
@@ -179,7 +180,7 @@ final class Inspector {
     Moment now = environment.now();
     ReplicaView view = replica.clientView();
     ShareGroupConfig config = inputs.config();
-    SharePartition copy = new SharePartition(state, config, environment.limits().get(), now);
+    SharePartition copy = new SharePartition(state, config, StateLimits.DEFAULT, now);
     copy.onLogStart(view.log().logStartOffset());
     try {
       // A preview must not cause downloads, so tiered records count as unread.

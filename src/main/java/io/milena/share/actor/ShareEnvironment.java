@@ -4,12 +4,10 @@ import io.milena.broker.coordinator.Moment;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
 import io.milena.metadata.config.group.GroupConfigLookup;
-import io.milena.share.partition.StateLimits;
 import io.milena.share.state.ShareStateStore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.record.internal.Record;
 
@@ -18,7 +16,6 @@ import org.apache.kafka.common.record.internal.Record;
  *
  * @param filters parses a value of {@code share.filter}
  * @param retentionMs returns how long a topic keeps its records, or -1 if there is no time limit
- * @param limits returns the limits for the cluster's current format level
  * @param memoryBytesMax the heap size of all share-partitions together at which the groups that
  *     exceed their fair share stop reading
  */
@@ -28,7 +25,6 @@ public record ShareEnvironment(
     Function<String, Predicate<Record>> filters,
     ToLongFunction<String> retentionMs,
     DeadLetterSink deadLetters,
-    Supplier<StateLimits> limits,
     long memoryBytesMax,
     TaskFailures failures,
     Clock clock) {

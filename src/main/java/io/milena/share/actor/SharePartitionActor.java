@@ -260,7 +260,6 @@ final class SharePartitionActor {
       close();
     } else if (active != null) {
       active.dropCache();
-      active.rules().setLimits(environment.limits().get());
       if (active.rules().hasLockFromBefore(now.monotonicMs() - LONG_LOCK_MS)) {
         replica.served().longLock();
       }

@@ -58,7 +58,7 @@ public final class SharePartition {
   private final SkipCounts skippedBeforeLoad;
   private final ShareGroupConfig initialConfig;
   private ShareGroupConfig config;
-  private StateLimits bounds;
+  private final StateLimits bounds;
 
   /** The exclusive end of the records that must pass {@link #recheck} when they are acquired. */
   private long recheckEndOffset;
@@ -90,11 +90,6 @@ public final class SharePartition {
     this.bounds = bounds;
     this.skippedBeforeLoad = state.skipped();
     this.lease = new Lease(requestedAt);
-  }
-
-  /** Applies new limits on the size of the stored state. */
-  public void setLimits(StateLimits limits) {
-    bounds = limits;
   }
 
   /** Applies new settings. Existing locks and backoffs do not change. */

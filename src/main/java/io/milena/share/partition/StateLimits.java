@@ -12,14 +12,7 @@ import io.milena.share.state.ShareState;
  */
 public record StateLimits(int readAheadBytes, int deliveryBytes, int keyQueue) {
 
-  /** The limits of a cluster that stores packed ranges. */
-  public static final StateLimits PACKED =
+  /** The limits with which a snapshot fits into one batch. */
+  public static final StateLimits DEFAULT =
       new StateLimits(ShareState.PACKED_BYTES_MAX / 5 * 4, ShareState.PACKED_BYTES_MAX / 8 * 7, 64);
-
-  /** The limits below format level 9, where all ranges are stored in Kafka's format. */
-  public static final StateLimits PLAIN =
-      new StateLimits(
-          ShareState.RANGES_MAX / 5 * RecordTable.COMPLETED_RANGE_BYTES,
-          ShareState.RANGES_MAX / 4 * 3 * RecordTable.COMPLETED_RANGE_BYTES,
-          64);
 }

@@ -31,7 +31,6 @@ import io.milena.share.http.RequestEndpoint;
 import io.milena.share.http.ResendEndpoint;
 import io.milena.share.http.ShareEndpoints;
 import io.milena.share.http.ShareGroupCollector;
-import io.milena.share.partition.StateLimits;
 import io.milena.share.relay.RelayEnvironment;
 import io.milena.share.relay.ShareRelayApi;
 import io.milena.share.state.ShareStateKind;
@@ -79,10 +78,6 @@ public final class ShareService implements Feature.Service {
                     node.peers(),
                     node.authorizer(),
                     node.clock()),
-                () ->
-                    ShareStateKind.packsRanges(node.metadata().image())
-                        ? StateLimits.PACKED
-                        : StateLimits.PLAIN,
                 Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 node.failures(),
                 node.clock()));

@@ -14,9 +14,6 @@ import java.util.List;
 public record ShareState(
     int stateEpoch, long startOffset, List<StateRange> ranges, SkipCounts skipped) {
 
-  /** The maximum number of ranges below format level 9, where a snapshot of them takes 13 MB. */
-  public static final int RANGES_MAX = 400_000;
-
   /** The maximum size of {@link PackedRanges}, with which a snapshot fits into one batch. */
   public static final int PACKED_BYTES_MAX = 16_000_000;
 

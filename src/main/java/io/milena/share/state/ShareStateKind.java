@@ -4,9 +4,7 @@ import io.milena.broker.coordinator.CoordinatorKind;
 import io.milena.broker.coordinator.CoordinatorRecord;
 import io.milena.broker.coordinator.CoordinatorSettings;
 import io.milena.broker.coordinator.CoordinatorStateMachine;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.share.SharePartitionKey;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -65,16 +63,7 @@ public record ShareStateKind(CoordinatorSettings settings, Supplier<MetadataImag
 
   @Override
   public CoordinatorStateMachine create(String key) {
-    return new StoredSharePartition(
-        SharePartitionKey.parse(key), this::isDeleted, () -> packsRanges(metadata.get()));
-  }
-
-  /**
-   * Returns whether the cluster's format level allows large states to be stored as {@link
-   * PackedRanges}.
-   */
-  public static boolean packsRanges(MetadataImage image) {
-    return ClusterFeatures.formats(image) >= MetadataRecordCodec.RELEASE_0_3;
+    return new StoredSharePartition(SharePartitionKey.parse(key), this::isDeleted);
   }
 
   /** A topic that is missing from an older image than the given one may just not be known yet. */

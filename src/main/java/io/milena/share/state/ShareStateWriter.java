@@ -34,8 +34,7 @@ public interface ShareStateWriter {
    * Overwrites the given offsets, with later ranges taking precedence, and discards everything
    * below the start offset. It completes once the change is replicated, and flushed if the topic
    * has {@code durability=fsync}. It fails with {@code PolicyViolationException}, without any
-   * effect, if the state would exceed {@link ShareState#PACKED_BYTES_MAX} or {@link
-   * ShareState#RANGES_MAX}.
+   * effect, if the state would exceed {@link ShareState#PACKED_BYTES_MAX}.
    *
    * @param skipped the new counts, which include those that {@link #open} returned
    */

@@ -65,15 +65,11 @@ final class StateRanges {
     return startOffset;
   }
 
-  boolean hasBlocks() {
-    return !blocks.isEmpty();
-  }
-
   int size() {
     return ranges.size() + packedCount;
   }
 
-  /** Returns the approximate size of the ranges in a snapshot, if a large state may be packed. */
+  /** Returns the approximate size of the ranges in a snapshot. */
   long sizeBytes() {
     return packedBytes + (long) PLAIN_RANGE_BYTES * ranges.size();
   }

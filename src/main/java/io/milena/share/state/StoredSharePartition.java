@@ -19,7 +19,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -56,9 +55,6 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   private final String key;
   private final DeletedTopics deletedTopics;
 
-  /** Whether all nodes can read {@link PackedRanges}. */
-  private final BooleanSupplier mayPack;
-
   private final Deque<Waiting> waiting = new ArrayDeque<>(0);
   private @Nullable InFlight inFlight;
 
@@ -85,9 +81,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   /** The number of slots that may have a record in the log, from any snapshot epoch. */
   private int usedSlots;
 
-  StoredSharePartition(
-      SharePartitionKey partition, DeletedTopics deletedTopics, BooleanSupplier mayPack) {
-    this.mayPack = mayPack;
+  StoredSharePartition(SharePartitionKey partition, DeletedTopics deletedTopics) {
     this.partition = partition;
     this.key = partition.coordinatorKey();
     this.deletedTopics = deletedTopics;
@@ -335,26 +329,17 @@ final class StoredSharePartition implements CoordinatorStateMachine {
         newSequence,
         now.wallClockMs(),
         state.startOffset(),
-        isPacked(state) ? state.toList() : List.copyOf(state.toList()),
+        state.toList(),
         newSkipped);
   }
 
-  /**
-   * A state beyond the limit of plain ranges proves the format level, even if the metadata lags.
-   */
-  private boolean isPacked(StateRanges state) {
-    return state.hasBlocks() && (mayPack.getAsBoolean() || ranges.size() > ShareState.RANGES_MAX);
-  }
-
-  private boolean exceedsLimit(StateRanges state, long addedRanges) {
-    return isPacked(state)
-        ? state.sizeBytes() + addedRanges * StateRanges.PLAIN_RANGE_BYTES
-            > ShareState.PACKED_BYTES_MAX
-        : state.size() + addedRanges > ShareState.RANGES_MAX;
+  private static boolean exceedsLimit(StateRanges state, long addedRanges) {
+    return state.sizeBytes() + addedRanges * StateRanges.PLAIN_RANGE_BYTES
+        > ShareState.PACKED_BYTES_MAX;
   }
 
   private long snapshotBytes() {
-    return isPacked(ranges) ? bytesOf(0) + ranges.sizeBytes() : bytesOf(ranges.size());
+    return bytesOf(0) + ranges.sizeBytes();
   }
 
   private long bytesOf(int rangeCount) {

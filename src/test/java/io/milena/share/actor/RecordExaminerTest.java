@@ -25,7 +25,7 @@ class RecordExaminerTest {
     Moment now = new Moment(0, 0);
     var config = EffectiveGroupConfig.of(Map.of("share.filter", "field.a = 1")).share();
     var partition =
-        new SharePartition(new ShareState(0, 0, List.of()), config, StateLimits.PACKED, now);
+        new SharePartition(new ShareState(0, 0, List.of()), config, StateLimits.DEFAULT, now);
     var examiner =
         new RecordExaminer(
             partition, new BatchDecoder(), _ -> job -> job.value() != null, () -> -1);

@@ -20,7 +20,6 @@ import io.milena.share.AcquireLimits;
 import io.milena.share.DeliveryHeaders;
 import io.milena.share.LockOwner;
 import io.milena.share.SharePartitionKey;
-import io.milena.share.partition.StateLimits;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.ShareState;
 import io.milena.share.state.ShareStateKind;
@@ -82,7 +81,6 @@ class SharePartitionsTest {
               _ -> _ -> true,
               _ -> -1,
               new NoDeadLetters(),
-              () -> StateLimits.PACKED,
               BUDGET_BYTES,
               new TaskFailures(Clock.system()),
               Clock.system()));

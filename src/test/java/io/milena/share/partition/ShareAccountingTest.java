@@ -6,6 +6,7 @@ import io.milena.broker.coordinator.Moment;
 import io.milena.broker.monitor.share.DeliveryTotals;
 import io.milena.broker.monitor.share.PauseReason;
 import io.milena.broker.monitor.share.RecordCounts;
+import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.share.Acknowledgement.Type;
 import io.milena.share.AcquiredRange;
 import io.milena.share.DeliveryTerms;
@@ -112,7 +113,12 @@ class ShareAccountingTest extends SharePartitionFixture {
 
   @Test
   void fragmentedStatePausesReadingUntilItsGapsClose() {
-    partition.setLimits(new StateLimits(3 * RecordTable.COMPLETED_RANGE_BYTES, 1_000, 64));
+    partition =
+        new SharePartition(
+            new ShareState(0, 0, List.of()),
+            EffectiveGroupConfig.DEFAULT.share(),
+            new StateLimits(3 * RecordTable.COMPLETED_RANGE_BYTES, 1_000, 64),
+            now);
     for (int run = 0; run < 3; run++) {
       assertThat(partition.pauseReason()).isEqualTo(PauseReason.NONE);
       read(2, DeliveryTerms.NONE);

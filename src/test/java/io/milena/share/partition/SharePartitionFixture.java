@@ -28,7 +28,7 @@ abstract class SharePartitionFixture {
 
   SharePartition create(Map<String, String> settings, ShareState state) {
     return new SharePartition(
-        state, EffectiveGroupConfig.of(settings).share(), StateLimits.PACKED, now);
+        state, EffectiveGroupConfig.of(settings).share(), StateLimits.DEFAULT, now);
   }
 
   /** Reads records from a log with batches of 10. */

@@ -70,7 +70,7 @@ class LargeStateTest {
         assertThat(List.copyOf(state.toList())).isEqualTo(expected);
       }
     }
-    assertThat(state.hasBlocks()).isTrue();
+    assertThat(state.toList()).isInstanceOf(PackedRanges.class);
   }
 
   private static List<StateRange> merge(StateRange[] model, int from, int to) {
@@ -122,7 +122,7 @@ class LargeStateTest {
               Arrays.stream(delaysMs).filter(each -> each >= 0 && each <= elapsedMs).count());
       state = throughSnapshot(state);
     }
-    assertThat(state.size()).isGreaterThan(ShareState.RANGES_MAX);
+    assertThat(state.size()).isGreaterThan(400_000);
   }
 
   /**
@@ -134,7 +134,7 @@ class LargeStateTest {
         new SharePartition(
             new ShareState(1, state.startOffset(), state.toList()),
             EffectiveGroupConfig.DEFAULT.share(),
-            StateLimits.PACKED,
+            StateLimits.DEFAULT,
             now);
     List<AcquiredRange> ranges;
     do {

@@ -93,8 +93,7 @@ class ShareStateSimulationTest {
     private final TreeMap<Long, StateRange> model = new TreeMap<>();
     private boolean isTopicDeleted;
     private boolean isFaulty = true;
-    private StoredSharePartition machine =
-        new StoredSharePartition(KEY, (_, _) -> isTopicDeleted, () -> true);
+    private StoredSharePartition machine = new StoredSharePartition(KEY, (_, _) -> isTopicDeleted);
     private Moment now = new Moment(0, 0);
 
     /** The end of the latest lease of each leader epoch. */
@@ -334,7 +333,7 @@ class ShareStateSimulationTest {
     void move() {
       machine =
           new StoredSharePartition(
-              SharePartitionKey.parse(KEY.coordinatorKey()), (_, _) -> isTopicDeleted, () -> true);
+              SharePartitionKey.parse(KEY.coordinatorKey()), (_, _) -> isTopicDeleted);
       log.forEach(
           entry -> machine.replay(ShareStateRecordCodec.decode(entry.key(), entry.value())));
       machine.resume(now);
