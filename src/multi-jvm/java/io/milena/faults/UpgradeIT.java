@@ -36,6 +36,9 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 class UpgradeIT {
 
+  private static final short NEWEST_LEVEL =
+      ClusterFeatures.find(ClusterFeatures.FORMATS).maxLevel();
+
   private static NodeJvm previous;
 
   @RegisterExtension
@@ -50,51 +53,71 @@ class UpgradeIT {
   @Test
   void upgradesAndRollsBackUnderLoad() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
-    String name = "upgrade from " + PreviousRelease.VERSION + ", rollback and upgrade";
+    String name =
+        "upgrade from " + PreviousRelease.VERSION.orElse("this build") + ", rollback and upgrade";
     try (ExactlyOnceCase chain = ExactlyOnceCase.begin(name, cluster, 1, List.of(Client.JAVA));
         JobCase jobs = new JobCase(name, cluster)) {
       jobs.start(Protocol.SHARE);
       Load load = new Load(cluster, chain, jobs);
+      boolean hasNewLevel = formatLevel(cluster) < NEWEST_LEVEL;
 
       load.restartWith(NodeProcesses.thisBuild(), 1, 2);
-      // If node 3 leads the metadata quorum, it rejects the level as unknown.
-      assertThatThrownBy(() -> raiseFormatLevel(cluster))
-          .hasCauseInstanceOf(InvalidUpdateVersionException.class)
-          .message()
-          .containsAnyOf("Node 3 does not support", "This cluster only supports versions");
+      if (hasNewLevel) {
+        // If node 3 leads the metadata quorum, it rejects the level as unknown.
+        assertThatThrownBy(() -> raiseFormatLevel(cluster))
+            .hasCauseInstanceOf(InvalidUpdateVersionException.class)
+            .message()
+            .containsAnyOf("Node 3 does not support", "This cluster only supports versions");
+      }
       load.restartWith(NodeProcesses.thisBuild(), 3);
       load.restartWith(previous, 3, 1, 2);
       load.restartWith(NodeProcesses.thisBuild(), 2, 3, 1);
       raiseFormatLevel(cluster);
       load.awaitRecovery();
 
-      NodeProcess node = cluster.node(2);
-      node.terminate();
-      node.jvm(previous);
-      node.launch();
-      // The node reads the new metadata and registers concurrently, so either step can fail first.
-      Await.until(
-          () ->
-              node.output().contains("this release is too old for the cluster")
-                  || node.output()
-                      .contains("The release of node 2 is incompatible with this cluster"),
-          "the previous release reports that it does not support the format level");
-      node.kill();
-      node.jvm(NodeProcesses.thisBuild());
-      cluster.start(2);
-      load.awaitRecovery();
+      if (hasNewLevel) {
+        assertRollbackIsRejected(cluster);
+        load.awaitRecovery();
+      }
 
       chain.finish();
       jobs.finish();
     }
   }
 
+  private static void assertRollbackIsRejected(FaultCluster cluster) throws Exception {
+    NodeProcess node = cluster.node(2);
+    node.terminate();
+    node.jvm(previous);
+    node.launch();
+    // The node reads the new metadata and registers concurrently, so either step can fail first.
+    Await.until(
+        () ->
+            node.output().contains("this release is too old for the cluster")
+                || node.output()
+                    .contains("The release of node 2 is incompatible with this cluster"),
+        "the previous release reports that it does not support the format level");
+    node.kill();
+    node.jvm(NodeProcesses.thisBuild());
+    cluster.start(2);
+  }
+
+  private static short formatLevel(FaultCluster cluster) throws Exception {
+    return cluster
+        .admin()
+        .describeFeatures()
+        .featureMetadata()
+        .get()
+        .finalizedFeatures()
+        .get(ClusterFeatures.FORMATS)
+        .maxVersionLevel();
+  }
+
   private static void raiseFormatLevel(FaultCluster cluster) throws Exception {
-    short level = ClusterFeatures.find(ClusterFeatures.FORMATS).maxLevel();
     cluster
         .admin()
         .updateFeatures(
-            Map.of(ClusterFeatures.FORMATS, new FeatureUpdate(level, UpgradeType.UPGRADE)),
+            Map.of(ClusterFeatures.FORMATS, new FeatureUpdate(NEWEST_LEVEL, UpgradeType.UPGRADE)),
             new UpdateFeaturesOptions())
         .all()
         .get(30, TimeUnit.SECONDS);
