@@ -118,7 +118,15 @@ sealed interface Layout {
     public void skip(ByteBuffer bytes, Counts counts) {
       if (!isNullable || bytes.get() >= 0) {
         for (int i = 0; i < fields.size(); i++) {
-          fields.get(i).skip(bytes, counts);
+          // Every request passes here. The compiler inlines a call with at most two receiver types.
+          Layout field = fields.get(i);
+          if (field instanceof Fixed fixed) {
+            fixed.skip(bytes, counts);
+          } else if (field instanceof Sized sized) {
+            sized.skip(bytes, counts);
+          } else {
+            field.skip(bytes, counts);
+          }
         }
       }
     }

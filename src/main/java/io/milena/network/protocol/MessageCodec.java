@@ -2,21 +2,20 @@ package io.milena.network.protocol;
 
 import io.milena.common.notation.Excerpts;
 import io.milena.common.protocol.KeyedLists;
-import io.milena.common.protocol.MessageField;
 import io.milena.network.handler.MalformedFrameException;
 import java.nio.BufferOverflowException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.Arrays;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,27 +42,32 @@ public final class MessageCodec {
   /** No version defines a tagged field in the header. */
   private static final int HEADER_TAGS_MAX = 100;
 
-  /** Created on first use, because loading the classes of all APIs would delay the startup. */
-  private static final ClassValue<AtomicReferenceArray<Layout.@Nullable Struct>> LAYOUTS =
-      new ClassValue<>() {
-        @Override
-        protected AtomicReferenceArray<Layout.@Nullable Struct> computeValue(Class<?> type) {
-          return new AtomicReferenceArray<>(
-              MessageField.newMessage(type).highestSupportedVersion() + 1);
-        }
-      };
+  /** The client ID follows the API key, the version and the correlation ID in the header. */
+  private static final int CLIENT_ID_OFFSET = 8;
 
-  private static final Layout FLEXIBLE_HEADER =
-      Layout.of(RequestHeaderData.SCHEMA_2, RequestHeaderData.class);
+  // The layouts by API and version are created on first use, because loading the classes of all
+  // APIs would delay the startup. They are immutable, so a race only creates one twice.
+  private static final Layout.@Nullable Struct[][] REQUESTS = newLayouts();
+  private static final Layout.@Nullable Struct[][] RESPONSES = newLayouts();
 
   private MessageCodec() {}
 
-  private static Layout.Struct layout(ApiMessage message, Schema[] schemas, short version) {
-    AtomicReferenceArray<Layout.@Nullable Struct> versions = LAYOUTS.get(message.getClass());
-    Layout.Struct layout = versions.get(version);
+  private static Layout.@Nullable Struct[][] newLayouts() {
+    return Arrays.stream(ApiKeys.values())
+        .map(api -> new Layout.Struct[api.latestVersion(true) + 1])
+        .toArray(Layout.Struct[][]::new);
+  }
+
+  private static Layout.Struct layout(ApiKeys api, short version, boolean isRequest) {
+    Layout.@Nullable Struct[] versions = (isRequest ? REQUESTS : RESPONSES)[api.ordinal()];
+    Layout.Struct layout = versions[version];
     if (layout == null) {
-      layout = Layout.of(schemas[version], message.getClass());
-      versions.set(version, layout);
+      ApiMessageType type = api.messageType;
+      layout =
+          isRequest
+              ? Layout.of(type.requestSchemas()[version], type.newRequest().getClass())
+              : Layout.of(type.responseSchemas()[version], type.newResponse().getClass());
+      versions[version] = layout;
     }
     return layout;
   }
@@ -76,7 +80,7 @@ public final class MessageCodec {
    */
   public static ApiMessage response(ApiKeys api, short version, ByteBuffer body) {
     ApiMessage response = api.messageType.newResponse();
-    Layout.Struct layout = layout(response, api.messageType.responseSchemas(), version);
+    Layout.Struct layout = layout(api, version, false);
     Layout.Counts counts = new Layout.Counts();
     layout.skip(body.duplicate(), counts);
     if (counts.hasLongKeyedList) {
@@ -105,10 +109,11 @@ public final class MessageCodec {
     short version = frame.getShort(from + Short.BYTES);
     try {
       if (api.requestHeaderVersion(version) >= 2) {
-        Layout.Counts counts = new Layout.Counts();
-        FLEXIBLE_HEADER.skip(frame, counts);
-        if (counts.entries > HEADER_TAGS_MAX) {
-          throw new IllegalArgumentException("it has " + counts.entries + " tagged fields");
+        int clientIdBytes = Math.max(0, frame.getShort(from + CLIENT_ID_OFFSET));
+        int tagsFrom = from + CLIENT_ID_OFFSET + Short.BYTES + clientIdBytes;
+        int tags = ByteUtils.readUnsignedVarint(frame.position(Math.min(tagsFrom, frame.limit())));
+        if (tags > HEADER_TAGS_MAX) {
+          throw new IllegalArgumentException("it has " + tags + " tagged fields");
         }
       }
       return RequestHeader.parse(frame.position(from));
@@ -148,7 +153,7 @@ public final class MessageCodec {
     ApiKeys api = header.apiKey();
     short version = header.apiVersion();
     ApiMessage body = api.messageType.newRequest();
-    Layout.Struct layout = layout(body, api.messageType.requestSchemas(), version);
+    Layout.Struct layout = layout(api, version, true);
     Layout.Counts counts = new Layout.Counts();
     int from = frame.position();
     layout.skip(frame, counts);
@@ -187,11 +192,10 @@ public final class MessageCodec {
   }
 
   private static int resourcesWithConfigs(ApiMessage body) {
-    return switch (body) {
-      case CreateTopicsRequestData create -> create.topics().size();
-      case DescribeConfigsRequestData describe -> describe.resources().size();
-      default -> 0;
-    };
+    if (body instanceof CreateTopicsRequestData create) {
+      return create.topics().size();
+    }
+    return body instanceof DescribeConfigsRequestData describe ? describe.resources().size() : 0;
   }
 
   private static String tooLarge(long heapBytes, long heapBytesMax) {
@@ -207,8 +211,7 @@ public final class MessageCodec {
    */
   static ByteBuffer shortened(ApiKeys api, short version, ByteBuffer body) {
     ByteBuffer copy = ByteBuffer.allocate(Math.min(body.remaining(), SHORTENED_BYTES_MAX));
-    layout(api.messageType.newRequest(), api.messageType.requestSchemas(), version)
-        .copy(body, copy, KeyedLists.SHORT_MAX);
+    layout(api, version, true).copy(body, copy, KeyedLists.SHORT_MAX);
     return copy.flip();
   }
 
