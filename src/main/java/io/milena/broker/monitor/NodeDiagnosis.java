@@ -1,9 +1,11 @@
 package io.milena.broker.monitor;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.milena.broker.monitor.Finding.Severity;
 import io.milena.broker.monitor.Finding.Subject;
 import io.milena.common.TaskFailures;
 import io.milena.metadata.image.NodeImage;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -84,6 +86,23 @@ public final class NodeDiagnosis {
       }
     });
     return found;
+  }
+
+  /** Appends an object for each failure, as {@code GET /cluster} and the CLI report it. */
+  public static void writeFailures(
+      Map<Integer, List<TaskFailures.Failure>> byNode, ArrayNode target) {
+    byNode.forEach((node, failures) -> {
+      for (TaskFailures.Failure failure : failures) {
+        target
+            .addObject()
+            .put("node", node)
+            .put("task", failure.task())
+            .put("cause", failure.cause())
+            .put("remedy", failure.remedy())
+            .put("since", Instant.ofEpochMilli(failure.sinceMs()).toString())
+            .put("count", failure.count());
+      }
+    });
   }
 
   private static Optional<Finding> of(int node, NodeReport.Disk disk) {

@@ -1,12 +1,10 @@
 package io.milena.cli.cluster;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.monitor.NodeDiagnosis;
 import io.milena.broker.nodes.NodeDiagnosticsClient;
 import io.milena.cli.Connection;
 import io.milena.common.TaskFailures;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Node;
@@ -31,18 +29,7 @@ record FailureReport(Map<Integer, List<TaskFailures.Failure>> byNode) {
   }
 
   ObjectNode addTo(ObjectNode report) {
-    ArrayNode all = report.putArray("failedTasks");
-    byNode.forEach((node, failures) -> {
-      for (TaskFailures.Failure failure : failures) {
-        all.addObject()
-            .put("node", node)
-            .put("task", failure.task())
-            .put("cause", failure.cause())
-            .put("remedy", failure.remedy())
-            .put("since", Instant.ofEpochMilli(failure.sinceMs()).toString())
-            .put("count", failure.count());
-      }
-    });
+    NodeDiagnosis.writeFailures(byNode, report.putArray("failedTasks"));
     return report;
   }
 }

@@ -3,6 +3,7 @@ package io.milena.http.port;
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.monitor.NodeDiagnosis;
 import io.milena.broker.monitor.PartitionDiagnosis;
 import io.milena.broker.monitor.health.PartitionHealthIssue;
 import io.milena.broker.monitor.health.PartitionState;
@@ -114,19 +115,8 @@ final class ClusterEndpoint {
     diagnosis
         .offlineDirectories()
         .forEach(each -> directories.addObject().put("node", each.node()).put("path", each.path()));
-    ArrayNode failed = report.putArray("failed_tasks");
-    failures.forEach((id, ofNode) -> ofNode.forEach(each -> failed.add(failure(id, each))));
+    NodeDiagnosis.writeFailures(failures, report.putArray("failed_tasks"));
     return report;
-  }
-
-  private static ObjectNode failure(int node, TaskFailures.Failure failure) {
-    return Responses.object()
-        .put("node", node)
-        .put("task", failure.task())
-        .put("cause", failure.cause())
-        .put("remedy", failure.remedy())
-        .put("since", Instant.ofEpochMilli(failure.sinceMs()).toString())
-        .put("count", failure.count());
   }
 
   private static void members(ArrayNode array, Collection<ReplicaState> members) {
