@@ -7,10 +7,9 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.serialization.SerializationExtension;
 import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.actor.Peers;
-import io.milena.metadata.command.MetadataCommand;
-import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
@@ -42,6 +41,9 @@ public final class RemotePeers implements Peers {
    * connection is 256 KiB.
    */
   private static final int LARGE_BYTES = 64 * 1024;
+
+  /** The size that fits in a frame of the large-message connection (4 MiB) with its envelope. */
+  private static final int MESSAGE_BYTES_MAX = 4_000_000;
 
   /** The child of the relay that receives large messages (see milena-akka.conf). */
   private static final String BULK = "bulk";
@@ -140,7 +142,27 @@ public final class RemotePeers implements Peers {
                     present != null && present.address().equals(address)
                         ? present
                         : member(via.system(), nodeId, address));
-    (isLarge(message) ? member.large() : member.small()).tell(withRelayAsSender(message, via));
+    MetadataQuorum.Remote sent = withRelayAsSender(message, via);
+    (isLarge(sent, via) ? member.large() : member.small()).tell(sent);
+  }
+
+  @Override
+  public void respond(
+      ActorRef<MetadataQuorum.Command> member, MetadataQuorum.ForwardResponse response) {
+    Connection via = connection;
+    // A command can return to its own node. Akka cannot resolve a local path if the system's name
+    // contains an underscore, and a local message has no size limit.
+    if (via != null && member.path().address().hasGlobalScope() && isLarge(response, via)) {
+      ActorRefResolver.get(via.system()).resolveActorRef(member.path() + "/" + BULK).tell(response);
+    } else {
+      member.tell(response);
+    }
+  }
+
+  @Override
+  public boolean isTooLarge(MetadataQuorum.Remote message) {
+    Connection via = connection;
+    return via != null && serializedBytes(withRelayAsSender(message, via), via) > MESSAGE_BYTES_MAX;
   }
 
   /** Other nodes cannot respond to an actor of the local system. */
@@ -200,14 +222,14 @@ public final class RemotePeers implements Peers {
         address, resolver.resolveActorRef(path), resolver.resolveActorRef(path + "/" + BULK));
   }
 
-  private static boolean isLarge(MetadataQuorum.Remote message) {
+  private static boolean isLarge(MetadataQuorum.Remote message, Connection via) {
     return switch (message) {
       case MetadataQuorum.Receive(_, _, Message.AppendRequest append) ->
           sizeBytes(append.entries()) >= LARGE_BYTES;
       case MetadataQuorum.Receive(_, _, Message.SnapshotChunk _) -> true;
       case MetadataQuorum.Receive _ -> false;
-      case MetadataQuorum.Forward forward -> isLarge(forward.command());
-      case MetadataQuorum.ForwardResponse response -> isLarge(response.outcome());
+      case MetadataQuorum.Forward _, MetadataQuorum.ForwardResponse _ ->
+          serializedBytes(message, via) >= LARGE_BYTES;
       case MetadataQuorum.GetLeaderStatus _ -> false;
     };
   }
@@ -216,25 +238,7 @@ public final class RemotePeers implements Peers {
     return entries.stream().mapToLong(entry -> entry.payload().sizeBytes()).sum();
   }
 
-  /** Treats every command as large, except those that refer to a single item. */
-  private static boolean isLarge(MetadataCommand<?> command) {
-    return !(command instanceof MetadataCommand.RegisterNode
-        || command instanceof MetadataCommand.UnfenceNode
-        || command instanceof MetadataCommand.FenceNode
-        || command instanceof MetadataCommand.BeginShutdown
-        || command instanceof MetadataCommand.LeaveInSync
-        || command instanceof MetadataCommand.ChangeVoter
-        || command instanceof MetadataCommand.ClaimLeadership
-        || command instanceof MetadataCommand.ResignLeadership
-        || command instanceof MetadataCommand.PlaceLeader
-        || command instanceof MetadataCommand.AllocateProducerIds);
-  }
-
-  private static boolean isLarge(MetadataQuorum.Outcome outcome) {
-    return outcome instanceof MetadataQuorum.Decided(MetadataReply reply)
-        && !(reply instanceof MetadataReply.Done
-            || reply instanceof MetadataReply.NodeRegistered
-            || reply instanceof MetadataReply.LeadershipDecided
-            || reply instanceof MetadataReply.ProducerIdBlock);
+  private static int serializedBytes(MetadataQuorum.Remote message, Connection via) {
+    return SerializationExtension.get(via.system()).serialize(message).get().length;
   }
 }

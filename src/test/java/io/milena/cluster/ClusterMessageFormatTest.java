@@ -72,6 +72,7 @@ class ClusterMessageFormatTest {
               5, new MetadataQuorum.Decided((MetadataReply) reply), 1 << 20));
     }
     verify(new MetadataQuorum.ForwardResponse(5, new MetadataQuorum.Unavailable("why"), 0));
+    verify(new MetadataQuorum.ForwardResponse(5, new MetadataQuorum.TooLarge("why"), 0));
   }
 
   @Test

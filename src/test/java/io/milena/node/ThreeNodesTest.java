@@ -12,6 +12,8 @@ import ch.qos.logback.classic.Logger;
 import io.milena.LogCapture;
 import io.milena.cluster.MetadataMember;
 import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.TopicReference;
+import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage;
 import io.milena.node.joining.Registration;
@@ -33,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.admin.Admin;
@@ -49,6 +52,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.DuplicateVoterException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -112,6 +116,36 @@ class ThreeNodesTest {
     try (Admin admin = target.admin()) {
       return admin.listTopics().names().get(30, TimeUnit.SECONDS);
     }
+  }
+
+  @Test
+  void largeForwardedCommandReturnsItsResultOrIsRejectedWithoutEffect() throws Exception {
+    TestNode leader = start(1);
+    TestNode other = start(2, leader.bootstrap());
+    createTopic(leader, "existing");
+
+    assertThatThrownBy(() -> deleteTopics(other, 25_000))
+        .hasCauseInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("The request is too large");
+    assertThatThrownBy(() -> deleteTopics(other, 16_000))
+        .hasCauseInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("The result is too large");
+
+    List<MetadataReply.TopicDeleted> results = deleteTopics(other, 5_000);
+    assertThat(results).hasSize(5_000);
+    assertThat(results.getFirst().error()).as("the topic still existed").isEqualTo(Errors.NONE);
+  }
+
+  /** Deletes the topic "existing", and unknown topics with long names. */
+  private static List<MetadataReply.TopicDeleted> deleteTopics(TestNode target, int count)
+      throws Exception {
+    var command =
+        new MetadataCommand.DeleteTopics(
+            IntStream.range(0, count)
+                .mapToObj(i -> i == 0 ? "existing" : "t".repeat(200) + i)
+                .map(name -> new TopicReference(Optional.of(name), Optional.empty()))
+                .toList());
+    return target.node().metadata().service().submit(command).toCompletableFuture().get().topics();
   }
 
   @Test

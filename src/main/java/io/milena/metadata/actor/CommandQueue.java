@@ -1,7 +1,9 @@
 package io.milena.metadata.actor;
 
+import io.milena.metadata.actor.MetadataQuorum.Forward;
 import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
 import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.TooLarge;
 import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.core.RaftCore;
@@ -112,8 +114,22 @@ final class CommandQueue {
                 + " commands are already waiting for a response from the metadata quorum leader:"
                 + " try again later");
       } else {
-        peers.send(to, forwarding.forward(request, epoch, nowNanos));
+        send(to, request, forwarding.forward(request, epoch, nowNanos));
       }
+    }
+  }
+
+  private void send(int to, Request request, Forward forward) {
+    if (peers.isTooLarge(forward)) {
+      forwarding.cancel(forward);
+      request
+          .replyTarget()
+          .reply(
+              new TooLarge(
+                  "The request is too large to be forwarded to the metadata quorum leader"),
+              0);
+    } else {
+      peers.send(to, forward);
     }
   }
 

@@ -7,6 +7,7 @@ import io.milena.metadata.actor.MetadataQuorum.Forward;
 import io.milena.metadata.actor.MetadataQuorum.ForwardResponse;
 import io.milena.metadata.actor.MetadataQuorum.Outcome;
 import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.TooLarge;
 import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -97,7 +98,7 @@ final class Forwarding {
   Forward forward(Request request, int epoch, long nowNanos) {
     return switch (request.replyTarget()) {
       // The originating node tracks the request and receives the response directly.
-      case ReplyTarget.Forwarded(ActorRef<Command> member, long requestId) ->
+      case ReplyTarget.Forwarded(ActorRef<Command> member, long requestId, _) ->
           new Forward(member, requestId, request.command(), request.hops() - 1);
       case ReplyTarget.Local _, ReplyTarget.NoReply _ -> {
         long requestId = nextRequestId++;
@@ -105,6 +106,13 @@ final class Forwarding {
         yield new Forward(self, requestId, request.command(), request.hops() - 1);
       }
     };
+  }
+
+  /** Stops tracking a command that {@link #forward} has returned, and that was not sent. */
+  void cancel(Forward forward) {
+    if (forward.from().equals(self)) {
+      sent.remove(forward.requestId());
+    }
   }
 
   /**
@@ -145,7 +153,7 @@ final class Forwarding {
    */
   private static boolean changesImage(Outcome outcome) {
     return switch (outcome) {
-      case Unavailable _ -> false;
+      case Unavailable _, TooLarge _ -> false;
       case Decided(MetadataReply.NodeRegistered registered) -> registered.error() == Errors.NONE;
       case Decided _ -> true;
     };

@@ -69,6 +69,17 @@ final class GuardedPeers implements Peers {
   }
 
   @Override
+  public void respond(
+      ActorRef<MetadataQuorum.Command> member, MetadataQuorum.ForwardResponse response) {
+    peers.respond(member, response);
+  }
+
+  @Override
+  public boolean isTooLarge(MetadataQuorum.Remote message) {
+    return peers.isTooLarge(message);
+  }
+
+  @Override
   public List<Integer> contacts() {
     return peers.contacts();
   }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
@@ -97,6 +98,10 @@ public final class MetadataClient implements MetadataService {
       case MetadataQuorum.Decided(MetadataReply reply) -> (R) reply;
       case MetadataQuorum.Unavailable(String reason) ->
           throw new CompletionException(new TimeoutException(reason));
+      case MetadataQuorum.TooLarge(String reason) ->
+          throw new CompletionException(
+              new InvalidRequestException(
+                  reason + ". Nothing was changed. Split the request into smaller ones."));
       case null ->
           throw new CompletionException(
               new TimeoutException(

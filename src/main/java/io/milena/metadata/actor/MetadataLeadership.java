@@ -5,6 +5,7 @@ import io.milena.metadata.DecisionContext;
 import io.milena.metadata.MetadataCore;
 import io.milena.metadata.actor.MetadataQuorum.Decided;
 import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.TooLarge;
 import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -102,6 +103,15 @@ final class MetadataLeadership {
       Request request = commands.removeFirst();
       Decision<? extends MetadataReply> decision =
           MetadataCore.decide(image, request.command(), context);
+      if (request.replyTarget().isTooLarge(new Decided(decision.reply()))) {
+        request
+            .replyTarget()
+            .reply(
+                new TooLarge(
+                    "The result is too large to be returned by the metadata quorum leader"),
+                0);
+        continue;
+      }
       responses.add(new Response(request, decision.reply()));
       records.addAll(decision.records());
       image = decision.image();

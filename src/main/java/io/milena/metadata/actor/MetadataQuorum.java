@@ -211,6 +211,9 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   /** No leader was available, or the leader lost its leadership while it handled the command. */
   public record Unavailable(String reason) implements Outcome {}
 
+  /** The command, its records or its reply exceed a size limit, and nothing was changed. */
+  public record TooLarge(String reason) implements Outcome {}
+
   /** Signals that the journal actor has stopped, which forces the member to restart. */
   private static final class JournalEnded extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -400,10 +403,10 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
         submit.command(), new ReplyTarget.Local(submit.replyTo()), Forwarding.HOPS_MAX);
   }
 
-  private static Request request(Forward forward) {
+  private Request request(Forward forward) {
     return new Request(
         forward.command(),
-        new ReplyTarget.Forwarded(forward.from(), forward.requestId()),
+        new ReplyTarget.Forwarded(forward.from(), forward.requestId(), peers),
         forward.hops());
   }
 

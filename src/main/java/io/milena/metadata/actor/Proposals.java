@@ -1,6 +1,7 @@
 package io.milena.metadata.actor;
 
 import io.milena.metadata.actor.MetadataQuorum.Request;
+import io.milena.metadata.actor.MetadataQuorum.TooLarge;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ClusterFeatures;
@@ -116,10 +117,15 @@ final class Proposals {
     byte[] entry =
         MetadataRecordCodec.encode(batch.records(), ClusterFeatures.formats(batch.image()));
     if (entry.length > MetadataLeadership.BATCH_BYTES_MAX) {
-      MetadataLeadership.reject(
-          batch.responses(),
-          "A change of %d bytes is too large for the metadata log: split the request into smaller ones"
-              .formatted(entry.length));
+      String reason =
+          "A change of %d bytes is too large for the metadata log".formatted(entry.length);
+      if (batch.responses().size() == 1) {
+        batch.responses().getFirst().request().replyTarget().reply(new TooLarge(reason), 0);
+      } else {
+        // Each of these commands may fit in another batch.
+        MetadataLeadership.reject(
+            batch.responses(), reason + ": retry the request, or split it into smaller ones");
+      }
       return;
     }
     Effects effects = raft.apply(new Input.Propose(nextId++, entry));

@@ -15,6 +15,11 @@ sealed interface ReplyTarget {
    */
   void reply(Outcome outcome, long imageIndex);
 
+  /** Returns whether an outcome is too large to be delivered. */
+  default boolean isTooLarge(Outcome outcome) {
+    return false;
+  }
+
   /** A caller on this node, which receives the outcome after the local image reflects it. */
   record Local(ActorRef<Outcome> replyTo) implements ReplyTarget {
     @Override
@@ -24,10 +29,15 @@ sealed interface ReplyTarget {
   }
 
   /** The quorum member on another node, which holds the outcome until its own image reflects it. */
-  record Forwarded(ActorRef<Command> member, long requestId) implements ReplyTarget {
+  record Forwarded(ActorRef<Command> member, long requestId, Peers peers) implements ReplyTarget {
     @Override
     public void reply(Outcome outcome, long imageIndex) {
-      member.tell(new ForwardResponse(requestId, outcome, imageIndex));
+      peers.respond(member, new ForwardResponse(requestId, outcome, imageIndex));
+    }
+
+    @Override
+    public boolean isTooLarge(Outcome outcome) {
+      return peers.isTooLarge(new ForwardResponse(requestId, outcome, Long.MAX_VALUE));
     }
   }
 

@@ -48,6 +48,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -199,6 +200,7 @@ class MetadataQuorumTest {
             .toList();
 
     assertThatThrownBy(() -> node.submit(new MetadataCommand.CreateTopics(topics, false)))
+        .hasCauseInstanceOf(InvalidRequestException.class)
         .hasMessageContaining("too large for the metadata log");
 
     assertThat(node.create("large-0", 1).error()).isEqualTo(Errors.NONE);
