@@ -30,7 +30,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
@@ -53,9 +52,6 @@ class RpcCompatibilityTest {
       Map.ofEntries(
           Map.entry(byte[].class, new byte[] {1, 2}),
           Map.entry(ByteBuffer.class, ByteBuffer.wrap(new byte[] {1, 2, 3, 4}).slice(1, 2)),
-          Map.entry(
-              MemoryRecords.class,
-              MemoryRecords.readableRecords(ByteBuffer.wrap(new byte[] {1, 2, 3}, 1, 2).slice())),
           Map.entry(JsonNode.class, JsonNodeFactory.instance.objectNode().put("a", 1)),
           Map.entry(Uuid.class, new Uuid(1, -2)),
           Map.entry(UUID.class, new UUID(3, -4)),
@@ -129,7 +125,6 @@ class RpcCompatibilityTest {
         .as(rpc.name())
         .usingRecursiveComparison()
         .withEqualsForType(TopicPartition::equals, TopicPartition.class)
-        .withEqualsForType(MemoryRecords::equals, MemoryRecords.class)
         .isEqualTo(value);
   }
 

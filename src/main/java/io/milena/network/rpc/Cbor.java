@@ -35,7 +35,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
@@ -48,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * report on every partition. A primitive or {@code @Nullable} component can be appended without a
  * new version: a reader ignores additional elements, and uses defaults for missing ones. An enum
  * constant is its name, and a value of a sealed interface follows the simple name of its class.
+ *
+ * <p>The SQL server loads this class with kafka-clients 4.2, so it must not refer to a class that
+ * has moved since, such as {@code MemoryRecords}.
  */
 final class Cbor {
 
@@ -193,12 +195,6 @@ final class Cbor {
     map(types, Errors.class, Short.class, Errors::code, Errors::forCode);
     map(types, Uuid.class, String.class, Uuid::toString, Uuid::fromString);
     map(types, InetAddress.class, byte[].class, InetAddress::getAddress, InetAddress::getByAddress);
-    map(
-        types,
-        MemoryRecords.class,
-        ByteBuffer.class,
-        MemoryRecords::buffer,
-        MemoryRecords::readableRecords);
     map(
         types,
         TopicPartition.class,

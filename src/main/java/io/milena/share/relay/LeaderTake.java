@@ -158,7 +158,8 @@ final class LeaderTake implements Waiter {
       error = new ApiError(Errors.KAFKA_STORAGE_ERROR, replica.partition() + ": " + failure);
       return;
     }
-    locked.add(new TakeResult.Locked(key.partition(), delivery.ranges(), records, transactions));
+    locked.add(
+        new TakeResult.Locked(key.partition(), delivery.ranges(), records.buffer(), transactions));
     limits = delivery.remaining();
     replica.served().read(records.sizeInBytes());
     environment

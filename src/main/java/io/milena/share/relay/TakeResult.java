@@ -2,6 +2,7 @@ package io.milena.share.relay;
 
 import io.milena.share.AcquireLimits;
 import io.milena.share.AcquiredRange;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -22,14 +23,19 @@ public record TakeResult(
    * The jobs of one partition.
    *
    * @param ranges the locked offsets in ascending order
-   * @param records batches that contain every locked record, and possibly others
+   * @param batches the batches that contain every locked record, and possibly others
    * @param transactions "aborted" or "pending" by offset, for the records that are not committed
    */
   public record Locked(
       int partition,
       List<AcquiredRange> ranges,
-      MemoryRecords records,
-      Map<Long, String> transactions) {}
+      ByteBuffer batches,
+      Map<Long, String> transactions) {
+
+    public MemoryRecords records() {
+      return MemoryRecords.readableRecords(batches);
+    }
+  }
 
   /** Returns a result without jobs. */
   public static TakeResult failed(AcquireLimits limits, ApiError error) {
