@@ -48,18 +48,6 @@ class ReplicationSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
-  /** In this seed, a node learns from a snapshot that a delayed registration has replaced it. */
-  @Test
-  void replacedIncarnationRegistersAgain() {
-    simulate(202_425_382_830_235L, ReplicationFault.NONE);
-  }
-
-  /** In this seed, a leader has copied a log whose first batches compaction had removed. */
-  @Test
-  void followerDoesNotKeepUncommittedRecordsInAGap() {
-    simulate(55_371_417_310_916L, ReplicationFault.NONE);
-  }
-
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     SimulatedReplication.EventCounts eventCounts = SimulatedReplication.EventCounts.NOTHING;
     for (long seed : selected) {

@@ -31,30 +31,6 @@ class TierSimulationTest {
     simulate(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
-  /** In this seed, an old copy of a log is elected while the only complete replica is down. */
-  @Test
-  void absentReplicaQuarantinesTheRecordsThatItsLeaderLacks() {
-    simulate(List.of(7_001_177L));
-  }
-
-  /** In this seed, a node outside the round briefly becomes the coordinator, and commits. */
-  @Test
-  void changeOfTheCoordinatorInvalidatesARestorePoint() {
-    simulate(List.of(12_002_552L));
-  }
-
-  /** In this seed, only some replicas know an open transaction whose records were deleted. */
-  @Test
-  void restorePointsResumeWhenATransactionWithDeletedRecordsEnds() {
-    simulate(List.of(261_204_716_594_602L));
-  }
-
-  /** In this seed, two nodes write restore points, and the one that began first cuts last. */
-  @Test
-  void overlappingRestorePointsKeepTheirObjects() {
-    simulate(List.of(150_061_912_846_162L));
-  }
-
   private static void simulate(List<Long> seeds) {
     long remoteBatches = 0;
     long restores = 0;

@@ -24,7 +24,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RaftStorageTest {
   private static final RaftStorage.Past WITH_OTHERS = new RaftStorage.Past.WithOthers();
@@ -116,6 +119,42 @@ class RaftStorageTest {
     long run = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState().marker().run();
 
     assertThat(Marker.isOldCopy(run, 1)).isTrue();
+  }
+
+  /** With the same number of entries, only the fingerprint in the marker reveals the mixture. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void snapshotOfAnotherJournalIsNotCombinedWithTheEvents(int entriesPerEvent) throws IOException {
+    MemoryDisk disk = withSnapshot(2, 1);
+    assertThat(new SimulatedStorage(disk.root(), WITH_OTHERS).startingState().entries())
+        .isNotEmpty();
+    disk.killProcess();
+
+    disk.restore(disk.root().resolve("metadata/snapshots"), withSnapshot(3, entriesPerEvent));
+
+    DurableState state = new SimulatedStorage(disk.root(), WITH_OTHERS).startingState();
+    assertThat(state.marker().isRecovering()).isTrue();
+    assertThat(state.entries()).isEmpty();
+  }
+
+  /** Returns a disk with a vote in its snapshot, and with entries before and after the snapshot. */
+  private static MemoryDisk withSnapshot(int votedFor, int entriesPerEvent) {
+    MemoryDisk disk = bootstrap(Membership.ofVoters(1, 2, 3));
+    var storage = new SimulatedStorage(disk.root(), WITH_OTHERS);
+    for (long event = 0; event < SimulatedStorage.EVENTS_PER_SNAPSHOT; event++) {
+      storage.persist(
+          new Persist(
+              event,
+              event == 0 ? Optional.of(new HardState(1, votedFor)) : Optional.empty(),
+              OptionalLong.empty(),
+              Optional.empty(),
+              LongStream.range(event * entriesPerEvent, (event + 1) * entriesPerEvent)
+                  .mapToObj(previous -> new Entry(previous + 1, 1, new EntryPayload.EpochStart()))
+                  .toList(),
+              Optional.of(Marker.INITIAL)));
+    }
+    disk.killProcess();
+    return disk;
   }
 
   /** Release 0.2.0 wrote no marker and did not store the initial membership. */

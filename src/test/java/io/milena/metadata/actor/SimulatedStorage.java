@@ -14,7 +14,7 @@ import java.nio.file.Path;
  * formats and all decisions are those of a real node.
  */
 public final class SimulatedStorage {
-  private static final int EVENTS_PER_SNAPSHOT = 12;
+  static final int EVENTS_PER_SNAPSHOT = 12;
 
   private final RaftSerializer serializer = new RaftSerializer();
   private RaftStorage storage;

@@ -31,17 +31,7 @@ class LivenessSimulationTest {
 
   @Test
   void pausesOfUpToThreeSecondsFenceAndIsolateNoNode() {
-    assertPausesAreHarmless(SEEDS);
-  }
-
-  /** In this seed, a leader is elected again while its predecessor, now a follower, is paused. */
-  @Test
-  void reelectedLeaderRestartsTheTimeoutOfItsPredecessor() {
-    assertPausesAreHarmless(List.of(9_691_085_806_283L));
-  }
-
-  private static void assertPausesAreHarmless(List<Long> seeds) {
-    for (long seed : seeds) {
+    for (long seed : SEEDS) {
       SplittableRandom random = new SplittableRandom(seed);
       SimulatedQuorum quorum = started(random);
       int changeOneIn = random.nextInt(3) * 4;

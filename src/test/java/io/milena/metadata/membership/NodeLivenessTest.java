@@ -13,6 +13,7 @@ import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.core.RaftCore;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -75,18 +76,40 @@ class NodeLivenessTest {
 
   @Test
   void newLeaderRestartsTheTimeoutsOfAllButThePreviousLeader() {
-    var raft =
-        new RaftCore(RaftConfig.defaults(0), DurableState.initial(Membership.ofVoters(0, 1, 2)), 1);
-    var heartbeat = new Message.Heartbeat(1, 0, 0, 0);
-    raft.start();
-    raft.step(new Input.Receive(1, heartbeat));
-    liveness.onMessage(1, heartbeat, raft);
+    followNode1();
     assertThat(fencedAfter(0)).isEmpty();
     assertThat(fencedAfter(3_000)).isEmpty();
     liveness.becomeLeader();
     assertThat(fencedAfter(601)).containsExactly(1);
     group.fence(1);
     assertThat(fencedAfter(3_000)).containsExactly(2);
+  }
+
+  @Test
+  void reelectedLeaderRestartsTheTimeoutOfAPredecessorThatHasFollowedIt() {
+    followNode1();
+    var leader =
+        new RaftCore(
+            RaftConfig.defaults(0),
+            DurableState.initial(new Membership(Set.of(0), Set.of(1, 2))),
+            1);
+    leader.start();
+    liveness.becomeLeader();
+    liveness.onMessage(1, new Message.HeartbeatResponse(leader.epoch(), 0), leader);
+    assertThat(fencedAfter(3_000)).isEmpty();
+
+    liveness.becomeLeader();
+
+    assertThat(fencedAfter(3_000)).isEmpty();
+  }
+
+  private void followNode1() {
+    var raft =
+        new RaftCore(RaftConfig.defaults(0), DurableState.initial(Membership.ofVoters(0, 1, 2)), 1);
+    var heartbeat = new Message.Heartbeat(1, 0, 0, 0);
+    raft.start();
+    raft.step(new Input.Receive(1, heartbeat));
+    liveness.onMessage(1, heartbeat, raft);
   }
 
   @Test

@@ -511,6 +511,41 @@ class LocalReplicasTest {
   }
 
   @Test
+  void logThatWasDeletedAtStartupAndCreatedAgainReportsNoLossAfterACrash() throws Exception {
+    appendFourBatches();
+    caughtUp(0, 2);
+    awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
+    replicas.close((_, _) -> {});
+    logs.close();
+    MetadataImage moved =
+        MetadataReplay.apply(
+                image,
+                image.appliedIndex() + 1,
+                List.of(new MetadataRecord.ReplicaSetChanged(set(0, List.of(2), 2, 4, false))))
+            .image();
+    open();
+    image = moved;
+    apply(node(2));
+    replicas.removeStrays();
+    awaitTrue(() -> !Files.exists(directory.resolve("t-0")));
+    apply(
+        new MetadataRecord.ReplicaSetChanged(set(8, List.of(2, 1), 2, 5, true)),
+        new MetadataRecord.PartitionsMoved(TOPIC, Map.of(0, 8)));
+    awaitFollower();
+
+    replicas.abandon();
+    logs.close();
+    open();
+    apply(
+        new MetadataRecord.ReplicaSetChanged(set(8, List.of(2, 1), 2, 6, true)),
+        new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(8)));
+
+    replicas.allOpened().toCompletableFuture().join();
+    assertThat(replicas.find(PARTITION).view().role()).isNotEqualTo(ReplicaRole.OFFLINE);
+    awaitFollower();
+  }
+
+  @Test
   void replicaWhosePartitionJoinsASetWithoutThisNodeIsRemoved() {
     apply(
         new MetadataRecord.ReplicaSetChanged(set(3, List.of(2), 2, 5, false)),

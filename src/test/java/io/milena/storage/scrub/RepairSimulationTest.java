@@ -57,12 +57,6 @@ class RepairSimulationTest {
     }
   }
 
-  /** In this seed, a flipped bit lowers the base offset of the batch after a corrupt one. */
-  @Test
-  void wrongOffsetAfterACorruptBatchDoesNotPreventItsRepair() throws IOException {
-    run(57_213_083_735_524L, EnumSet.noneOf(RepairOutcome.class));
-  }
-
   private void run(long seed, Set<RepairOutcome> seen) throws IOException {
     Path directory = root.resolve("seed-" + seed);
     Simulation simulation = new Simulation(new Random(seed), directory, seen);

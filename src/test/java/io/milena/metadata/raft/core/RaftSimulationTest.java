@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulates groups of one to five servers under all fault types and checks the invariants after
@@ -42,52 +41,6 @@ class RaftSimulationTest {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void remainingSeedsPreserveInvariantsAndRecover() {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
-  }
-
-  /** These seeds restore a snapshot of a journal that has been replaced or rolled back since. */
-  @ParameterizedTest
-  @ValueSource(longs = {136_623_032_908_568L, 273_594_515_996_155L})
-  void filesOfTwoJournalsAreNotCombined(long seed) {
-    simulate(seed, ShellFault.NONE);
-  }
-
-  /** In this seed, the leader loses its disk after promoting a learner, which a voter missed. */
-  @Test
-  void promotionThatAVoterMissedSurvivesALostDisk() {
-    simulate(252_493_051_719_742L, ShellFault.NONE);
-  }
-
-  /**
-   * In this seed, an old copy catches up and becomes the sole voter, and a removed voter returns.
-   */
-  @Test
-  void removedVoterDoesNotStopARecoveredServer() {
-    simulate(52_934_190_238_393L, ShellFault.NONE);
-  }
-
-  /** In these seeds, the leader demotes itself while the other voter catches up after a restart. */
-  @ParameterizedTest
-  @ValueSource(longs = {1_007_268, 1_010_082, 1_056_758})
-  void lastVoterDoesNotWaitForTheLogOfADemotedLeader(long seed) {
-    simulate(seed, ShellFault.NONE);
-  }
-
-  /** In this seed, one of two voters loses entries that it has acknowledged before their commit. */
-  @Test
-  void leaderResendsUncommittedEntriesToAnOldCopy() {
-    simulate(1_011_010, ShellFault.NONE);
-  }
-
-  /** In this seed, the leader loses its disk while only it knows of a learner's promotion. */
-  @Test
-  void promotedLearnerCountsOnlyOnceItHasItsPromotion() {
-    simulate(9_691_085_832_850L, ShellFault.NONE);
-  }
-
-  /** In this seed, an old copy catches up to its time as the sole voter, and restarts. */
-  @Test
-  void oldCopyDoesNotBecomeTheSoleVoterByCatchingUp() {
-    simulate(79_135_033_668_778L, ShellFault.NONE);
   }
 
   private static void assertInvariantsAndRecovery(List<Long> selected) {

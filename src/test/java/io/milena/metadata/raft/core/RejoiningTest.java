@@ -11,11 +11,13 @@ import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Input;
 import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.LostEntriesException;
+import io.milena.metadata.raft.Marker;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.MembershipChange;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftStatus;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -96,6 +98,77 @@ class RejoiningTest {
     start(3);
     group.run(A_LONG_TIME);
     assertAllHave(1, 2);
+  }
+
+  @Test
+  void promotedLearnerCountsOnlyOnceItHasItsPromotion() {
+    change(new MembershipChange.Remove(3));
+    change(new MembershipChange.AddLearner(3));
+    group.stop(2);
+    group.propose(1, 2);
+    group.deliverAll();
+
+    group.step(1, new Input.ChangeMembership(0, new MembershipChange.AddVoter(3)));
+    assertThat(group.applied(1)).containsExactly(1);
+
+    group.deliverAll();
+    assertThat(group.applied(1)).containsExactly(1, 2);
+  }
+
+  @Test
+  void lastVoterDoesNotWaitForTheLogOfARemovedLeader() {
+    change(new MembershipChange.Remove(3));
+    group.stop(2);
+    group.step(1, new Input.ChangeMembership(0, new MembershipChange.Remove(1)));
+    for (int i = 0; i < 200; i++) {
+      group.propose(1, 2);
+    }
+    start(2);
+    group.runUntil(() -> !group.core(1).isLeader());
+    group.drain();
+    assertThat(group.core(2).status().last()).isLessThan(group.core(1).status().last());
+
+    group.run(RaftGroup.POLL_TICKS - 1);
+
+    assertThat(group.leaders()).containsExactly(2);
+  }
+
+  @Test
+  void leaderResendsOnlyUncommittedEntriesThatAnOldCopyHadAcknowledged() {
+    var oldCopy = new Progress(1, 2);
+    oldCopy.acknowledged(9);
+    oldCopy.gone();
+    long commitIndex = 7;
+
+    assertThat(oldCopy.rejected(9, 5, commitIndex)).isTrue();
+
+    assertThat(oldCopy.next()).isEqualTo(commitIndex + 1);
+  }
+
+  @Test
+  void removedVoterThatRemembersALaterRunDoesNotStopARecoveredSoleVoter() {
+    start(2);
+    group.run(A_WHILE);
+    group.stop(3);
+    change(new MembershipChange.Remove(3));
+    change(new MembershipChange.Remove(1));
+    assertThat(group.core(2).membership().isSoleVoter(2)).isTrue();
+    Marker marker = group.disk(3).marker();
+    var withLaterRun =
+        new Marker(
+            marker.hardState(),
+            marker.committed(),
+            false,
+            true,
+            false,
+            marker.run(),
+            Map.of(2, 9L));
+
+    group.restart(3, group.disk(3).with(withLaterRun));
+    group.run(A_WHILE);
+
+    assertThat(group.leaders()).containsExactly(2);
+    assertThat(group.disk(2).marker().run()).isEqualTo(10);
   }
 
   @Test

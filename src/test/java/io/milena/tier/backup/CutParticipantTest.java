@@ -1,0 +1,60 @@
+package io.milena.tier.backup;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.broker.DirectMetadata;
+import io.milena.broker.transaction.actor.CommitPause;
+import io.milena.network.ManualClock;
+import io.milena.replication.Replica;
+import io.milena.replication.ReplicaDirectory;
+import io.milena.tier.backup.CutParticipant.Phase;
+import io.milena.tier.backup.CutParticipant.Request;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+
+/** Tests a node that has a transaction coordinator and no replica to upload. */
+class CutParticipantTest implements CutParticipant.CoordinatorState, ReplicaDirectory {
+
+  private int coordinatorEpoch;
+
+  /** Another node has been the coordinator in between, and may have committed a transaction. */
+  @Test
+  void changeOfTheCoordinatorInvalidatesACut() {
+    var metadata = DirectMetadata.withNodes(1);
+    var clock = new ManualClock();
+    var participant =
+        new CutParticipant(
+            null, metadata, this, new CommitPause(clock), this, Runnable::run, clock);
+    int generation = metadata.image().tier().state().generation();
+    participant.handle(new Request(7, generation, Phase.PREPARE)).join();
+    participant.handle(new Request(7, generation, Phase.PAUSE)).join();
+
+    coordinatorEpoch += 2;
+
+    assertThatThrownBy(participant.handle(new Request(7, generation, Phase.FINISH))::join)
+        .hasMessageContaining("a transaction was committed");
+  }
+
+  @Override
+  public Map<Integer, Integer> loadedEpochs() {
+    return Map.of(0, coordinatorEpoch);
+  }
+
+  @Override
+  public OptionalLong oldestCommitMs() {
+    return OptionalLong.empty();
+  }
+
+  @Override
+  public Replica find(TopicPartition partition) {
+    return null;
+  }
+
+  @Override
+  public List<Replica> all() {
+    return List.of();
+  }
+}
