@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that one faulty node never harms the others.
@@ -31,7 +30,7 @@ class ClusterSimulationTest {
   private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 8);
 
   /** The number of seeds within which a planted bug must be detected. */
-  private static final int SEEDS_PER_BUG = 100;
+  private static final int SEEDS_PER_BUG = 300;
 
   private static final int REPLAYED_SEEDS = 20;
 
@@ -74,7 +73,7 @@ class ClusterSimulationTest {
       try {
         new ClusterSimulation(seed, bug).run();
       } catch (AssertionError failure) {
-        // The old format level has other weaknesses, which do not count.
+        // Only a loss of records after the damage counts.
         String message = failure.getMessage();
         if (message.contains("Damage: DiskDamage")
             && message

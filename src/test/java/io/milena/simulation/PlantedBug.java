@@ -2,7 +2,9 @@ package io.milena.simulation;
 
 import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
-import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.storage.CheckpointFile;
 import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
@@ -11,15 +13,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A fault that once spread from one node to the others. A planted bug takes the protections away
- * again, and the simulation must detect the result, or it proves nothing. Its cluster stays at the
- * format level of release 0.2.0, where the other replicas believe a restarted leader, and its
- * damage passes the node's own checks. {@code RaftSimulationTest} has the bugs of the metadata
- * journal.
+ * again, and the simulation must detect the result, or it proves nothing. Its cluster elects a
+ * restarted replica without comparing logs, and its damage passes the node's own checks. {@code
+ * RaftSimulationTest} has the bugs of the metadata journal.
  */
 enum PlantedBug {
   NONE,
@@ -32,8 +34,25 @@ enum PlantedBug {
   /** An old copy of a log directory leads. */
   OLD_LOG_DIRECTORY_TRUSTED;
 
-  short formatLevel() {
-    return this == NONE ? MetadataRecordCodec.NEWEST : MetadataRecordCodec.RELEASE_0_2;
+  /** Changes a decision, so that a replica stays eligible when its process restarts. */
+  List<MetadataRecord> falsify(MetadataCommand<?> command, List<MetadataRecord> records) {
+    if (this == NONE
+        || !(command instanceof MetadataCommand.RegisterNode restart)
+        || restart.recordsMayBeLost()) {
+      return records;
+    }
+    return records.stream().map(record -> withEligible(record, restart.nodeId())).toList();
+  }
+
+  private static MetadataRecord withEligible(MetadataRecord record, int node) {
+    return record instanceof MetadataRecord.ReplicaSetChanged(ReplicaSetImage set)
+            && set.lastKnownElr().contains(node)
+        ? new MetadataRecord.ReplicaSetChanged(
+            set.next()
+                .elr(Stream.concat(set.elr().stream(), Stream.of(node)).toList())
+                .lastKnownElr(set.lastKnownElr().stream().filter(each -> each != node).toList())
+                .build())
+        : record;
   }
 
   /**

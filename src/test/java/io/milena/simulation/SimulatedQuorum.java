@@ -10,9 +10,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.MetadataService.MetadataListener;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.raft.HardState;
@@ -73,7 +71,7 @@ final class SimulatedQuorum {
   private MetadataReply decideNow(MetadataCommand<?> command) {
     Decision<?> decision = decision(command, image);
     if (!decision.records().isEmpty()) {
-      commit(log.size() + 1, encode(decision));
+      commit(log.size() + 1, encode(command, decision));
     }
     return decision.reply();
   }
@@ -86,14 +84,9 @@ final class SimulatedQuorum {
     return decision;
   }
 
-  /** Encoding drops the fields that the cluster's format level does not store. */
-  private byte[] encode(Decision<?> decision) {
-    List<MetadataRecord> records = new ArrayList<>(decision.records());
-    if (log.isEmpty()) {
-      records.add(
-          new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, cluster.bug.formatLevel()));
-    }
-    return MetadataRecordCodec.encode(records, cluster.bug.formatLevel());
+  private byte[] encode(MetadataCommand<?> command, Decision<?> decision) {
+    return MetadataRecordCodec.encode(
+        cluster.bug.falsify(command, decision.records()), MetadataRecordCodec.NEWEST);
   }
 
   /** Records that a node has learned of a committed entry. The first index is 1. */
@@ -252,7 +245,8 @@ final class SimulatedQuorum {
                   responder.respond(decision.reply(), index);
                 } else {
                   own.propose(
-                      encode(decision), () -> responder.respond(decision.reply(), index + 1));
+                      encode(command, decision),
+                      () -> responder.respond(decision.reply(), index + 1));
                 }
               }));
     }
