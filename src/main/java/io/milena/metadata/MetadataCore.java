@@ -18,11 +18,15 @@ public final class MetadataCore {
    *
    * @param image the image with every record that the leader has appended, committed or not, so
    *     that decisions are serialized
+   * @throws IllegalStateException if the decision would violate an invariant of a replica set
    */
   public static Decision<? extends MetadataReply> decide(
       MetadataImage image, MetadataCommand<?> command, DecisionContext context) {
     DecisionContext effective = context.withBrokerDefaults(image);
-    return ReplicaSetReconciler.of(decideCommand(image, command, effective), effective);
+    Decision<? extends MetadataReply> decision =
+        ReplicaSetReconciler.of(decideCommand(image, command, effective), effective);
+    ReplicaSetInvariants.check(decision);
+    return decision;
   }
 
   private static Decision<? extends MetadataReply> decideCommand(

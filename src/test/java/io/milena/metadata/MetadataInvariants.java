@@ -1,7 +1,6 @@
 package io.milena.metadata;
 
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -141,47 +140,9 @@ public final class MetadataInvariants {
   }
 
   private static void checkSet(MetadataImage image, ReplicaSetImage set) {
-    List<Integer> replicas = set.replicas();
-    require(!replicas.isEmpty(), "no replicas in " + set);
-    require(new HashSet<>(replicas).size() == replicas.size(), "duplicate replica in " + set);
-    require(replicas.containsAll(set.addingReplicas()), "adding replica is not assigned in " + set);
-    require(
-        replicas.containsAll(set.removingReplicas()), "removing replica is not assigned in " + set);
-    require(set.addingReplicas().size() < replicas.size(), "no original replicas in " + set);
-    require(!set.targetReplicas().isEmpty(), "no target replicas in " + set);
-    require(set.detached() || !set.isReassigning(), "reassignment in shared set " + set);
-    require(
-        image.nodes().keySet().containsAll(set.isr()), "unregistered node in the ISR of " + set);
-    require(replicas.containsAll(set.isr()), "ISR member is not a replica of " + set);
-    require(replicas.containsAll(set.elr()), "ELR member is not a replica of " + set);
-    require(replicas.containsAll(set.offline()), "offline node is not a replica of " + set);
-    require(replicas.containsAll(set.resetReplicas()), "reset node is not a replica of " + set);
-    require(
-        set.isr().stream().noneMatch(set.resetReplicas()::contains),
-        "reset replica in the ISR of " + set);
-    require(set.detached() || set.offline().isEmpty(), "offline replica in shared set " + set);
-    require(
-        set.isr().stream().noneMatch(set.offline()::contains),
-        "offline replica in the ISR of " + set);
-    require(
-        !set.isPlaced() || replicas.indexOf(set.placedLeader()) > 0,
-        "placed leader is not a non-preferred replica of " + set);
-    require(!set.isPlaced() || !set.detached(), "placed leader in detached set " + set);
-    require(set.isr().stream().noneMatch(set.elr()::contains), "ISR and ELR overlap in " + set);
-    require(
-        set.lastKnownElr().stream()
-            .noneMatch(node -> set.isr().contains(node) || set.elr().contains(node)),
-        "last known ELR overlaps the ISR or the ELR in " + set);
-    require(
-        replicas.containsAll(set.lastKnownElr()),
-        "last known ELR member is not a replica of " + set);
-    require(
-        !set.awaitsUncleanElection() || set.leader() == ReplicaSetImage.NO_LEADER,
-        "an unclean election is pending although there is a leader in " + set);
+    ReplicaSetInvariants.check(image, set);
     if (set.leader() != ReplicaSetImage.NO_LEADER) {
-      require(set.isr().contains(set.leader()), "leader is not in the ISR of " + set);
-      NodeImage leader = image.nodes().get(set.leader());
-      require(leader != null && !leader.fenced(), "leader of " + set + " is fenced");
+
       require(
           image.balance().mode(set.leader()) != NodeMode.MAINTENANCE
               || set.isr().stream().noneMatch(image::shouldLead),

@@ -16,8 +16,12 @@ import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Membership;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The quorum leader's in-flight state. Commands are decided in batches, against an image that
@@ -40,6 +44,11 @@ final class MetadataLeadership {
 
   private static final String LOST =
       "The metadata quorum leader changed before the command was committed; the outcome is unknown";
+
+  private static final Logger LOG = LoggerFactory.getLogger(MetadataLeadership.class);
+
+  /** The types of commands whose failure has been logged in this epoch. Callers retry them. */
+  private final Set<String> loggedDefects = new HashSet<>();
 
   private final DecisionContext context;
   private MetadataImage newest = MetadataImage.EMPTY;
@@ -78,6 +87,7 @@ final class MetadataLeadership {
    */
   void begin(int newEpoch, MetadataImage applied) {
     rejectPending(LOST);
+    loggedDefects.clear();
     epoch = newEpoch;
     newest = applied;
     lastAppended = LogPosition.START;
@@ -101,8 +111,13 @@ final class MetadataLeadership {
         && records.size() < BATCH_RECORDS_MAX
         && !(commands.getFirst().command() instanceof MetadataCommand.ChangeVoter)) {
       Request request = commands.removeFirst();
-      Decision<? extends MetadataReply> decision =
-          MetadataCore.decide(image, request.command(), context);
+      Decision<? extends MetadataReply> decision;
+      try {
+        decision = MetadataCore.decide(image, request.command(), context);
+      } catch (RuntimeException defect) {
+        rejectDefective(request, defect);
+        continue;
+      }
       if (request.replyTarget().isTooLarge(new Decided(decision.reply()))) {
         request
             .replyTarget()
@@ -117,6 +132,18 @@ final class MetadataLeadership {
       image = decision.image();
     }
     return new Batch(responses, records, image);
+  }
+
+  /** A decision has no side effects, so its failure need not affect any other command. */
+  private void rejectDefective(Request request, RuntimeException defect) {
+    String command = request.command().getClass().getSimpleName();
+    if (loggedDefects.add(command)) {
+      LOG.error("Rejected the metadata command {}; this is a bug in Milena", command, defect);
+    }
+    String reason =
+        "The metadata quorum leader rejected %s because of a bug in Milena; report it with the leader's log: %s"
+            .formatted(command, defect);
+    request.replyTarget().reply(new Unavailable(reason), 0);
   }
 
   /** Validates a voter change before it is proposed to Raft. */
