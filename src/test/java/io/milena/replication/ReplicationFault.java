@@ -13,11 +13,11 @@ enum ReplicationFault {
   /** A follower with a diverging log continues from its own log end. */
   NEITHER_COMPARES_NOR_TRUNCATES,
   /** A leader accepts follower positions from any epoch. */
-  EPOCH_OF_POSITIONS_IGNORED(6132),
+  EPOCH_OF_POSITIONS_IGNORED,
   /** A follower accepts responses from former leaders. */
-  RESPONSE_EPOCH_IGNORED(1383),
+  RESPONSE_EPOCH_IGNORED,
   /** A leader credits a node with the progress of its previous incarnation. */
-  FOLLOWER_EPOCH_IGNORED(1312),
+  FOLLOWER_EPOCH_IGNORED,
   /** Proposes a replica for the ISR without first making every partition wait for it. */
   EXPANDS_IN_ONE_STEP,
   /**
@@ -26,15 +26,15 @@ enum ReplicationFault {
    */
   RESPONSE_ENDS_THE_WAIT,
   /** The metadata quorum accepts a proposal made for another version of the replica set. */
-  PARTITION_EPOCH_IGNORED(472),
+  PARTITION_EPOCH_IGNORED,
   /** Fencing a node does not invalidate proposals for sets in whose ISR it was not. */
-  FENCING_RAISES_NOTHING(18_207),
+  FENCING_RAISES_NOTHING,
   /** Adding partitions to a set does not invalidate proposals for that set. */
-  ADDED_PARTITIONS_RAISE_NOTHING(1426),
+  ADDED_PARTITIONS_RAISE_NOTHING,
   /** Commits while the ISR is below the minimum size, which the ELR relies on. */
   MINIMUM_IGNORED,
   /** With {@code fsync}: acknowledges what is written but not flushed. */
-  WRITTEN_COUNTS_AS_DURABLE(189),
+  WRITTEN_COUNTS_AS_DURABLE,
   /** A replica that leaves the ISR remains eligible while others commit without it. */
   ALL_REMAIN_ELIGIBLE,
   /** A node acts on an image that names its previous incarnation as the leader. */
@@ -47,26 +47,12 @@ enum ReplicationFault {
   /** A node forgets at a restart which records compaction has purged. */
   PURGES_FORGOTTEN_AT_RESTART,
   /** A rebuild continues although the leader has purged more records since it started. */
-  PURGE_DURING_REBUILD_IGNORED(139),
+  PURGE_DURING_REBUILD_IGNORED,
   /** Retention deletes records that are not committed yet. */
   RETENTION_PASSES_HIGH_WATERMARK;
 
   /** Returns whether only a run with a compacted topic or with retention can reveal this bug. */
   boolean needsCleanup() {
     return compareTo(PURGES_NOT_REPORTED) >= 0;
-  }
-
-  /**
-   * The first seed to try. For a bug that rarely shows, this is a seed known to reveal it. Any
-   * change to the simulation invalidates these seeds, and the search then takes longer.
-   */
-  final long firstSeed;
-
-  ReplicationFault() {
-    this(1);
-  }
-
-  ReplicationFault(long firstSeed) {
-    this.firstSeed = firstSeed;
   }
 }

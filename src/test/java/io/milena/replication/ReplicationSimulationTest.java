@@ -9,12 +9,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Simulates the replication of a topic under all supported faults, and checks invariants after
@@ -101,9 +102,9 @@ class ReplicationSimulationTest {
 
   @ParameterizedTest
   @Tag("planted-bugs")
-  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @MethodSource("unscriptedBugs")
   void plantedBugIsCaught(ReplicationFault bug) {
-    for (long seed = bug.firstSeed; seed < bug.firstSeed + SEEDS_PER_BUG; seed++) {
+    for (long seed = 1; seed <= SEEDS_PER_BUG; seed++) {
       try {
         simulate(seed, bug);
       } catch (AssertionError _) {
@@ -111,6 +112,11 @@ class ReplicationSimulationTest {
       }
     }
     throw new AssertionError("no invariant detected " + bug);
+  }
+
+  static Stream<ReplicationFault> unscriptedBugs() {
+    return Stream.of(ReplicationFault.values())
+        .filter(bug -> bug != ReplicationFault.NONE && !ReplicationRacesTest.bugs().contains(bug));
   }
 
   private static SimulatedReplication.EventCounts simulate(long seed, ReplicationFault fault) {

@@ -6,10 +6,8 @@ import io.milena.metadata.MetadataCore;
 import io.milena.metadata.MetadataInvariants;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.ArrayList;
@@ -97,12 +95,6 @@ final class SimulatedMetadata {
   }
 
   private List<MetadataRecord> broken(MetadataCommand<?> request, List<MetadataRecord> records) {
-    if (entries.isEmpty()) {
-      var level =
-          new MetadataRecord.FeatureChanged(
-              ClusterFeatures.FORMATS, MetadataRecordCodec.RELEASE_0_2);
-      return Stream.concat(records.stream(), Stream.of(level)).toList();
-    }
     if (fault == ReplicationFault.ADDED_PARTITIONS_RAISE_NOTHING
         && request instanceof MetadataCommand.CreatePartitions) {
       return records.stream()

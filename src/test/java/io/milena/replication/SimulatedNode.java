@@ -8,6 +8,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.membership.Rejoin;
 import io.milena.metadata.placement.IsrSufficiency;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.NodeUptimeTracker;
 import io.milena.storage.segment.CompactionState;
 import java.util.ArrayDeque;
@@ -352,6 +353,7 @@ final class SimulatedNode {
     } else if (set.leader() == id || set.leader() == ReplicaSetImage.NO_LEADER) {
       replica.core.stepDown(set.leaderEpoch());
     } else {
+      replica.core.onLossAccepted(set.lossAcceptedEpoch());
       replica.core.follow(set.leaderEpoch(), set.leader());
     }
     replica.changed();
@@ -646,6 +648,19 @@ final class SimulatedNode {
     return replica != null
         ? Optional.of(replica.log)
         : Optional.ofNullable(disk.get(key)).map(Disk::log);
+  }
+
+  /** Summarizes a log for an election, unless the log may still change. */
+  Optional<LogSummary> summarize(TopicIdPartition key, int leaderEpoch) {
+    return Optional.ofNullable(replicas.get(key))
+        .filter(replica -> registered && !replica.isOffline())
+        .map(replica -> replica.core.view())
+        .filter(view -> view.role() == ReplicaRole.IDLE && view.leaderEpoch() >= leaderEpoch)
+        .map(view ->
+            LogSummary.of(
+                view.log(),
+                LogSummary.Position.of(view.log(), view.highWatermark()),
+                LogSummary.Condition.VALID));
   }
 
   @Nullable SimulatedReplica replica(TopicIdPartition key) {

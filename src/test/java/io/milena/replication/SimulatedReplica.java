@@ -178,6 +178,9 @@ final class SimulatedReplica implements IsrListener {
     boolean wasPartial = log.compaction().isPartial(end);
     try {
       FollowerAppendResult followed = core.onLeaderResponse(response, 0);
+      if (followed instanceof FollowerAppendResult.Disputed) {
+        throw new AssertionError(node + " has committed records that its leader lacks: " + this);
+      }
       if (followed instanceof FollowerAppendResult.Rebuilding
           || (wasPartial && followed instanceof FollowerAppendResult.Truncated)) {
         shownTo = 0;

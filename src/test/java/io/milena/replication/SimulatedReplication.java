@@ -1,13 +1,17 @@
 package io.milena.replication;
 
 import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders.Winner;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.placement.LogComparison;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.storage.batch.LogConfig;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -42,9 +46,8 @@ import org.jspecify.annotations.Nullable;
  * retention.
  *
  * <p>This simulation checks the protocol between the pure cores over model logs, which makes it
- * fast enough for races that need thousands of seeds. Its cluster stays at the format level of
- * release 0.2.0, as one does during an upgrade. Files, repairs and the elections that compare logs
- * are left to {@code io.milena.simulation.ClusterSimulation}.
+ * fast enough for races that need thousands of seeds. Files and repairs are left to {@code
+ * io.milena.simulation.ClusterSimulation}.
  */
 final class SimulatedReplication {
 
@@ -131,6 +134,7 @@ final class SimulatedReplication {
   private final PriorityQueue<Event> events =
       new PriorityQueue<>((a, b) ->
           a.time != b.time ? Long.compare(a.time, b.time) : Long.compare(a.order, b.order));
+  private final Map<Link, List<Runnable>> held = new HashMap<>();
   private final Set<Link> cuts = new HashSet<>();
   private final Map<TopicIdPartition, Integer> checkedCommitted = new HashMap<>();
   private final ArrayDeque<Traced> trace = new ArrayDeque<>();
@@ -157,9 +161,27 @@ final class SimulatedReplication {
   private @Nullable AssertionError broken;
 
   SimulatedReplication(long seed, ReplicationFault fault) {
+    this(seed, fault, false);
+  }
+
+  /**
+   * Starts three nodes without random faults. Node 1 leads one partition, which has a minimum ISR
+   * size of 1 and is not flushed.
+   */
+  static SimulatedReplication scripted(long seed, ReplicationFault fault) {
+    var world = new SimulatedReplication(seed, fault, true);
+    world.healed = true;
+    world.nodes.forEach(SimulatedNode::start);
+    world.runUntil(200);
+    world.createTopic(Map.of(0, List.of(1, 2, 3)));
+    world.runUntil(400);
+    return world;
+  }
+
+  private SimulatedReplication(long seed, ReplicationFault fault, boolean isScripted) {
     this.fault = fault;
     random = new SplittableRandom(seed);
-    if (fault.needsCleanup() || (fault == ReplicationFault.NONE && seed % 7 == 0)) {
+    if (fault.needsCleanup() || (!isScripted && fault == ReplicationFault.NONE && seed % 7 == 0)) {
       cleanup = random.nextBoolean() ? Cleanup.COMPACT : Cleanup.COMPACT_AND_DELETE;
     } else {
       cleanup = Cleanup.DELETE;
@@ -176,9 +198,9 @@ final class SimulatedReplication {
             random.nextInt(80),
             random.nextInt(60),
             random.nextInt(60));
-    fsync = random.nextInt(3) == 0;
+    fsync = !isScripted && random.nextInt(3) == 0;
     // Only a topic that stays writable while a replica is away can be compacted past that replica.
-    minInSyncReplicas = cleanup.compacts() ? 1 : 1 + random.nextInt(3);
+    minInSyncReplicas = isScripted || cleanup.compacts() ? 1 : 1 + random.nextInt(3);
     logConfig = LogConfig.of(Map.of(LogConfig.DURABILITY_CONFIG, fsync ? "fsync" : "replicated"));
     metadata =
         new SimulatedMetadata(
@@ -186,7 +208,7 @@ final class SimulatedReplication {
             minInSyncReplicas,
             fsync ? "fsync" : "replicated",
             fault == ReplicationFault.NONE && seed % 8 == 0);
-    int count = 2 + random.nextInt(3);
+    int count = isScripted ? 3 : 2 + random.nextInt(3);
     for (int id = 1; id <= count; id++) {
       nodes.add(new SimulatedNode(id, this));
     }
@@ -199,6 +221,7 @@ final class SimulatedReplication {
       nodes.forEach(SimulatedNode::start);
       scheduleChaos();
       scheduleClient();
+      scheduleLogReports();
       runUntil(CHAOS_MS);
       heal();
       runUntilAllAgree();
@@ -244,6 +267,10 @@ final class SimulatedReplication {
         IntStream.range(0, 1 + random.nextInt(2))
             .boxed()
             .collect(Collectors.toMap(each -> each, _ -> replicas.subList(0, factor)));
+    createTopic(assignments);
+  }
+
+  private void createTopic(Map<Integer, List<Integer>> assignments) {
     decide(
         new MetadataCommand.CreateTopics(
             List.of(new MetadataCommand.NewTopic(TOPIC, -1, -1, assignments, Map.of(), false)),
@@ -312,7 +339,7 @@ final class SimulatedReplication {
     trace.add(new Traced(now, description, about));
   }
 
-  private void runUntil(long time) {
+  void runUntil(long time) {
     while (!lossAllowed && !events.isEmpty() && events.peek().time <= time) {
       Event event = events.remove();
       now = event.time;
@@ -344,6 +371,26 @@ final class SimulatedReplication {
     return cuts.contains(new Link(from, to));
   }
 
+  /** Cuts a link, and returns a list that collects its messages. Address 0 is the quorum. */
+  List<Runnable> hold(int from, int to) {
+    List<Runnable> messages = new ArrayList<>();
+    cuts.add(new Link(from, to));
+    held.put(new Link(from, to), messages);
+    return messages;
+  }
+
+  /** Restores a link without delivering the messages that it has held. */
+  void restore(int from, int to) {
+    cuts.remove(new Link(from, to));
+    held.remove(new Link(from, to));
+  }
+
+  private void collect(int from, int to, Runnable arrival) {
+    if (held.get(new Link(from, to)) instanceof List<Runnable> messages) {
+      messages.add(arrival);
+    }
+  }
+
   /**
    * Checks an acknowledgement. The caller is a future's callback, which would swallow an exception.
    */
@@ -357,6 +404,7 @@ final class SimulatedReplication {
 
   /** Sends a message. A connection closes when the process at either end stops. */
   void send(int from, SimulatedNode to, Runnable arrival) {
+    collect(from, to.id, arrival);
     if (!to.isUp() || isCut(from, to.id) || chance(rates.loss)) {
       return;
     }
@@ -410,6 +458,7 @@ final class SimulatedReplication {
           }
         };
     node.later(timeoutMs, () -> once.accept(null));
+    collect(node.id, 0, () -> decide(command));
     int overtaken =
         command instanceof MetadataCommand.ChangeInSyncReplicas change ? overtake(change) : 0;
     for (int copies = chance(rates.duplication) ? 2 : 1; copies > 0; copies--) {
@@ -459,7 +508,7 @@ final class SimulatedReplication {
     return millis;
   }
 
-  private <R extends MetadataReply> R decide(MetadataCommand<R> command) {
+  <R extends MetadataReply> R decide(MetadataCommand<R> command) {
     MetadataImage before = metadata.image();
     R reply = metadata.decide(command);
     trace("decided", command, reply);
@@ -468,6 +517,64 @@ final class SimulatedReplication {
       onDecided(before, after);
     }
     return reply;
+  }
+
+  // ---- elections and verifications
+
+  private void scheduleLogReports() {
+    later(
+        1 + random.nextInt(30),
+        () -> {
+          for (ReplicaSetImage set : metadata.image().replicaSets().values()) {
+            if (set.leader() == ReplicaSetImage.NO_LEADER) {
+              compareLogs(set);
+            } else if (!set.removingReplicas().isEmpty()) {
+              set.isr().stream()
+                  .filter(node -> !set.verifiedReplicas().contains(node))
+                  .forEach(node ->
+                      decide(
+                          new MetadataCommand.ReportVerified(
+                              node, registeredEpoch(node), set.id())));
+            }
+          }
+          scheduleLogReports();
+        });
+  }
+
+  /** Mirrors {@code LogElections}. The result may arrive after the set has changed. */
+  private void compareLogs(ReplicaSetImage set) {
+    TopicImage topic = metadata.image().topic(TOPIC);
+    Set<Integer> live =
+        set.replicas().stream().filter(metadata.image()::canLead).collect(Collectors.toSet());
+    List<Winner> winners = new ArrayList<>();
+    for (PartitionImage partition : topic.partitions()) {
+      if (partition.replicaSetId() != set.id()) {
+        continue;
+      }
+      Map<Integer, LogSummary> logs = new HashMap<>();
+      for (int id : live) {
+        node(id)
+            .summarize(SimulatedNode.key(topic, partition), set.leaderEpoch())
+            .ifPresent(log -> logs.put(id, log));
+      }
+      var responses = new LogComparison.Responses(logs, Set.of(), live, chance(500));
+      if (!(LogComparison.decide(set, responses) instanceof LogComparison.Elected elected)) {
+        return;
+      }
+      winners.add(
+          new Winner(
+              elected.candidates().getFirst(),
+              elected.completeness(),
+              List.of(new TopicPartitions(topic.id(), List.of(partition.partition())))));
+    }
+    if (!winners.isEmpty()) {
+      later(
+          delay(),
+          () ->
+              decide(
+                  new MetadataCommand.ElectComparedLeaders(
+                      set.id(), set.partitionEpoch(), winners)));
+    }
   }
 
   // ---- invariants
@@ -485,7 +592,7 @@ final class SimulatedReplication {
       if (old != null && !old.isr().equals(set.isr())) {
         isrChanges++;
       }
-      if (set.isr().isEmpty() && set.elr().isEmpty()) {
+      if (set.replicas().stream().noneMatch(node -> isComplete(set, node))) {
         // Every machine with all committed records crashed, so data may be lost from here on.
         if (fsync) {
           throw new AssertionError(
@@ -553,12 +660,17 @@ final class SimulatedReplication {
 
   private void checkEligible(TopicIdPartition key, ReplicaSetImage set, int from) {
     for (SimulatedNode node : nodes) {
-      boolean eligible = set.isr().contains(node.id) || set.elr().contains(node.id);
-      if (eligible && (fsync || !node.hasLostTail())) {
+      if (isComplete(set, node.id) && (fsync || !node.hasLostTail())) {
         checker.checkHasCommitted(
             key, node.toString(), node.log(key).orElseGet(ModelLog::new), from);
       }
     }
+  }
+
+  /** Returns whether the metadata claims that a replica has all committed records. */
+  private static boolean isComplete(ReplicaSetImage set, int node) {
+    return set.isr().contains(node)
+        || (set.eligibleReplicas().contains(node) && !set.resetReplicas().contains(node));
   }
 
   // ---- fault injection
@@ -672,7 +784,7 @@ final class SimulatedReplication {
     }
   }
 
-  private void fence(SimulatedNode node) {
+  void fence(SimulatedNode node) {
     NodeImage known = metadata.image().nodes().get(node.id);
     if (known != null && !known.fenced()) {
       decide(new MetadataCommand.FenceNode(node.id, known.nodeEpoch()));
@@ -725,7 +837,7 @@ final class SimulatedReplication {
   }
 
   /** Returns a command that adds a partition, up to a total of four. */
-  private MetadataCommand<?> onePartitionMore(ReplicaSetImage set) {
+  MetadataCommand<?> onePartitionMore(ReplicaSetImage set) {
     int partitions = metadata.image().topic(TOPIC).partitions().size();
     return new MetadataCommand.CreatePartitions(
         List.of(
@@ -750,7 +862,7 @@ final class SimulatedReplication {
         false);
   }
 
-  private long registeredEpoch(int node) {
+  long registeredEpoch(int node) {
     NodeImage known = metadata.image().nodes().get(node);
     return known == null ? -1 : known.nodeEpoch();
   }
