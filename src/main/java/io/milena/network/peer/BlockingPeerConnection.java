@@ -163,6 +163,13 @@ public final class BlockingPeerConnection implements Closeable {
               null, bytes.readUnsignedVarint(), bytes.readUnsignedVarint());
         }
       }
+      if (api == ApiKeys.SASL_HANDSHAKE || api == ApiKeys.SASL_AUTHENTICATE) {
+        // The SQL server authenticates with Flink's kafka-clients, which lacks classes that
+        // MessageCodec needs. These responses have no keyed lists.
+        ApiMessage response = api.messageType.newResponse();
+        response.read(bytes, version);
+        return response;
+      }
       return MessageCodec.response(api, version, bytes.buffer());
     } catch (RuntimeException malformed) {
       throw new IOException("it sent a malformed " + api.name + " response", malformed);
