@@ -1,7 +1,9 @@
 package io.milena.security;
 
 import io.milena.common.Clock;
+import io.milena.common.notation.Excerpts;
 import java.net.InetAddress;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -13,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs denied operations to the logger {@code milena.authorizer}, at most once per minute for each
- * principal and resource, and at most {@value #LINES_MAX} lines per minute in total. This class is
- * thread-safe.
+ * principal and resource, at most {@value #PRINCIPAL_LINES_MAX} lines per minute for each
+ * principal, and {@value #LINES_MAX} in total. This class is thread-safe.
  */
 final class AuthorizationFailureLog {
 
@@ -22,18 +24,24 @@ final class AuthorizationFailureLog {
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int LINES_MAX = 1_000;
 
+  /** One request can name thousands of resources, and must not hide the denials of other users. */
+  private static final int PRINCIPAL_LINES_MAX = 50;
+
   private final Clock clock;
   private volatile Minute minute;
 
   AuthorizationFailureLog(Clock clock) {
     this.clock = clock;
-    this.minute = new Minute(clock.monotonicNanos(), ConcurrentHashMap.newKeySet());
+    this.minute =
+        new Minute(
+            clock.monotonicNanos(), ConcurrentHashMap.newKeySet(), new ConcurrentHashMap<>());
   }
 
   /**
    * @param logged the denials that have been logged in this minute
    */
-  private record Minute(long beganNanos, Set<Denial> logged) {}
+  private record Minute(
+      long beganNanos, Set<Denial> logged, Map<KafkaPrincipal, Integer> linesByPrincipal) {}
 
   private record Denial(KafkaPrincipal principal, ResourceType type, String name) {}
 
@@ -47,18 +55,20 @@ final class AuthorizationFailureLog {
     long nowNanos = clock.monotonicNanos();
     Minute current = minute;
     if (nowNanos - current.beganNanos() >= MINUTE_NANOS) {
-      current = new Minute(nowNanos, ConcurrentHashMap.newKeySet());
+      current = new Minute(nowNanos, ConcurrentHashMap.newKeySet(), new ConcurrentHashMap<>());
       minute = current;
     }
     if (current.logged().size() < LINES_MAX
+        && current.linesByPrincipal().getOrDefault(principal, 0) < PRINCIPAL_LINES_MAX
         && current.logged().add(new Denial(principal, type, name))) {
+      current.linesByPrincipal().merge(principal, 1, Integer::sum);
       LOG.info(
           "{} at {} was denied {} on {} {}: {}",
           principal,
           host.getHostAddress(),
           operation,
           type,
-          name,
+          Excerpts.of(name),
           Explanation.of(decision, principal, operation, type, name).reason());
     }
   }

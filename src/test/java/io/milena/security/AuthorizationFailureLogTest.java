@@ -87,7 +87,17 @@ class AuthorizationFailureLogTest {
   @Test
   void limitsLoggingOfDenialsForManyNames() {
     for (int i = 0; i < 5_000; i++) {
-      deny("mallory", "guess-" + i);
+      deny("mallory", i + "x".repeat(1_000));
+    }
+    deny("ana", "orders");
+    assertThat(logged()).hasSize(51).allMatch(line -> line.length() < 200);
+    assertThat(logged().getLast()).startsWith("User:ana");
+  }
+
+  @Test
+  void limitsLoggingOfDenialsForManyUsers() {
+    for (int i = 0; i < 5_000; i++) {
+      deny("user-" + i, "orders");
     }
     assertThat(logged()).hasSize(1_000);
   }
