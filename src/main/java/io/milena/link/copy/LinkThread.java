@@ -101,6 +101,7 @@ public abstract class LinkThread {
     } catch (RuntimeException | OutOfMemoryError failure) {
       if (!isStopped) {
         LOG.error("A step of {} failed unexpectedly, and will be retried", link, failure);
+        local.node().failures().failedOnce("A thread of " + link, failure);
       }
       onProblem(failure.toString());
       Utils.closeQuietly(source, "the connections of a link"); // A request may be in flight.
