@@ -151,7 +151,7 @@ class KillDuringCompactionIT {
     try (Stream<Path> files = Files.list(data.resolve("partitions").resolve(PARTITION + ""))) {
       return files
           .map(file -> file.getFileName().toString())
-          .filter(name -> name.endsWith(".cleaned") || name.endsWith(".swap"))
+          .filter(name -> name.endsWith(".cleaned"))
           .count();
     } catch (NoSuchFileException notYet) {
       return 0;

@@ -100,6 +100,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
     boolean isBlank = isBlank(view.log());
     ByteBuffer bytes = CommittedRecords.recordsOf(response).buffer().slice();
     List<MemoryRecords> runs = new ArrayList<>();
+    int epoch = Math.max(0, view.log().latestLeaderEpoch());
     long end = view.log().logEndOffset();
     long timestampMs = -1;
     int runStart = 0;
@@ -122,7 +123,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
           response.highWatermark() >= 0
               && batch.baseOffset() > Math.max(end, response.highWatermark());
       // The checksum covers neither the base offset nor the epoch.
-      if (batch.leaderEpoch() < 0
+      if (batch.leaderEpoch() < epoch
           || batch.lastOffset() < end
           || (overlaps && !MirrorLog.isFiller(batch))
           || skipsHighWatermark) {
@@ -146,6 +147,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
         runStart = overlaps ? at + batch.sizeBytes() : at;
       }
       end = batch.nextOffset();
+      epoch = batch.leaderEpoch();
       timestampMs = batch.maxTimestamp();
       at += batch.sizeBytes();
     }

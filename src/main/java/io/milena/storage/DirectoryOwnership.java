@@ -187,8 +187,7 @@ public final class DirectoryOwnership {
     return hasNameOfLog
         && entries(directory).stream()
             .map(file -> file.getFileName().toString())
-            .anyMatch(
-                file -> LogFiles.offsetOf(file) >= 0 || file.equals(PartitionMetadataFile.NAME));
+            .anyMatch(file -> LogFiles.offsetOf(file) >= 0 || file.equals("partition.metadata"));
   }
 
   private static boolean hasAny(Path directory, List<String> names) {

@@ -8,13 +8,16 @@ import io.milena.storage.batch.BatchValidation;
 import io.milena.storage.batch.BatchValidation.Valid;
 import io.milena.storage.batch.BatchValidator;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.manifest.ManifestEvent.EpochStarted;
+import io.milena.storage.manifest.ManifestEvent.Truncated;
 import io.milena.storage.producer.ProducerReplay;
-import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
@@ -88,7 +91,7 @@ final class LogAppender {
     long baseOffset = log.logEndOffset;
     long next = baseOffset;
     // Metadata that was restored from a backup can have an older epoch, which readers would reject.
-    int batchEpoch = Math.max(leaderEpoch, log.epochs.latestEpoch());
+    int batchEpoch = Math.max(leaderEpoch, log.epochs().latestEpoch());
     for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
       AppendOutcome rejection = log.producers.check(bytes, at, origin);
       if (rejection != null) {
@@ -124,6 +127,7 @@ final class LogAppender {
     int start = bytes.position();
     int at = start;
     long last = log.logEndOffset - 1;
+    int epoch = log.epochs().latestEpoch();
     long maxTimestamp = Long.MIN_VALUE;
     AppendOutcome.Rejected rejection = null;
     try {
@@ -132,7 +136,7 @@ final class LogAppender {
         if (batch.sizeBytes() > bytes.limit() - at) {
           break;
         }
-        rejection = validateFollowerBatch(bytes, at, batch, last + 1);
+        rejection = validateFollowerBatch(bytes, at, batch, last + 1, epoch);
         if (rejection != null) {
           break;
         }
@@ -145,6 +149,7 @@ final class LogAppender {
           maxTimestamp = Long.MIN_VALUE;
         }
         last = batch.lastOffset();
+        epoch = batch.leaderEpoch();
         maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
         at += batch.sizeBytes();
       }
@@ -160,7 +165,7 @@ final class LogAppender {
   }
 
   private AppendOutcome.@Nullable Rejected validateFollowerBatch(
-      ByteBuffer bytes, int at, BatchHeader batch, long expectedOffset) {
+      ByteBuffer bytes, int at, BatchHeader batch, long expectedOffset, int latestEpoch) {
     if (batch.sizeBytes() < BatchLayout.HEADER_BYTES
         || batch.magic() != BatchLayout.CURRENT_MAGIC
         || batch.lastOffsetDelta() < 0
@@ -183,12 +188,18 @@ final class LogAppender {
               + ", but the log ends at "
               + expectedOffset);
     }
-    if (batch.baseOffset() > Math.max(expectedOffset, log.compaction.compactedOffset())) {
+    if (batch.baseOffset() > Math.max(expectedOffset, log.compaction().compactedOffset())) {
       // The checksum does not cover the base offset.
       return new AppendOutcome.Rejected(
           Errors.CORRUPT_MESSAGE,
           "the batch received for %s starts at offset %d instead of %d, and compaction does not explain the gap"
               .formatted(log.partition, batch.baseOffset(), expectedOffset));
+    }
+    if (batch.leaderEpoch() < latestEpoch) {
+      return new AppendOutcome.Rejected(
+          Errors.CORRUPT_MESSAGE,
+          "the batch received for %s at offset %d has leader epoch %d, but follows epoch %d"
+              .formatted(log.partition, batch.baseOffset(), batch.leaderEpoch(), latestEpoch));
     }
     return null;
   }
@@ -201,15 +212,12 @@ final class LogAppender {
       ByteBuffer bytes, int start, int end, long lastOffset, long maxTimestamp, long nowMs) {
     int previousSize;
     long previousEnd = log.logEndOffset;
-    LeaderEpochHistory epochs = epochsWith(bytes, start, end);
+
     Segment active;
     try {
       if (partialWrite) {
         log.segments.active().discardPartialWrite();
         partialWrite = false;
-      }
-      if (log.compaction.isPartial(previousEnd) && !log.manifest.exists()) {
-        log.storeSummaries(); // Without a manifest, recovery would accept any gap in the copy.
       }
       if (mustRoll(end - start, lastOffset, maxTimestamp, nowMs)) {
         // A gap before the batches becomes part of the new segment, so that the roll needs no sync.
@@ -220,13 +228,14 @@ final class LogAppender {
         active.checkFileExists();
         checkedMs = nowMs;
       }
-      log.manifest.onAppend(epochs);
+      log.manifest.append(epochsStartedIn(bytes, start, end));
       previousSize = active.sizeBytes();
       partialWrite = true;
       active.write(bytes.duplicate().limit(end).position(start));
       partialWrite = false;
     } catch (IOException e) {
       discardPartialWrite();
+      removeUnusedEpochs();
       throw LogFailedException.of(log.directory, "appending " + (end - start) + " bytes", e);
     }
     try {
@@ -241,8 +250,7 @@ final class LogAppender {
         }
         at += batch.sizeBytes();
       }
-      log.manifest.onAppend(epochs);
-      log.epochs = epochs;
+      log.recordIdentity();
       log.logEndOffset = lastOffset + 1;
     } catch (IOException e) {
       // The transaction index or the identity of the segment could not be written.
@@ -251,14 +259,31 @@ final class LogAppender {
     }
   }
 
-  /** Returns the log's epoch history, extended by the epochs that begin in the given batches. */
-  private LeaderEpochHistory epochsWith(ByteBuffer bytes, int start, int end) {
-    LeaderEpochHistory epochs = log.epochs;
+  /** Returns the leader epochs that begin in the given batches, of which there are usually none. */
+  private List<EpochStarted> epochsStartedIn(ByteBuffer bytes, int start, int end) {
+    List<EpochStarted> started = List.of();
+    int latest = log.epochs().latestEpoch();
     for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
       int epoch = bytes.getInt(at + BatchLayout.LEADER_EPOCH);
-      epochs = epochs.withBatch(epoch, BatchLayout.baseOffset(bytes, at));
+      if (epoch > latest) {
+        started = started.isEmpty() ? new ArrayList<>() : started;
+        started.add(new EpochStarted(epoch, BatchLayout.baseOffset(bytes, at)));
+        latest = epoch;
+      }
     }
-    return epochs;
+    return started;
+  }
+
+  /** Removes the leader epochs that a failed append has started. */
+  private void removeUnusedEpochs() {
+    if (!log.epochs().truncatedToEnd(log.logEndOffset).equals(log.epochs())) {
+      try {
+        log.manifest.appendOrDefer(new Truncated(log.logEndOffset));
+      } catch (IOException e) {
+        log.manifest.defer(
+            new Truncated(log.logEndOffset)); // The caller reports the first failure.
+      }
+    }
   }
 
   /** Tries to truncate the bytes that a failed write left behind. */
@@ -278,6 +303,7 @@ final class LogAppender {
       log.logEndOffset = previousEnd;
       active.truncate(previousSize, previousEnd);
       log.truncateProducers();
+      removeUnusedEpochs();
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "undoing a failed append", e);
     }
@@ -340,9 +366,9 @@ final class LogAppender {
     Segment next = Segment.create(log.directory, baseOffset, nowMs);
     log.directoryChanges++;
     log.segments.roll(next);
-    log.manifest.onNewSummary();
+    log.hasNewSummary = true;
     if (leavesGap) {
-      log.storeSummaries(); // Recovery takes an unlisted gap between segments for a loss.
+      log.listSegments(); // Recovery takes an unlisted gap between segments for a loss.
     }
   }
 }

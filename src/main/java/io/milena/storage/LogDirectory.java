@@ -3,6 +3,8 @@ package io.milena.storage;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
@@ -12,7 +14,6 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -23,8 +24,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +31,6 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -40,18 +38,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A log directory, which holds the logs on one disk of a node and the same auxiliary files as in
- * Kafka. {@code log.dirs} may list several.
+ * A log directory, which holds the logs on one disk of a node. {@code log.dirs} may list several.
  *
  * <pre>
  * milena.marker                      marks the directory as Milena's, see DirectoryOwnership
  * meta.properties                    the cluster, node and directory IDs
- * recovery-point-offset-checkpoint   the offsets below which the logs are flushed
- * log-start-offset-checkpoint        log start offsets
- * replication-offset-checkpoint      high watermarks
- * topic-id-checkpoint                the topic IDs that the names in these three files refer to
- * .kafka_cleanshutdown               present if every log was closed cleanly
- * .boot-id                           the machine's boot ID when the logs were last written
+ * checkpoint                         how the last run ended, and what each log has reached
  * registration                       the node epoch of the last start, which reveals an old copy
  * .lock                              locked while a node uses the directory
  * topic-0/ ...                       the logs
@@ -60,26 +52,13 @@ import org.slf4j.LoggerFactory;
  * topic-0.<id>-stray/                a quarantined log, left to the operator
  * </pre>
  *
- * <p>Checkpoints are replaced atomically and synced, so a crash leaves either the old or the new
- * version. This class is not thread-safe.
+ * <p>This class is not thread-safe, except for the methods that use the checkpoint.
  */
 public final class LogDirectory implements AutoCloseable {
 
-  public static final String RECOVERY_POINTS = "recovery-point-offset-checkpoint";
-  public static final String LOG_START_OFFSETS = "log-start-offset-checkpoint";
-  public static final String HIGH_WATERMARKS = "replication-offset-checkpoint";
-  private static final String TOPIC_IDS = "topic-id-checkpoint";
-  public static final String CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
-  static final String BOOT_ID = ".boot-id";
   static final String META_PROPERTIES = "meta.properties";
   private static final String LOCK = ".lock";
   static final String PROBE = ".probe";
-
-  /**
-   * Precedes the topic name in an entry that holds the leader epoch of a high watermark. Earlier
-   * releases ignore such an entry, because no topic can have that name.
-   */
-  private static final String EPOCH_PREFIX = "#epoch:";
 
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
@@ -87,6 +66,9 @@ public final class LogDirectory implements AutoCloseable {
   private final FileChannel lockFile;
   private final Optional<String> bootId;
   private volatile @Nullable FileStore store;
+
+  /** The header of the checkpoint, or null until it has been read. Guarded by this. */
+  private Checkpoint.@Nullable Run run;
 
   private LogDirectory(Path path, FileChannel lockFile, Optional<String> bootId) {
     this.path = path;
@@ -238,33 +220,24 @@ public final class LogDirectory implements AutoCloseable {
   /** Like {@link #topicId}, but returns empty if the file is unreadable or malformed. */
   public Optional<Uuid> readableTopicId(TopicPartition partition) {
     try {
-      return PartitionMetadataFile.read(logPath(partition));
+      return manifest(partition).map(LogManifest::topicId);
     } catch (IOException e) {
       return Optional.empty();
-    }
-  }
-
-  /**
-   * Returns whether a log has an empty {@code partition.metadata}, or records without that file.
-   */
-  public boolean hasLostTopicId(TopicPartition partition) {
-    try {
-      Path log = logPath(partition);
-      return PartitionMetadataFile.isTorn(log)
-          || (Files.notExists(log.resolve(PartitionMetadataFile.NAME))
-              && LogIdentity.hasRecords(log));
-    } catch (IOException e) {
-      throw LogFailedException.of(logPath(partition), "reading its partition.metadata", e);
     }
   }
 
   /** Returns the topic ID stored in a partition's directory, or empty if there is none. */
   public Optional<Uuid> topicId(TopicPartition partition) {
     try {
-      return PartitionMetadataFile.read(logPath(partition));
+      return manifest(partition).map(LogManifest::topicId);
     } catch (IOException e) {
-      throw LogFailedException.of(logPath(partition), "reading its partition.metadata", e);
+      throw LogFailedException.of(logPath(partition), "reading its manifest", e);
     }
+  }
+
+  private Optional<LogManifest> manifest(TopicPartition partition) throws IOException {
+    return Optional.ofNullable(ManifestFile.read(logPath(partition)))
+        .map(ManifestFile.Content::manifest);
   }
 
   /**
@@ -332,7 +305,7 @@ public final class LogDirectory implements AutoCloseable {
    * by how far they extend. Two copies exist after a crash during a move, or when a disk returns
    * after its log was replicated again from another node.
    *
-   * @param latestEpoch the latest epoch in the leader epoch checkpoint, or -1 if there is none
+   * @param latestEpoch the latest epoch in the manifest, or -1 if there is none
    * @param lastBaseOffset the base offset of the last segment, or -1 if there is none
    * @param lastSegmentBytes the size of the last segment's log file
    */
@@ -351,7 +324,7 @@ public final class LogDirectory implements AutoCloseable {
   public Freshness freshness(TopicPartition partition) {
     Path directory = logPath(partition);
     try {
-      int epoch = CheckpointFile.readEpochs(directory.resolve(LogLoader.EPOCHS_FILE)).latestEpoch();
+      int epoch = manifest(partition).map(stored -> stored.epochs().latestEpoch()).orElse(-1);
       long lastBase = -1;
       try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + LogFiles.LOG)) {
         for (Path file : files) {
@@ -447,7 +420,7 @@ public final class LogDirectory implements AutoCloseable {
 
   /** Returns whether every log was closed when the directory was last used. */
   public boolean wasShutDownCleanly() {
-    return Files.exists(path.resolve(CLEAN_SHUTDOWN));
+    return run().isClean();
   }
 
   /**
@@ -455,24 +428,12 @@ public final class LogDirectory implements AutoCloseable {
    * machine has rebooted since. Returns true if this cannot be determined.
    */
   public boolean mayHaveLostRecords() {
-    if (wasShutDownCleanly()) {
-      return false;
-    }
-    try {
-      return bootId.isEmpty()
-          || !Files.exists(path.resolve(BOOT_ID))
-          || !new String(Files.readAllBytes(path.resolve(BOOT_ID)), StandardCharsets.UTF_8)
-              .trim()
-              .equals(bootId.get());
-    } catch (IOException e) {
-      throw LogFailedException.of(path, "reading " + BOOT_ID, e);
-    }
+    return run().mayHaveLostUnflushed(bootId);
   }
 
   /** Returns whether no node has stored logs here yet, as on a disk that has been replaced. */
   public boolean isUnused() {
-    return Stream.of(BOOT_ID, CLEAN_SHUTDOWN, RECOVERY_POINTS)
-        .noneMatch(name -> Files.exists(path.resolve(name)));
+    return !Files.exists(path.resolve(Checkpoint.NAME)) && !hasLogs(path);
   }
 
   /** Returns the free space of the disk in bytes, or 0 if it cannot be determined. */
@@ -489,118 +450,61 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Records the current boot ID and removes the clean shutdown marker. Must be called before any
-   * log is written.
-   */
-  public void markInUse() {
+  /** Records the current boot ID, and that logs are open. Must precede any write to a log. */
+  public synchronized void markInUse() {
     try {
-      // Write the boot ID first, so that a crash here leaves a clean shutdown marker that is still
-      // valid.
-      replace(BOOT_ID, bootId.orElse(""));
-    } catch (LogFailedException failure) {
-      if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
-        throw failure;
-      }
-      deleteBootId();
-    }
-    try {
-      if (Files.deleteIfExists(path.resolve(CLEAN_SHUTDOWN))) {
+      if (!LogFailedException.unlessShortage(() -> writeRun(false))) {
+        // Even an overwrite needs space on some file systems. A crash then counts as a machine
+        // crash.
+        Files.deleteIfExists(path.resolve(Checkpoint.NAME));
         AtomicFileWriter.syncDirectory(path);
       }
     } catch (IOException e) {
-      throw LogFailedException.of(path, "removing " + CLEAN_SHUTDOWN, e);
+      throw LogFailedException.of(path, "writing its checkpoint", e);
     }
   }
 
-  /**
-   * Lets a node start on a full disk. Without the file, a later crash counts as a machine crash.
-   */
-  private void deleteBootId() {
+  /** Records a clean shutdown. Must be called after all logs and their entries are written. */
+  public synchronized void markCleanShutdown() {
     try {
-      Files.deleteIfExists(path.resolve(BOOT_ID));
+      writeRun(true);
     } catch (IOException e) {
-      throw LogFailedException.of(path, "removing " + BOOT_ID, e);
+      throw LogFailedException.of(path, "writing its checkpoint", e);
     }
   }
 
-  /**
-   * Writes the clean shutdown marker. Must be called after all logs and checkpoints are written.
-   */
-  public void markCleanShutdown() {
-    // Kafka writes JSON here since KIP-966; the broker epoch is not known at this level.
-    replace(CLEAN_SHUTDOWN, "{\"version\":0,\"brokerEpoch\":-1}");
+  private void writeRun(boolean isClean) throws IOException {
+    run = new Checkpoint.Run(bootId.orElse(""), isClean);
+    Checkpoint.writeHeader(path, run);
   }
 
-  public Map<TopicPartition, Long> recoveryPoints() {
-    return read(RECOVERY_POINTS);
+  private synchronized Checkpoint.Run run() {
+    return run != null ? run : readCheckpoint().lastRun();
   }
 
-  public void writeRecoveryPoints(Map<TopicPartition, Long> offsets) {
-    write(RECOVERY_POINTS, offsets);
-  }
-
-  public Map<TopicPartition, Long> logStartOffsets() {
-    return read(LOG_START_OFFSETS);
-  }
-
-  public void writeLogStartOffsets(Map<TopicPartition, Long> offsets) {
-    write(LOG_START_OFFSETS, offsets);
-  }
-
-  /** Returns the IDs of the topics that the offset checkpoints describe, by topic name. */
-  public Map<String, Uuid> checkpointedTopicIds() {
+  /** Reads the checkpoint. If it is corrupt, recovery reads the logs instead. */
+  public synchronized Checkpoint readCheckpoint() {
     try {
-      return CheckpointFile.readTopicIds(path.resolve(TOPIC_IDS));
-    } catch (CheckpointFile.MalformedException | CharacterCodingException corrupt) {
-      return ignore(TOPIC_IDS, corrupt);
+      Checkpoint checkpoint = Checkpoint.read(path);
+      if (checkpoint.isCorrupt()) {
+        LOG.warn(
+            "Ignoring {}, which is corrupt and will be written again; check the disk",
+            path.resolve(Checkpoint.NAME));
+      }
+      run = checkpoint.lastRun();
+      return checkpoint;
     } catch (IOException e) {
-      throw LogFailedException.of(path, "reading " + TOPIC_IDS, e);
+      throw LogFailedException.of(path, "reading its checkpoint", e);
     }
   }
 
-  /** Must follow {@link #writeLogStartOffsets}, so that old offsets never get a new topic's ID. */
-  public void writeCheckpointedTopicIds(Map<String, Uuid> ids) {
+  /** Durably replaces the entries of the checkpoint. */
+  public synchronized void writeCheckpoint(Map<Checkpoint.Key, Checkpoint.Entry> logs) {
     try {
-      CheckpointFile.writeTopicIds(path.resolve(TOPIC_IDS), ids);
+      Checkpoint.write(path, run(), logs);
     } catch (IOException e) {
-      throw LogFailedException.of(path, "writing " + TOPIC_IDS, e);
+      throw LogFailedException.of(path, "writing its checkpoint", e);
     }
-  }
-
-  /**
-   * The contents of {@code replication-offset-checkpoint}.
-   *
-   * @param epochs the leader epoch of the last record below each high watermark, if it is known
-   */
-  public record HighWatermarks(
-      Map<TopicPartition, Long> offsets, Map<TopicPartition, Integer> epochs) {}
-
-  public HighWatermarks highWatermarks() {
-    HighWatermarks found = new HighWatermarks(new LinkedHashMap<>(), new LinkedHashMap<>());
-    Map<String, String> topics = new HashMap<>();
-    read(HIGH_WATERMARKS)
-        .forEach((key, value) -> {
-          if (key.topic().startsWith(EPOCH_PREFIX)) {
-            String topic =
-                topics.computeIfAbsent(key.topic(), name -> name.substring(EPOCH_PREFIX.length()));
-            found.epochs().put(new TopicPartition(topic, key.partition()), value.intValue());
-          } else {
-            found.offsets().put(key, value);
-          }
-        });
-    return found;
-  }
-
-  public void writeHighWatermarks(HighWatermarks committed) {
-    Map<TopicPartition, Long> entries = new LinkedHashMap<>(committed.offsets());
-    committed
-        .epochs()
-        .forEach((partition, epoch) ->
-            entries.put(
-                new TopicPartition(EPOCH_PREFIX + partition.topic(), partition.partition()),
-                (long) epoch));
-    write(HIGH_WATERMARKS, entries);
   }
 
   /** Reads {@code meta.properties}, or returns empty if the directory is new. */
@@ -643,33 +547,6 @@ public final class LogDirectory implements AutoCloseable {
       lockFile.close();
     } catch (IOException e) {
       throw LogFailedException.of(path, "releasing its lock", e);
-    }
-  }
-
-  private Map<TopicPartition, Long> read(String name) {
-    try {
-      return CheckpointFile.readOffsets(path.resolve(name));
-    } catch (CheckpointFile.MalformedException | CharacterCodingException corrupt) {
-      return ignore(name, corrupt);
-    } catch (IOException e) {
-      throw LogFailedException.of(path, "reading " + name, e);
-    }
-  }
-
-  /** Without a checkpoint, recovery reads the logs, and the leaders supply the other offsets. */
-  private <K, V> Map<K, V> ignore(String name, IOException corruption) {
-    LOG.warn(
-        "Ignoring {}, which is corrupt and will be written again; check the disk: {}",
-        path.resolve(name),
-        corruption.getMessage());
-    return Map.of();
-  }
-
-  private void write(String name, Map<TopicPartition, Long> offsets) {
-    try {
-      CheckpointFile.writeOffsets(path.resolve(name), offsets);
-    } catch (IOException e) {
-      throw LogFailedException.of(path, "writing " + name, e);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.milena.storage;
 
+import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
 import java.io.IOException;
@@ -17,7 +18,7 @@ final class LogFlusher {
   private LogFlusher() {}
 
   /** See {@link PartitionLog#prepareFlush}. */
-  static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) throws IOException {
+  static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) {
     long offset = Math.min(upToOffset, log.logEndOffset);
     List<Segment> behind = new ArrayList<>();
     List<Path> snapshots = new ArrayList<>();
@@ -40,22 +41,20 @@ final class LogFlusher {
               LogFiles.file(log.directory, segment.baseOffset(), LogFiles.PRODUCER_SNAPSHOT));
         }
       }
-      log.saveEpochs();
     }
-    ManifestWriter.Update update = null;
-    if (log.manifest.isBehind() && (!behind.isEmpty() || log.segments.count() > 1)) {
+
+    if (log.hasNewSummary && (!behind.isEmpty() || log.segments.count() > 1)) {
       for (Segment segment : log.segments.array()) {
         if (segment.hasUnflushedSummary() && !behind.contains(segment)) {
           behind.add(segment);
         }
       }
-      update = behind.isEmpty() ? null : log.manifest.afterFlush();
     }
-    return new PartitionLog.PendingFlush(log, behind, snapshots, offset, update);
+    return new PartitionLog.PendingFlush(log, behind, snapshots, offset);
   }
 
   /** See {@link PartitionLog#completeFlush}. */
-  static void complete(LogState log, PartitionLog.PendingFlush flush) {
+  static void complete(LogState log, PartitionLog.PendingFlush flush) throws IOException {
     if (flush.isEmpty() || flush.truncationsBefore != log.truncations) {
       return;
     }
@@ -68,5 +67,12 @@ final class LogFlusher {
     }
     log.directoryChangesForced = flush.directoryChanges;
     log.recoveryPoint = Math.max(log.recoveryPoint, reached);
+    if (log.hasNewSummary) {
+      // The next flush syncs this entry. Until then, a power failure only causes a longer scan.
+      boolean isListed =
+          LogFailedException.unlessShortage(
+              () -> log.manifest.append(log.unlistedSegments(flush.activeBaseOffset)));
+      log.hasNewSummary = !isListed || flush.directoryChanges != log.directoryChanges;
+    }
   }
 }

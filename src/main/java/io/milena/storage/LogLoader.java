@@ -1,413 +1,286 @@
 package io.milena.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.LogConfig;
-import io.milena.storage.compaction.SegmentSwap;
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestEvent.Compacted;
+import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
+import io.milena.storage.manifest.ManifestEvent.EpochStarted;
+import io.milena.storage.manifest.ManifestEvent.SwapStarted;
+import io.milena.storage.manifest.ManifestEvent.Truncated;
+import io.milena.storage.manifest.ManifestEvent.TruncationStarted;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.producer.ProducerReplay;
 import io.milena.storage.producer.ProducerSnapshots;
 import io.milena.storage.producer.ProducerStates;
-import io.milena.storage.recovery.EpochScan;
-import io.milena.storage.recovery.LogManifest;
-import io.milena.storage.recovery.ManifestCheck;
+import io.milena.storage.recovery.LogListing;
+import io.milena.storage.recovery.LogScan;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
-import io.milena.storage.recovery.RecoveryScan;
+import io.milena.storage.recovery.RecoveryRules;
+import io.milena.storage.recovery.RecoveryRules.ManifestStatus;
+import io.milena.storage.recovery.RecoveryRules.Verdict;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
-import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentIdentity;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentSummary;
+import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Loads a log from its files. It completes or rolls back operations that a crash interrupted, and
- * rebuilds the state that {@link PartitionLog} keeps in memory.
+ * Opens a log: it acts on the findings of a {@link LogScan}, and rebuilds the indexes and the
+ * producer state where their files do not match the manifest. It never changes a batch.
  *
- * <p>Only what the {@link LogManifest} confirms is used without being read. {@link RecoveryScan}
- * validates everything from the first segment on that differs from the manifest or that may not
- * have been flushed. After a clean shutdown, only the end of the active segment is read.
+ * <p>Listed segments are used without being read. The scan starts at the first segment that differs
+ * from the manifest, or that may not have been flushed. After a clean shutdown, only the end of the
+ * active segment is read.
  */
-public final class LogLoader {
+final class LogLoader implements LogScan.Listener {
 
-  public static final String EPOCHS_FILE = "leader-epoch-checkpoint";
-
-  /** The start of the name of a file of release 0.2.0, which the manifest has replaced. */
-  private static final String FIRST_SEGMENT_MARKER = "first-segment-";
-
-  private static final long NO_SCAN = Long.MAX_VALUE;
+  private static final Logger LOG = LoggerFactory.getLogger(LogLoader.class);
 
   private final Path directory;
-
-  /**
-   * The file names in the directory before loading, which avoid lookups of files that do not exist.
-   */
-  private final Set<String> names;
-
+  private final TopicPartition partition;
   private final LogConfig config;
   private final OpenState state;
   private final long nowMs;
-  private final ManifestCheck listed;
-  private final @Nullable LogManifest recent;
+  private final ManifestStatus status;
+  private final LogManifest manifest;
 
-  /** The content of {@code compaction-state}, or null if it is malformed. */
-  private final @Nullable CompactionState savedCompaction;
-
-  /** The offsets of the {@link LogFiles#RESCAN} files. */
-  private final TreeSet<Long> rescans = new TreeSet<>();
+  /** The names in the directory, which avoid lookups of files that do not exist. */
+  private final Set<String> names;
 
   final RecoveryReport.Builder report = new RecoveryReport.Builder();
   final TreeMap<Long, Segment> segments = new TreeMap<>();
-  final ProducerStates producers;
+  final ProducerStates producers = new ProducerStates(0);
   final ProducerSnapshots snapshots;
-  final @Nullable LogManifest manifest;
-
-  /** The content of {@link #EPOCHS_FILE}, or null if it is malformed. */
-  final @Nullable LeaderEpochHistory savedEpochs;
-
-  LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
-  CompactionState compaction = CompactionState.NONE;
-  boolean hasOutdatedCompactionFile;
+  final ManifestFile manifestFile;
   long logStartOffset;
-  long logEndOffset;
 
-  /** The base offset of the first segment that was scanned, or {@code Long.MAX_VALUE}. */
-  long scanFrom = NO_SCAN;
+  /** The part of the first scanned segment that was skipped, or null if nothing was scanned. */
+  private @Nullable SegmentSummary scanStart;
 
-  LogLoader(Path directory, LogConfig config, OpenState state, long nowMs) throws IOException {
+  private @Nullable Segment scanned;
+
+  LogLoader(
+      Path directory,
+      TopicPartition partition,
+      Uuid topicId,
+      LogConfig config,
+      OpenState state,
+      long nowMs)
+      throws IOException {
     this.directory = directory;
+    this.partition = partition;
     this.config = config;
     this.state = state;
     this.nowMs = nowMs;
-    this.logStartOffset = state.logStartOffset();
-    this.producers = new ProducerStates(logStartOffset);
-    Set<String> before = isUntouched() ? Set.of() : LogFiles.names(directory);
-    removeLeftovers(before);
-    this.savedCompaction =
-        before.contains(CompactionStateFile.NAME)
-            ? CompactionStateFile.read(directory)
-            : CompactionState.NONE;
-    LogManifest stored = read(before, LogManifest.NAME);
-    boolean isOutdated = // loadCompaction reports this as a loss.
-        ManifestCheck.predatesCompaction(stored, savedCompaction, directory, logStartOffset);
-    this.manifest = isOutdated ? null : stored;
-    this.recent = read(before, LogManifest.RECENT_EPOCHS);
-    this.listed = new ManifestCheck(manifest);
-    if (before.stream().anyMatch(SegmentSwap::isUnfinished)) {
-      listed.recoverSwaps(directory, before, Files::delete);
-      this.names = LogFiles.names(directory);
-    } else {
-      this.names = before;
+    this.names = LogFiles.names(directory);
+    ManifestFile.Content stored =
+        names.contains(ManifestFile.NAME) ? ManifestFile.read(directory) : null;
+    boolean isUsed = LogListing.isUsed(directory, names);
+    this.status = RecoveryRules.classify(stored, topicId, partition.partition(), isUsed, state);
+    if (status == ManifestStatus.FOREIGN) {
+      quarantineDirectory(stored);
     }
+    long synced = Math.max(0, state.manifestNumber());
+    LogManifest empty = new LogManifest(topicId, partition.partition());
+    this.manifestFile =
+        switch (status) {
+          case VALID -> new ManifestFile(directory, requireNonNull(stored), synced);
+          case NEW, FOREIGN -> ManifestFile.create(directory, empty, synced + 1);
+          // The old file remains until the new one, which records the loss, replaces it.
+          case LOST ->
+              new ManifestFile(directory, new ManifestFile.Content(empty, synced, 0, true), synced);
+        };
+    this.manifest = manifestFile.state();
     this.snapshots = ProducerSnapshots.of(directory, names);
-    this.savedEpochs = names.contains(EPOCHS_FILE) ? readEpochs() : LeaderEpochHistory.EMPTY;
   }
 
-  /**
-   * Returns whether the checkpoints and the first segment show that the log was never written to.
-   * On a node with thousands of logs this is the common case, and it needs no directory listing.
-   */
-  private boolean isUntouched() throws IOException {
-    if (!state.cleanShutdown() || state.recoveryPoint() != 0 || state.logStartOffset() != 0) {
-      return false;
+  private void quarantineDirectory(ManifestFile.@Nullable Content stored) throws IOException {
+    Path target =
+        directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
+    Files.move(directory, target);
+    Files.createDirectory(directory);
+    names.clear();
+    LOG.error(
+        "{} starts with an empty log, because its directory {}. The records are quarantined in {};"
+            + " see docs/operations/deletion.md",
+        partition,
+        stored == null
+            ? "has no valid manifest, as after a machine crash before the first flush"
+            : "belongs to partition %d of topic %s"
+                .formatted(stored.manifest().partition(), stored.manifest().topicId()),
+        target);
+    if (stored != null || !state.mayHaveLostUnflushed()) {
+      report.onLoss(0, "its records were quarantined");
     }
-    if (Files.exists(directory.resolve(LogManifest.NAME))) {
-      return false;
-    }
-    try {
-      Segment only = Segment.existing(directory, 0);
-      if (only.sizeBytes() == 0) {
-        segments.put(0L, only);
+  }
+
+  /** Returns the open log. A log also opens on a full disk, unless it is new. */
+  LogState load() throws IOException {
+    NavigableMap<Long, Path> files = completeInterruptedOperations();
+    LogScan scan = new LogScan(manifest, status == ManifestStatus.LOST, files, state);
+    logStartOffset = Math.max(manifest.startOffset(), files.isEmpty() ? 0 : files.firstKey());
+    for (long base : files.keySet()) {
+      Segment segment = Segment.existing(directory, base);
+      if (has(base, LogFiles.TRANSACTION_INDEX)) {
+        segment.openTransactions();
       }
-      return only.sizeBytes() == 0;
-    } catch (NoSuchFileException e) {
-      return false;
+      segments.put(base, segment);
     }
-  }
-
-  private @Nullable LogManifest read(Set<String> files, String name) throws IOException {
-    return files.contains(name) ? LogManifest.read(directory.resolve(name)) : null;
-  }
-
-  private @Nullable LeaderEpochHistory readEpochs() throws IOException {
-    try {
-      return CheckpointFile.readEpochs(directory.resolve(EPOCHS_FILE));
-    } catch (CheckpointFile.MalformedException | CharacterCodingException e) {
-      return null;
-    }
-  }
-
-  /** Deletes files that were marked for deletion, and incomplete files left by a crash. */
-  private void removeLeftovers(Set<String> files) throws IOException {
-    for (String name : List.copyOf(files)) {
-      if (isLeftover(name) || isEmptySnapshot(name) || name.startsWith(FIRST_SEGMENT_MARKER)) {
-        Files.delete(directory.resolve(name));
-        files.remove(name);
-      }
-    }
-  }
-
-  /** Returns whether a file was marked for deletion, or is incomplete because of a crash. */
-  public static boolean isLeftover(String name) {
-    return name.endsWith(LogFiles.DELETED)
-        || (name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)
-            && !name.equals(LogManifest.NAME)
-            && !name.equals(LogManifest.RECENT_EPOCHS));
-  }
-
-  /** A machine crash leaves a producer snapshot empty if it has not been flushed. */
-  private boolean isEmptySnapshot(String name) throws IOException {
-    return name.endsWith(LogFiles.PRODUCER_SNAPSHOT) && Files.size(directory.resolve(name)) == 0;
-  }
-
-  /**
-   * Returns whether {@link LogManifest#RECENT_EPOCHS} must be written: the file may be outdated, or
-   * a power failure has removed it, and the manifest does not describe the last batch.
-   */
-  boolean needsRecentEpochs() {
-    long describedEnd = Math.max(logStartOffset, manifest == null ? 0 : manifest.endOffset());
-    return names.contains(LogManifest.RECENT_EPOCHS) || logEndOffset > describedEnd;
-  }
-
-  /** Returns the file that names the log's topic and partition, or null if there is none. */
-  @Nullable LogManifest identity() {
-    return manifest != null ? manifest : recent;
-  }
-
-  void load() throws IOException {
-    if (names.isEmpty()) {
-      openActive(); // The log was never written to. There may be thousands of these.
-      return;
-    }
-    listSegments();
-    LogManifest identity = identity();
-    if (identity != null) {
-      PartitionMetadataFile.restore(directory, identity.topicId(), report);
-    }
-    listed.reportLosses(segments.navigableKeySet(), state.logStartOffset(), report);
-    if (manifest == null || manifest.segments().isEmpty()) {
-      checkFirstSegment();
-    }
-    if (manifest != null && report.firstMissingOffset.isEmpty()) {
-      logStartOffset = Math.max(logStartOffset, manifest.logStartOffset());
-      dispose(segments.headMap(listed.startOffset())); // A crash has interrupted retention.
-    }
-    loadCompaction();
     if (!segments.isEmpty()) {
-      logStartOffset = Math.max(logStartOffset, segments.firstKey());
-      snapshots.retainListed(
-          manifest == null ? Map.of() : manifest.snapshots(), segments.firstKey());
-      checkRecentSegment();
-      loadSegments();
+      snapshots.retainListed(manifest.snapshots(), segments.firstKey());
+      SegmentSummary start = inheritSegments();
+      if (start != null) {
+        scanStart = start;
+        scan.run(start, this);
+        endSegment();
+      }
+    }
+    for (LogScan.Finding finding : scan.findings()) {
+      resolve(finding);
     }
     openActive();
-    epochs = epochs.truncatedToEnd(logEndOffset).truncatedFromStart(logStartOffset);
     report.corruptRanges.removeIf(range -> range.nextOffset() <= logStartOffset);
-    updateRescans();
+    LogState log = new LogState(directory, partition, config, this);
+    log.recoveryPoint =
+        state.cleanShutdown() && manifest.listedEndOffset() >= log.logEndOffset
+            ? log.logEndOffset
+            : Math.clamp(state.recoveryPoint(), logStartOffset, log.logEndOffset);
+    if (report.foundSyncRequired) {
+      // After a crash of the process, such a batch may still be in the page cache only.
+      log.requireSync(log.recoveryPoint, log.logEndOffset);
+    }
+    record(scan, log);
+    log.publish();
+    return log;
   }
 
-  /**
-   * Reports a missing first segment of a log whose manifest lists no segments. Retention and a full
-   * truncation write the manifest, so such a log begins where its first append did. A replica that
-   * began later would be taken for complete, and would delete that range everywhere once it leads.
-   */
-  private void checkFirstSegment() {
-    if (state.mayHaveLostUnflushed()) {
-      // The recent epochs may be lost or outdated. Below the recovery point, release 0.2.0 or
-      // retention on a full disk may have deleted segments without a manifest.
-      long start = Math.max(logStartOffset, state.recoveryPoint());
-      if (!segments.isEmpty() && segments.firstKey() > start) {
-        report.onLoss(start, "the first segment is missing");
-      }
-    } else if (recent != null) {
-      long start = Math.max(logStartOffset, recent.firstEpochOffset());
-      if (segments.isEmpty() || segments.firstKey() > start) {
-        report.onLoss(start, "the first segment is missing");
+  /** Gives the segments their final names, and deletes the files that belong to none of them. */
+  private NavigableMap<Long, Path> completeInterruptedOperations() throws IOException {
+    SwapStarted swap = manifest.swap();
+    NavigableMap<Long, Path> files =
+        LogListing.segments(directory, names, manifest, manifestFile::defer);
+    if (swap != null
+        || names.stream().filter(name -> name.endsWith(LogFiles.LOG)).count() > files.size()) {
+      manifestFile.sync(); // A power failure must not remove the reason for these deletions.
+    }
+    for (Map.Entry<Long, Path> file : files.entrySet()) {
+      if (LogListing.isLeftover(file.getValue().toString())) {
+        Path target = LogFiles.file(directory, file.getKey(), LogFiles.LOG);
+        file.setValue(Files.move(file.getValue(), target, StandardCopyOption.ATOMIC_MOVE));
       }
     }
-  }
-
-  /** Reports a loss if the segment that was active at a crash has been replaced since. */
-  private void checkRecentSegment() throws IOException {
-    if (recent == null || state.mayHaveLostUnflushed()) {
-      return;
-    }
-    for (SegmentSummary active : recent.segments()) {
-      Segment segment = segments.get(active.baseOffset());
-      if (segment != null
-          && active.baseOffset() >= compaction.compactedOffset()
-          && SegmentIdentity.isReplaced(segment.channel(), active.firstBatchCrc())) {
-        report.onLoss(
-            Math.max(active.baseOffset(), logStartOffset),
-            segment.file().getFileName() + " has been replaced with another segment");
-      }
-    }
-  }
-
-  /** Lists the segments, and deletes the indexes that belong to none. */
-  private void listSegments() throws IOException {
-    for (String name : names) {
-      long offset = LogFiles.offsetOf(name);
-      if (offset >= 0 && name.endsWith(LogFiles.LOG)) {
-        segments.put(offset, Segment.existing(directory, offset));
-      } else if (offset >= 0 && name.endsWith(LogFiles.RESCAN)) {
-        rescans.add(offset);
-      }
-    }
-    for (String name : names) {
-      long offset = LogFiles.offsetOf(name);
-      Segment segment = segments.get(offset);
-      if (segment != null && name.endsWith(LogFiles.TRANSACTION_INDEX)) {
-        segment.openTransactions();
-      } else if (segment == null && offset >= 0 && LogFiles.isIndex(name)) {
+    for (String name : List.copyOf(names)) {
+      long base = LogFiles.offsetOf(name);
+      boolean isOrphan = base >= 0 && !files.containsKey(base);
+      boolean isSwapped =
+          swap != null && base >= swap.compacted().baseOffset() && base < swap.endOffset();
+      if (isOrphan
+          && name.endsWith(LogFiles.LOG + LogFiles.CLEANED)
+          && base >= manifest.startOffset()) {
+        // Only a damaged manifest lacks the swap that has already removed the original.
+        report.faults.add(
+            name + " was quarantined in " + LogQuarantine.move(directory.resolve(name), partition));
+      } else if (LogListing.isLeftover(name)
+          || (isOrphan && name.endsWith(LogFiles.LOG))
+          || ((isOrphan || isSwapped) && LogFiles.isIndex(name))) {
         Files.deleteIfExists(directory.resolve(name));
+        names.remove(name);
+      } else if (base >= 0
+          && name.endsWith(LogFiles.PRODUCER_SNAPSHOT)
+          && Files.size(directory.resolve(name)) == 0) {
+        snapshots.delete(base); // A machine crash leaves an unflushed snapshot empty.
       }
     }
+    if (swap != null) {
+      AtomicFileWriter.syncDirectory(directory);
+    }
+    return files;
+  }
+
+  private boolean has(long baseOffset, String kind) {
+    return names.contains(LogFiles.prefix(baseOffset) + kind);
   }
 
   /**
-   * Loads the compaction state from the manifest, or else from {@code compaction-state}. That copy
-   * never explains more gaps than the manifest, unless one of the two is corrupt or outdated.
-   */
-  private void loadCompaction() throws IOException {
-    CompactionState copy = savedCompaction;
-    long start = Math.max(logStartOffset, segments.isEmpty() ? 0 : segments.firstKey());
-    boolean isUnknown;
-    if (manifest != null) {
-      compaction = manifest.compaction();
-      isUnknown =
-          copy != null && copy.compactedOffset() > Math.max(start, compaction.compactedOffset());
-    } else {
-      compaction = copy == null ? CompactionState.NONE : copy;
-      isUnknown =
-          copy == null || (copy.compactedOffset() > start && names.contains(LogManifest.NAME));
-    }
-    hasOutdatedCompactionFile = !compaction.equals(copy);
-    if (isUnknown) {
-      report.onLoss(
-          start,
-          "it is unknown which records compaction has removed, because the manifest or "
-              + CompactionStateFile.NAME
-              + " is corrupt");
-    }
-  }
-
-  private void loadSegments() throws IOException {
-    Segment resumed = inheritSegments();
-    if (resumed != null && !resume(resumed)) {
-      resumed = null;
-    }
-    long from = resumed == null ? scanFrom : resumed.baseOffset();
-    if (resumed == null) {
-      from = loadProducers(from);
-    }
-    boolean isComplete =
-        resumed != null
-            && from == segments.lastKey()
-            && resumed.sizeBytes() == Files.size(resumed.file());
-    EpochScan scan =
-        new EpochScan(
-            manifest,
-            state.mayHaveLostUnflushed() ? null : recent,
-            savedEpochs,
-            resumed == null ? from : resumed.nextOffset(),
-            // Restored metadata can be older than the log, as even an outdated file can show.
-            Math.max(state.maxLeaderEpoch(), recent == null ? -1 : recent.epochs().latestEpoch()));
-    scanFrom = isComplete ? NO_SCAN : from;
-    if (!isComplete) {
-      boolean hasNoInnerGaps = manifest != null || recent != null;
-      RecoveryScan.Known known =
-          new RecoveryScan.Known(
-              state, logStartOffset, listed, compaction.compactedOffset(), hasNoInnerGaps, nowMs);
-      new RecoveryScan(segments, known, config, producers, snapshots, scan, report)
-          .run(from, resumed != null);
-    }
-    scan.onEnd(segments.lastKey());
-    epochs = scan.history();
-    scan.firstSuspect()
-        .ifPresent(offset ->
-            report.onLoss(
-                Math.max(offset, logStartOffset),
-                "the leader epoch of the batch at offset " + offset + " is wrong"));
-  }
-
-  /**
-   * Accepts the summaries of the segments up to the first one that must be scanned, whose base
-   * offset becomes {@link #scanFrom}.
+   * Accepts the summaries of the segments, and restores the producer state, up to the first byte
+   * that must be scanned.
    *
-   * @return that segment if its summary was accepted too, so that only its end may need a scan
+   * @return the part of its segment before that byte, or null if nothing must be scanned
    */
-  private @Nullable Segment inheritSegments() throws IOException {
-    long untrustedFrom =
-        Math.min(rescans.isEmpty() ? NO_SCAN : rescans.first(), firstDisputedOffset());
-    if (manifest != null
-        && !state.cleanShutdown()
-        && state.recoveryPoint() < manifest.endOffset()) {
+  private @Nullable SegmentSummary inheritSegments() throws IOException {
+    long untrustedFrom = manifest.damage().scanOffset();
+    if (!state.cleanShutdown() && state.recoveryPoint() < manifest.listedEndOffset()) {
       untrustedFrom = Math.min(untrustedFrom, state.recoveryPoint());
+    }
+    if (segments.lastKey() == 0
+        && segments.firstEntry().getValue().sizeBytes() == 0
+        && manifest.listedEndOffset() == 0) {
+      return null; // The log was never written to. A node may have thousands of these.
     }
     for (Segment segment : segments.values()) {
       long base = segment.baseOffset();
-      scanFrom = base;
+      int fileBytes = segment.sizeBytes();
       Long next = segments.higherKey(base);
-      SegmentSummary summary = listed.summary(base);
+      SegmentSummary summary = manifest.summary(base);
       if (summary == null
-          || !listed.allowsSize(base, segment.sizeBytes())
-          || untrustedFrom < (next == null ? NO_SCAN : next)) {
-        return null;
+          || !manifest.allowsSize(base, fileBytes)
+          || untrustedFrom < (next == null ? LogManifest.NONE : next)
+          || summary.hasRepairedRange(segment::channel, expected(summary))) {
+        return loadProducers(base);
       }
       boolean hasTransactions = segment.inherit(summary, config.indexIntervalBytes());
-      if (next == null || listed.mayHaveGrown(base) || listed.summary(next) == null) {
-        return segment;
+      if (next == null || manifest.summary(next) == null) {
+        if (!resume(segment, summary)) {
+          return loadProducers(base);
+        }
+        return next == null && fileBytes == summary.sizeBytes() ? null : summary;
       }
       if (!hasTransactions) {
         report.rebuiltIndexes++;
         report.faults.add(
             "the transaction index of " + segment.file().getFileName() + " was wrong");
-        return null;
+        return loadProducers(base);
       }
       if (lacksIndex(segment) && !rebuildIndexes(segment)) {
-        return null;
+        return loadProducers(base);
       }
     }
     throw new IllegalStateException("the last segment was not reached");
   }
 
-  /**
-   * Returns the first listed offset at which {@link #EPOCHS_FILE} starts an epoch that is newer
-   * than the manifest, or {@link #NO_SCAN}. The manifest may predate a truncation to that offset,
-   * even if the segment has grown to the same size again.
-   */
-  private long firstDisputedOffset() {
-    if (manifest != null && savedEpochs != null) {
-      for (LeaderEpochHistory.Entry entry : savedEpochs.entries()) {
-        if (entry.epoch() > manifest.epochs().latestEpoch()
-            && entry.startOffset() < manifest.endOffset()) {
-          return entry.startOffset();
-        }
-      }
-    }
-    return NO_SCAN;
+  private BatchVerifier.Expected expected(SegmentSummary summary) {
+    return new BatchVerifier.Expected(
+        manifest.epochs(), manifest.compaction().compactedOffset(), summary.nextOffset());
   }
 
   private boolean lacksIndex(Segment segment) {
-    String prefix = LogFiles.prefix(segment.baseOffset());
+    long base = segment.baseOffset();
     return segment.sizeBytes() > 0
-        && !(names.contains(prefix + LogFiles.OFFSET_INDEX)
-            && names.contains(prefix + LogFiles.TIME_INDEX));
+        && !(has(base, LogFiles.OFFSET_INDEX) && has(base, LogFiles.TIME_INDEX));
   }
 
   /** Returns false if the batches are corrupt, or if the disk is full. */
@@ -415,48 +288,139 @@ public final class LogLoader {
     report.rebuiltIndexes++;
     report.scannedBytes += segment.sizeBytes();
     try {
-      segment.replaceIndexes(segment.reindexed(config.indexIntervalBytes()));
-      return true;
-    } catch (IOException e) {
-      if (e instanceof CorruptSegmentException || LogFailedException.isShortage(e)) {
-        return false;
-      }
-      throw e;
+      return LogFailedException.unlessShortage(
+          () -> segment.replaceIndexes(segment.reindexed(config.indexIntervalBytes())));
+    } catch (CorruptSegmentException e) {
+      return false;
     }
   }
 
   /** Restores the indexes and the producer state at the end of a segment's summary, if possible. */
-  private boolean resume(Segment segment) throws IOException {
-    long end = segment.nextOffset();
-    BatchVerifier.Expected expected =
-        new BatchVerifier.Expected(
-            manifest == null ? LeaderEpochHistory.EMPTY : manifest.epochs(),
-            compaction.compactedOffset(),
-            end);
+  private boolean resume(Segment segment, SegmentSummary summary) throws IOException {
     if (lacksIndex(segment)) {
       report.rebuiltIndexes++;
       return false;
     }
-    if (segment.sizeBytes() == 0 || !segment.resume(expected)) {
+    if (summary.sizeBytes() == 0 || !segment.resume(expected(summary))) {
       return false;
     }
-    snapshots.reload(producers, logStartOffset, end, nowMs, config.producerExpirationMs());
-    return producers.endOffset() >= end;
+    snapshots.reload(
+        producers, logStartOffset, summary.nextOffset(), nowMs, config.producerExpirationMs());
+    return producers.endOffset() >= summary.nextOffset();
   }
 
   /**
    * Restores the producer state up to a segment.
    *
-   * @return the base offset at which the scan must start, which is lower if a batch is corrupt
+   * @return an empty summary of that segment, or of an earlier one that has a corrupt batch
    */
-  private long loadProducers(long upTo) throws IOException {
-    snapshots.reload(producers, logStartOffset, upTo, nowMs, config.producerExpirationMs());
+  private SegmentSummary loadProducers(long baseOffset) throws IOException {
+    snapshots.reload(producers, logStartOffset, baseOffset, nowMs, config.producerExpirationMs());
     try {
-      ProducerReplay.replay(segments.headMap(upTo, false).values(), producers, true);
-      return upTo;
+      ProducerReplay.replay(segments.headMap(baseOffset).values(), producers, true);
+      return SegmentSummary.empty(baseOffset);
     } catch (CorruptSegmentException e) {
       return loadProducers(e.baseOffset());
     }
+  }
+
+  @Override
+  public void onSegment(long baseOffset) throws IOException {
+    Segment previous = scanned;
+    if (previous != null) {
+      endSegment();
+      previous.seal();
+      // Neither the indexes nor the producer state may grow on the heap with the size of the log.
+      LogFailedException.unlessShortage(() -> previous.writeIndexes(true));
+      producers.removeExpired(nowMs, config.producerExpirationMs());
+      producers.onHighWatermark(Math.min(producers.endOffset(), state.recoveryPoint()));
+      LogFailedException.unlessShortage(() -> snapshots.take(producers, false));
+    }
+    Segment segment = requireNonNull(segments.get(baseOffset));
+    scanned = segment;
+    if (skippedBytes(segment) == 0) {
+      segment.rewind();
+    }
+    long bytes = Files.size(segment.file()) - segment.sizeBytes();
+    report.scannedSegments += bytes > 0 ? 1 : 0;
+    report.scannedBytes += bytes;
+  }
+
+  private int skippedBytes(Segment segment) {
+    SegmentSummary start = requireNonNull(scanStart);
+    return start.baseOffset() == segment.baseOffset() ? start.sizeBytes() : 0;
+  }
+
+  private void endSegment() {
+    Segment segment = requireNonNull(scanned);
+    segment.onScanned(skippedBytes(segment), config.indexIntervalBytes());
+  }
+
+  @Override
+  public void onBatch(BatchHeader batch, ByteBuffer producerBytes) throws IOException {
+    Segment segment = requireNonNull(scanned);
+    segment.indexBatch(batch, config.indexIntervalBytes());
+    report.foundSyncRequired |= batch.requiresSync();
+    ProducerReplay.applyBatch(producers, segment, producerBytes, 0);
+  }
+
+  @Override
+  public void onDamage(DamagedRange range, String fault) {
+    Segment segment = requireNonNull(scanned);
+    segment.addDamage(range);
+    producers.skipTo(range.nextOffset());
+    report.corruptRanges.add(
+        new RecoveryReport.CorruptRange(
+            segment.file(),
+            range.position(),
+            range.endPosition() - range.position(),
+            range.firstOffset(),
+            range.nextOffset(),
+            fault));
+  }
+
+  private void resolve(LogScan.Finding finding) throws IOException {
+    long base = finding.baseOffset();
+    switch (finding.verdict()) {
+      case CORRUPT -> {} // The segment has the range already.
+      case MISSING, REPLACED -> report.onLoss(finding.offset(), finding.description());
+      case OVERLAPPING -> {
+        quarantine(finding, segments.subMap(base, base + 1), 0);
+        delete(segments.subMap(base, true, base, true));
+      }
+      case TORN, UNRECORDED -> {
+        Segment last = requireNonNull(segments.get(base));
+        if (finding.verdict() == Verdict.UNRECORDED) {
+          quarantine(finding, segments.tailMap(base), last.sizeBytes());
+        } else {
+          report.faults.add(finding.description());
+        }
+        delete(segments.tailMap(base, false));
+        report.truncatedBytes += Files.size(last.file()) - last.sizeBytes();
+        last.trimFile();
+      }
+    }
+  }
+
+  private void quarantine(LogScan.Finding finding, Map<Long, Segment> removed, int fromPosition)
+      throws IOException {
+    List<Segment> saved = List.copyOf(removed.values());
+    boolean isEmpty = saved.size() == 1 && Files.size(saved.getFirst().file()) == 0;
+    report.faults.add(
+        finding.description()
+            + (isEmpty
+                ? ""
+                : "; the records were quarantined in "
+                    + LogQuarantine.save(directory, partition, saved, fromPosition)));
+  }
+
+  private void delete(NavigableMap<Long, Segment> deleted) throws IOException {
+    for (Segment segment : deleted.descendingMap().values()) {
+      report.deletedSegments++;
+      report.truncatedBytes += Files.size(segment.file());
+      segment.dispose();
+    }
+    deleted.clear();
   }
 
   private void openActive() throws IOException {
@@ -469,41 +433,55 @@ public final class LogLoader {
       } else {
         active.unseal(active.offsetIndex(), active.timeIndex());
       }
-      logEndOffset = active.nextOffset();
-      if (logEndOffset >= logStartOffset) {
+      if (active.nextOffset() >= logStartOffset) {
         return;
       }
-      dispose(segments); // The log start offset is beyond the end of the recovered records.
+      delete(segments); // The manifest records the deletion of all remaining records.
     }
     segments.put(logStartOffset, Segment.create(directory, logStartOffset, nowMs));
-    logEndOffset = logStartOffset;
     snapshots.deleteAfter(-1);
     producers.reset(logStartOffset);
   }
 
-  private void dispose(Map<Long, Segment> deleted) throws IOException {
-    for (Segment segment : deleted.values()) {
-      report.deletedSegments++;
-      segment.dispose();
+  /** Makes the manifest describe the log as it is now. An ordinary restart needs no sync. */
+  private void record(LogScan scan, LogState log) throws IOException {
+    DamageRecorded damage =
+        new DamageRecorded(
+            report.firstMissingOffset.orElse(LogManifest.NONE),
+            report.corruptRanges.isEmpty()
+                ? LogManifest.NONE
+                : report.corruptRanges.getFirst().firstOffset());
+    if (scanStart != null) {
+      log.markValidated();
     }
-    deleted.clear();
-  }
-
-  /**
-   * Makes the next startup find the corrupt ranges and the gaps within segments again, because the
-   * loss may be accepted only then. Deletes the other requests.
-   */
-  private void updateRescans() throws IOException {
-    long first =
-        report.corruptRanges.isEmpty() ? NO_SCAN : report.corruptRanges.getFirst().firstOffset();
-    if (report.innerGapEnd > 0) {
-      first = Math.min(first, report.firstMissingOffset.orElseThrow());
+    if (!scan.epochs().equals(manifest.epochs())) {
+      scan.epochs()
+          .entries()
+          .forEach(each -> manifestFile.defer(new EpochStarted(each.epoch(), each.startOffset())));
     }
-    if (first != NO_SCAN && !rescans.remove(first)) {
-      LogFiles.requireRescan(directory, first);
+    if (status == ManifestStatus.LOST) {
+      long compacted = Math.max(scan.lastGapEnd(), config.compact() ? segments.lastKey() : 0);
+      manifestFile.defer(new Compacted(CompactionState.of(compacted, compacted, 0)));
     }
-    for (long offset : rescans) {
-      Files.deleteIfExists(LogFiles.file(directory, offset, LogFiles.RESCAN));
+    boolean isDamaged = report.firstMissingOffset.isPresent() || !report.corruptRanges.isEmpty();
+    if (isDamaged || !damage.equals(manifest.damage()) || report.deletedSegments > 0) {
+      // The new list and the damage that it no longer shows must be written together.
+      manifestFile.defer(damage);
+      manifestFile.defer(TruncationStarted.EVERYTHING);
+      LogFailedException.unlessShortage(log::flushSummaries);
+      log.unlistedSegments(Long.MAX_VALUE).forEach(manifestFile::defer);
+    } else if (scanStart != null
+        && scanStart.baseOffset() < requireNonNull(segments.floorKey(log.recoveryPoint))) {
+      LogFailedException.unlessShortage(log::listSegments); // No flush is due for these segments.
     }
+    boolean mayHaveLostIdentity =
+        manifest.identified() != null
+            && (state.mayHaveLostUnflushed() || report.truncatedBytes > 0);
+    if (mayHaveLostIdentity
+        || !manifest.epochs().truncatedToEnd(log.logEndOffset).equals(manifest.epochs())) {
+      manifestFile.appendOrDefer(new Truncated(log.logEndOffset));
+    }
+    log.recordIdentity();
+    LogFailedException.unlessShortage(manifestFile::maintain);
   }
 }

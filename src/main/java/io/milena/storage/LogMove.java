@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Objects;
-import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
@@ -134,10 +133,11 @@ public final class LogMove {
       return false;
     }
     to.updateCompaction(to.view().compaction().cleanedTo(0));
+    to.continueManifestOf(source);
     to.close();
     source.discard();
     try {
-      if (LogIdentity.hasRecords(target)) {
+      if (from.sizeBytes() > 0) {
         rename(
             target,
             target.resolveSibling(
@@ -156,12 +156,7 @@ public final class LogMove {
   public PartitionLog begin() {
     PartitionLog opened =
         PartitionLog.open(
-                future,
-                source.partition(),
-                Optional.of(topicId),
-                source.config(),
-                clock,
-                OpenState.UNKNOWN)
+                future, source.partition(), topicId, source.config(), clock, OpenState.UNKNOWN)
             .log();
     copy = opened;
     truncations = source.truncations();
@@ -246,6 +241,7 @@ public final class LogMove {
     to.advanceLogStartOffset(from.logStartOffset());
     to.adoptProducers(owned);
     to.updateCompaction(from.compaction().withGapsUpTo(gapsUpTo(to)));
+    to.continueManifestOf(source);
     to.close();
     rename(future, target);
     PartitionLog reopened;
@@ -254,10 +250,10 @@ public final class LogMove {
           PartitionLog.open(
                   target,
                   owned.partition(),
-                  Optional.of(topicId),
+                  topicId,
                   owned.config(),
                   clock,
-                  new OpenState(from.logEndOffset(), from.logStartOffset(), true))
+                  new OpenState(from.logEndOffset(), to.manifestNumber(), true))
               .log();
     } catch (LogFailedException failure) {
       rename(target, future);

@@ -1,17 +1,21 @@
 package io.milena.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,27 +30,16 @@ final class LogQuarantine {
   private LogQuarantine() {}
 
   /** See {@link PartitionLog#quarantineFrom}. */
-  static void save(LogState log, long offset) {
+  static Optional<Path> save(LogState log, long offset) {
     long from = Math.max(offset, log.logStartOffset);
     if (from >= log.logEndOffset) {
-      return;
+      return Optional.empty();
     }
-    Path target =
-        log.directory.resolveSibling(LogFiles.uniqueName(log.partition, LogFiles.STRAY_DIRECTORY));
+    Path target;
     try {
-      try {
-        Files.createDirectory(target);
-        int first = log.view.floor(from);
-        copy(log.segments.get(first), positionOf(log, first, from), target);
-        for (int index = first + 1; index < log.segments.count(); index++) {
-          link(log.segments.get(index), target);
-        }
-        AtomicFileWriter.syncDirectory(target);
-        AtomicFileWriter.syncDirectory(target.getParent());
-      } catch (IOException failure) {
-        LogFiles.deleteRecursively(target); // The records are still in the log.
-        throw failure;
-      }
+      int first = log.view.floor(from);
+      List<Segment> segments = List.of(log.segments.array()).subList(first, log.segments.count());
+      target = save(log.directory, log.partition, segments, positionOf(log, first, from));
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "quarantining the records from offset " + from, e);
     }
@@ -57,12 +50,52 @@ final class LogQuarantine {
         log.logEndOffset - 1,
         log.partition,
         target);
+    return Optional.of(target);
+  }
+
+  /**
+   * Saves segments, of which the first is saved only from a position on.
+   *
+   * @return the quarantined directory
+   */
+  static Path save(
+      Path directory, TopicPartition partition, List<Segment> segments, int fromPosition)
+      throws IOException {
+    Path target = create(directory, partition);
+    try {
+      copy(segments.getFirst(), fromPosition, target);
+      for (Segment segment : segments.subList(1, segments.size())) {
+        link(segment, target);
+      }
+      sync(target);
+      return target;
+    } catch (IOException failure) {
+      LogFiles.deleteRecursively(target); // The records are still in the log.
+      throw failure;
+    }
+  }
+
+  /** Moves a file out of the directory of a log, and returns the quarantined directory. */
+  static Path move(Path file, TopicPartition partition) throws IOException {
+    Path target = create(requireNonNull(file.getParent()), partition);
+    Files.move(file, target.resolve(file.getFileName()));
+    sync(target);
+    return target;
+  }
+
+  private static Path create(Path directory, TopicPartition partition) throws IOException {
+    return Files.createDirectory(
+        directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY)));
+  }
+
+  private static void sync(Path target) throws IOException {
+    AtomicFileWriter.syncDirectory(target);
+    AtomicFileWriter.syncDirectory(target.getParent());
   }
 
   private static int positionOf(LogState log, int index, long offset) throws IOException {
     try {
-      SegmentReader.Located first = log.view.reader(index).find(offset);
-      return first == null ? log.segments.get(index).sizeBytes() : first.positionBytes();
+      return log.view.reader(index).boundaryBefore(offset).position();
     } catch (CorruptSegmentException corrupt) {
       return 0;
     }
@@ -88,9 +121,9 @@ final class LogQuarantine {
             StandardOpenOption.WRITE)) {
       long position = fromPosition;
       long count = 1;
-      // A corrupt file can be shorter than its segment.
-      while (position < segment.sizeBytes() && count > 0) {
-        count = segment.channel().transferTo(position, segment.sizeBytes() - position, copy);
+      long end = segment.channel().size();
+      while (position < end && count > 0) {
+        count = segment.channel().transferTo(position, end - position, copy);
         position += count;
       }
       copy.force(true);

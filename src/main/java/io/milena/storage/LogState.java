@@ -3,22 +3,27 @@ package io.milena.storage;
 import io.milena.common.Durations;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.manifest.ManifestEvent;
+import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
+import io.milena.storage.manifest.ManifestEvent.SegmentFlushed;
+import io.milena.storage.manifest.ManifestEvent.SegmentIdentified;
+import io.milena.storage.manifest.ManifestEvent.StartAdvanced;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.producer.ProducerReplay;
 import io.milena.storage.producer.ProducerSnapshots;
 import io.milena.storage.producer.ProducerStates;
-import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory state of a log, which {@link LogAppender}, {@link LogFlusher}, {@link
@@ -46,11 +51,6 @@ final class LogState {
    */
   long reloadedOffset;
 
-  LeaderEpochHistory epochs;
-
-  /** Changed only by {@link #saveCompaction}. */
-  CompactionState compaction;
-
   /** Counts file creations, deletions and replacements, including those of a previous process. */
   int directoryChanges = 1;
 
@@ -75,15 +75,12 @@ final class LogState {
 
   volatile PublishedView view;
 
-  final ManifestWriter manifest;
+  final ManifestFile manifest;
 
-  /** The start of a loss that is neither repaired nor accepted, or {@link LogManifest#NO_LOSS}. */
-  long firstLostOffset;
-
-  /** The end of the last gap within a segment that compaction does not explain, or 0. */
-  long innerGapEnd;
-
-  private @Nullable LeaderEpochHistory savedEpochs;
+  /**
+   * Whether the manifest may lack the summary of a segment, so that the next flush must list it.
+   */
+  boolean hasNewSummary = true;
 
   LogState(Path directory, TopicPartition partition, LogConfig config, LogLoader loaded) {
     this.directory = directory;
@@ -93,14 +90,9 @@ final class LogState {
     this.snapshots = loaded.snapshots;
     this.segments = new SegmentList(loaded.segments.values().toArray(Segment[]::new));
     this.logStartOffset = loaded.logStartOffset;
-    this.logEndOffset = loaded.logEndOffset;
-    this.reloadedOffset = loaded.logEndOffset;
-    this.epochs = loaded.epochs;
-    this.savedEpochs = loaded.savedEpochs;
-    this.compaction = loaded.compaction;
-    this.firstLostOffset = loaded.report.firstMissingOffset.orElse(LogManifest.NO_LOSS);
-    this.innerGapEnd = loaded.report.innerGapEnd;
-    this.manifest = new ManifestWriter(this, loaded.manifest);
+    this.logEndOffset = segments.active().nextOffset();
+    this.reloadedOffset = logEndOffset;
+    this.manifest = loaded.manifestFile;
     this.view = newView();
   }
 
@@ -117,8 +109,37 @@ final class LogState {
         : Math.min(logEndOffset, Math.max(syncRequiredFrom, recoveryPoint));
   }
 
-  /** Publishes the current state to readers as a new view. */
+  LeaderEpochHistory epochs() {
+    return manifest.state().epochs();
+  }
+
+  CompactionState compaction() {
+    return manifest.state().compaction();
+  }
+
+  /**
+   * Publishes the current state to readers as a new view.
+   *
+   * @throws IllegalStateException if a bug has made the state inconsistent. The replica is then
+   *     restarted from its files.
+   */
   void publish() {
+    List<LeaderEpochHistory.Entry> epochs = epochs().entries();
+    if (segments.get(0).baseOffset() > logStartOffset
+        || logStartOffset > logEndOffset
+        || segments.active().nextOffset() > logEndOffset
+        || recoveryPoint > logEndOffset
+        || (!epochs.isEmpty() && epochs.getLast().startOffset() > logEndOffset)) {
+      throw new IllegalStateException(
+          "the log of %s is inconsistent: offsets %d to %d, recovery point %d, segments %s, epochs %s"
+              .formatted(
+                  partition,
+                  logStartOffset,
+                  logEndOffset,
+                  recoveryPoint,
+                  segments.baseOffsets(),
+                  epochs));
+    }
     view = newView();
   }
 
@@ -132,91 +153,94 @@ final class LogState {
         active.sizeBytes(),
         active.heapOffsetIndex(),
         active.heapTimeIndex(),
-        epochs,
-        compaction,
-        firstLostOffset,
+        epochs(),
+        compaction(),
+        manifest.state().damage().firstLostOffset(),
         areViewsOutdated);
   }
 
-  /** Durably stores a compaction state, unless it is the current one. Does not publish. */
-  void saveCompaction(CompactionState state) throws IOException {
-    if (state.equals(compaction)) {
-      return;
-    }
-    // After a crash between the two writes, the copy must not explain more gaps than the manifest.
-    if (state.compactedOffset() < compaction.compactedOffset()) {
-      CompactionStateFile.write(directory, state);
-      manifest.store(state);
-    } else {
-      manifest.store(state);
-      CompactionStateFile.write(directory, state);
-    }
-    compaction = state;
+  /** Durably records an event, also on a full disk. Does not publish a new view. */
+  void commit(ManifestEvent event) throws IOException {
+    manifest.appendOrDefer(event);
+    manifest.sync();
   }
 
-  /** Flushes the segments that the manifest does not describe yet, and durably adds them to it. */
-  void storeSummaries() throws IOException {
+  /** Records the identity of the active segment if it has changed. */
+  void recordIdentity() throws IOException {
+    Segment active = segments.active();
+    long crc = active.identity().crc();
+    SegmentIdentified known = manifest.state().identified();
+    if (crc != SegmentSummary.UNKNOWN
+        && (known == null
+            || known.baseOffset() != active.baseOffset()
+            || known.firstBatchCrc() != crc)) {
+      manifest.appendOrDefer(new SegmentIdentified(active.baseOffset(), crc));
+    }
+  }
+
+  /** Makes recovery scan the log from an offset on when it is next opened. */
+  void requireScan(long offset) throws IOException {
+    DamageRecorded damage = manifest.state().damage();
+    if (offset < damage.scanOffset()) {
+      commit(new DamageRecorded(damage.firstLostOffset(), offset));
+    }
+  }
+
+  /** Flushes the segments that have a new summary, and durably lists all segments. */
+  void listSegments() throws IOException {
+    flushSummaries();
+    manifest.append(unlistedSegments(Long.MAX_VALUE));
+    manifest.sync();
+  }
+
+  /** Flushes the segments that have a new summary, and the directory. */
+  void flushSummaries() throws IOException {
+    forceDirectory();
     for (Segment segment : segments.array()) {
       if (segment.hasUnflushedSummary()) {
         segment.flush();
       }
     }
-    manifest.store(compaction);
-  }
-
-  /** Durably forgets the loss, after its records have been truncated or the loss was accepted. */
-  void clearLoss() throws IOException {
-    if (firstLostOffset != LogManifest.NO_LOSS) {
-      segments.active().flush();
-      firstLostOffset = LogManifest.NO_LOSS;
-      publish();
-      manifest.store();
-    }
-  }
-
-  /** Advances the log start offset. Does not publish a new view. */
-  void moveLogStart(long offset) {
-    logStartOffset = offset;
-    epochs = epochs.truncatedFromStart(offset);
-    producers.onLogStartOffset(offset);
   }
 
   /**
-   * Writes the leader epoch checkpoint if it is out of date. Syncing is left to the next flush,
-   * because a leader change waits for this method in each affected partition.
+   * Returns the events that list what has been flushed, up to the first segment that is incomplete.
+   *
+   * @param lastBaseOffset the last segment whose creation is durable
    */
-  void saveEpochs() {
-    try {
-      writeEpochs();
-    } catch (IOException e) {
-      throw LogFailedException.of(directory, "writing " + LogLoader.EPOCHS_FILE, e);
-    }
-  }
-
-  /** Like {@link #saveEpochs}, but tolerates a full disk, on which truncation must still work. */
-  void trySaveEpochs() throws IOException {
-    try {
-      writeEpochs();
-    } catch (IOException e) {
-      if (!LogFailedException.isShortage(e)) {
-        throw e;
+  List<SegmentFlushed> unlistedSegments(long lastBaseOffset) {
+    List<SegmentFlushed> events = new ArrayList<>();
+    for (int i = view.floor(logStartOffset);
+        i < segments.count() && segments.get(i).baseOffset() <= lastBaseOffset;
+        i++) {
+      Segment segment = segments.get(i);
+      long base = segment.baseOffset();
+      SegmentSummary flushed = segment.flushedSummary();
+      if (flushed != null || manifest.state().summary(base) == null) {
+        SegmentSummary summary = flushed == null ? SegmentSummary.empty(base) : flushed;
+        events.add(
+            new SegmentFlushed(
+                summary, snapshots.checksumAt(base), snapshots.checksumAt(summary.nextOffset())));
+      }
+      if (flushed == null || !flushed.equals(segment.summary())) {
+        break;
       }
     }
+    events.removeIf(manifest.state()::lists);
+    return events;
   }
 
-  private void writeEpochs() throws IOException {
-    if (savedEpochs == null || !epochs.entries().equals(savedEpochs.entries())) {
-      CheckpointFile.writeEpochs(directory.resolve(LogLoader.EPOCHS_FILE), epochs);
-      savedEpochs = epochs;
-      directoryChanges++;
-    }
+  /** Advances the log start offset. Does not publish a new view. */
+  void moveLogStart(long offset) throws IOException {
+    manifest.appendOrDefer(new StartAdvanced(offset));
+    logStartOffset = offset;
+
+    producers.onLogStartOffset(offset);
   }
 
-  /** Syncs the directory, the topic ID file and the leader epoch checkpoint. Safe on any thread. */
+  /** Syncs the directory. Safe on any thread. */
   void forceDirectory() throws IOException {
     try {
-      LogFiles.force(directory.resolve(PartitionMetadataFile.NAME));
-      LogFiles.force(directory.resolve(LogLoader.EPOCHS_FILE));
       AtomicFileWriter.syncDirectory(directory);
     } catch (IOException e) {
       throw ForceFailedException.of(directory, e);
@@ -244,18 +268,11 @@ final class LogState {
    * flushed. If the disk is full, the next startup repeats the scan.
    */
   void markValidated() throws IOException {
-    manifest.onNewSummary();
-    try {
-      if (segments.active().sizeBytes() > 0) {
-        segments.active().summarize();
-        segments.active().writeIndexes(false);
-      }
-      takeSnapshot(false);
-    } catch (IOException e) {
-      if (!LogFailedException.isShortage(e)) {
-        throw e;
-      }
+    if (segments.active().sizeBytes() > 0) {
+      segments.active().summarize();
+      LogFailedException.unlessShortage(() -> segments.active().writeIndexes(false));
     }
+    LogFailedException.unlessShortage(() -> takeSnapshot(false));
   }
 
   /** Writes a producer state snapshot at the log end offset. */

@@ -1,11 +1,14 @@
 package io.milena.storage;
 
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.storage.segment.CompactionState;
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestEvent;
+import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
+import io.milena.storage.manifest.ManifestEvent.Restarted;
+import io.milena.storage.manifest.ManifestEvent.Truncated;
+import io.milena.storage.manifest.ManifestEvent.TruncationStarted;
 import io.milena.storage.segment.CorruptSegmentException;
-import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
@@ -21,8 +24,11 @@ final class LogTruncation {
   static long truncateTo(LogState log, long offset) {
     try {
       long end = removeFrom(log, offset);
-      if (offset <= log.firstLostOffset) {
-        log.clearLoss();
+      DamageRecorded damage = log.manifest.state().damage();
+      if (damage.firstLostOffset() != LogManifest.NONE && offset <= damage.firstLostOffset()) {
+        log.segments.active().flush(); // A power failure must not undo the truncation.
+        log.commit(new DamageRecorded(LogManifest.NONE, damage.scanOffset()));
+        log.publish();
       }
       return end;
     } catch (IOException e) {
@@ -41,43 +47,35 @@ final class LogTruncation {
     }
     try {
       int last = log.view.floor(offset);
-      SegmentReader.Located first = log.view.reader(last).find(offset);
-      if (first != null && first.header().baseOffset() < log.logStartOffset) {
+      SegmentReader.Boundary boundary = log.view.reader(last).boundaryBefore(offset);
+      long end = boundary.offset();
+      if (end < log.logStartOffset) {
         // The batch to remove contains the log start offset, so no records remain.
         truncateFully(log, log.logStartOffset);
         return log.logEndOffset;
       }
-      log.manifest.beforeTruncating(
-          last, first == null ? segments.get(last).sizeBytes() : first.positionBytes());
-      log.truncations++;
+      begin(log, new TruncationStarted(segments.get(last).baseOffset(), boundary.position()));
       boolean removesSegments = last < segments.count() - 1;
       // The newest segments go first, so that a crash leaves no gap.
       for (int index = segments.count() - 1; index > last; index--) {
         log.removeSegments(index, index + 1, 0);
       }
-      Segment active = segments.active();
-      long end = offset;
-      int position = active.sizeBytes();
-      if (first != null) {
-        end = Math.min(offset, first.header().baseOffset());
-        position = first.positionBytes();
-      }
       log.areViewsOutdated.set(true);
-      active.truncate(position, end);
+      segments.active().truncate(boundary.position(), end);
       log.areViewsOutdated = new AtomicBoolean();
       log.logEndOffset = end;
       log.recoveryPoint = Math.min(log.recoveryPoint, end);
-      log.epochs = log.epochs.truncatedToEnd(end);
+      log.manifest.appendOrDefer(new Truncated(end));
       log.truncateProducers();
       log.publish();
-      log.trySaveEpochs();
+
       if (removesSegments) {
         // Otherwise a power failure could restore them after the records that are appended next.
         AtomicFileWriter.syncDirectory(log.directory);
       }
       return end;
     } catch (CorruptSegmentException e) {
-      LogFiles.requireRescan(log.directory, e.baseOffset()); // Otherwise every attempt fails.
+      log.requireScan(e.baseOffset()); // Otherwise every attempt fails.
       throw e;
     }
   }
@@ -85,8 +83,7 @@ final class LogTruncation {
   /** See {@link PartitionLog#truncateFullyAndStartAt}. */
   static void truncateFully(LogState log, long offset) {
     try {
-      boolean hadSealedSegments = log.segments.count() > 1;
-      log.manifest.beforeDeletingAll();
+      log.commit(new ManifestEvent.RestartPrepared());
       log.truncations++;
       // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
       // suffix would look like a complete log whose start had been deleted.
@@ -96,31 +93,31 @@ final class LogTruncation {
       for (Segment segment : List.of(log.segments.array()).reversed()) {
         log.expire(segment, 0);
       }
+      log.forceDirectory(); // A power failure must not restore segments into the new log.
+      log.commit(new Restarted(offset));
       log.segments.restart(
           Segment.create(log.directory, offset, log.segments.active().createdMs()));
       log.directoryChanges++;
       log.logStartOffset = offset;
       log.logEndOffset = offset;
       log.recoveryPoint = offset;
-      log.epochs = LeaderEpochHistory.EMPTY;
+
       log.producers.reset(offset);
-      try {
-        log.innerGapEnd = 0;
-        log.saveCompaction(CompactionState.NONE);
-        log.clearLoss();
-        if (offset > 0) {
-          log.manifest.store(); // Otherwise a power failure makes the first segments seem lost.
-        } else if (hadSealedSegments) {
-          AtomicFileWriter.syncDirectory(log.directory); // A power failure must not restore them.
-        }
-        log.manifest.onNewSummary();
-      } finally {
-        log.publish();
-      }
-      log.trySaveEpochs();
+      log.hasNewSummary = true;
+      log.publish();
     } catch (IOException e) {
       throw LogFailedException.of(
           log.directory, "truncating fully and restarting at offset " + offset, e);
     }
+  }
+
+  /** A leader change normally removes no listed bytes, and then waits for no sync. */
+  private static void begin(LogState log, TruncationStarted truncation) throws IOException {
+    if (log.manifest.state().listsBytesOf(truncation) || log.manifest.mayLoseInheritedEntries()) {
+      log.commit(truncation);
+    } else {
+      log.manifest.appendOrDefer(truncation);
+    }
+    log.truncations++;
   }
 }

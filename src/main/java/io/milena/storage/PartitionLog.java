@@ -4,13 +4,14 @@ import io.milena.common.Clock;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
-import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.compaction.CompactionSource;
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestEvent.Compacted;
+import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
 import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.producer.ProducerStates;
-import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.BatchScanner;
@@ -82,14 +83,13 @@ public final class PartitionLog implements ReplicatedLog {
    * Opens a log, creating its directory and recovering it if necessary.
    *
    * @param directory the log's directory, named {@code <topic>-<partition>}
-   * @param topicId the topic ID, which is written to {@code partition.metadata} if that has none
-   * @throws LogFailedException if the log cannot be opened, or the directory has a different topic
-   *     ID
+   * @param topicId the topic ID. A directory that belongs to another partition is quarantined.
+   * @throws LogFailedException if the log cannot be opened
    */
   public static Opened open(
       Path directory,
       TopicPartition partition,
-      Optional<Uuid> topicId,
+      Uuid topicId,
       LogConfig config,
       Clock clock,
       OpenState state) {
@@ -98,31 +98,9 @@ public final class PartitionLog implements ReplicatedLog {
       if (!Files.isDirectory(directory)) {
         Files.createDirectories(directory);
       }
-      boolean isOwn =
-          topicId.isEmpty() || LogIdentity.ensureTopicId(directory, partition, topicId.get());
-      LogLoader loader = new LogLoader(directory, config, state, clock.wallClockMs());
-      boolean isForeign = LogIdentity.quarantineIfForeign(directory, partition, loader.identity());
-      if (isForeign) {
-        loader = new LogLoader(directory, config, state, clock.wallClockMs());
-      }
-      if (isForeign || (!isOwn && state.recoveryPoint() > state.logStartOffset())) {
-        loader.report.onLoss(state.logStartOffset(), "its records were quarantined");
-      }
-      loader.load();
-      LogState log = new LogState(directory, partition, config, loader);
-      log.recoveryPoint =
-          state.cleanShutdown()
-              ? log.logEndOffset
-              : Math.clamp(
-                  state.recoveryPoint(),
-                  Math.min(log.logStartOffset, log.logEndOffset),
-                  log.logEndOffset);
-      if (loader.report.foundSyncRequired) {
-        // After a crash of the process, such a batch may still be in the page cache only.
-        log.requireSync(log.recoveryPoint, log.logEndOffset);
-      }
-      PartitionLog opened = new PartitionLog(log);
-      opened.storeRecovery(loader);
+      LogLoader loader =
+          new LogLoader(directory, partition, topicId, config, state, clock.wallClockMs());
+      PartitionLog opened = new PartitionLog(loader.load());
       return new Opened(
           opened,
           loader.report.build(
@@ -132,61 +110,25 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
-  /** Writes what recovery has found or rebuilt. A log must also open on a full disk. */
-  private void storeRecovery(LogLoader loader) throws IOException {
-    if (loader.scanFrom != Long.MAX_VALUE) {
-      log.markValidated();
-    }
-    LogManifest before = loader.manifest;
-    long lostBefore = before == null ? LogManifest.NO_LOSS : before.firstLostOffset();
-    // A scanned segment counts as unflushed, but the manifest must keep listing the gaps of
-    // compaction.
-    long oldEnd = Math.max(log.recoveryPoint, log.compaction.compactedOffset());
-    boolean hasScannedOldSegments =
-        loader.scanFrom < log.segments.get(log.view.floor(oldEnd)).baseOffset();
-    try {
-      // Otherwise the next flush updates the manifest, so that a restart needs no sync.
-      if (log.firstLostOffset != lostBefore
-          || (before != null && loader.report.deletedSegments > 0)
-          || !loader.report.corruptRanges.isEmpty()
-          || hasScannedOldSegments) {
-        log.storeSummaries();
-      }
-      if (loader.hasOutdatedCompactionFile) {
-        CompactionStateFile.write(log.directory, log.compaction);
-      }
-    } catch (IOException e) {
-      if (!LogFailedException.isShortage(e)) {
-        throw e;
-      }
-    }
-    if (loader.needsRecentEpochs()) {
-      log.manifest.onAppend(log.epochs);
-    }
-    log.trySaveEpochs();
-  }
-
   /**
    * Durably accepts the losses that were reported when the log was opened, so that they are not
    * reported again. Reads still fail at corrupt batches, and at gaps between segments outside the
-   * compacted part. A gap within a segment is skipped from now on, as if compaction had left it.
+   * compacted part.
    *
    * @throws LogFailedException if the manifest cannot be written
    */
   public void acceptLoss() {
     try {
-      log.saveCompaction(log.compaction.withGapsUpTo(log.innerGapEnd));
-      log.clearLoss();
+      log.commit(new DamageRecorded(LogManifest.NONE, LogManifest.NONE));
       log.publish();
-      for (String name : LogFiles.names(log.directory)) {
-        if (name.endsWith(LogFiles.RESCAN)) {
-          Files.delete(log.directory.resolve(name));
-          AtomicFileWriter.syncDirectory(log.directory);
-        }
-      }
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "accepting the loss of records", e);
     }
+  }
+
+  /** Makes recovery scan the log from an offset on when it is next opened. */
+  public void requireScan(long offset) throws IOException {
+    log.requireScan(offset);
   }
 
   /**
@@ -234,10 +176,12 @@ public final class PartitionLog implements ReplicatedLog {
     return log.logEndOffset;
   }
 
-  /**
-   * Returns the offset below which all records are flushed, as stored in {@code
-   * recovery-point-offset-checkpoint}.
-   */
+  /** Returns the number of the manifest's last durable entry. Any thread may call this. */
+  public long manifestNumber() {
+    return log.manifest.syncedNumber();
+  }
+
+  /** Returns the offset below which all records are flushed. Any thread may call this. */
   @Override
   public long recoveryPoint() {
     return log.recoveryPoint;
@@ -393,31 +337,25 @@ public final class PartitionLog implements ReplicatedLog {
     final @Nullable Segment unsealed;
     final int truncationsBefore;
     final int directoryChanges;
+    final long activeBaseOffset;
 
     private final boolean forceDirectory;
     private final LogState log;
     private final List<Segment> flushed;
     private final List<Path> snapshots;
-    private final ManifestWriter.@Nullable Update manifest;
-    private final int savedEpoch;
+
     private volatile long offset;
 
-    PendingFlush(
-        LogState log,
-        List<Segment> flushed,
-        List<Path> snapshots,
-        long offset,
-        ManifestWriter.@Nullable Update manifest) {
-      this.manifest = manifest;
+    PendingFlush(LogState log, List<Segment> flushed, List<Path> snapshots, long offset) {
       this.log = log;
       this.flushed = flushed;
       this.snapshots = snapshots;
       this.unsealed = flushed.contains(log.segments.active()) ? log.segments.active() : null;
-      this.savedEpoch = log.epochs.latestEpoch();
+      this.activeBaseOffset = log.segments.active().baseOffset();
       this.offset = offset;
       this.truncationsBefore = log.truncations;
       this.directoryChanges = log.directoryChanges;
-      this.forceDirectory = manifest != null || log.directoryChangesForced != log.directoryChanges;
+      this.forceDirectory = log.directoryChangesForced != log.directoryChanges;
     }
 
     public boolean isEmpty() {
@@ -433,6 +371,7 @@ public final class PartitionLog implements ReplicatedLog {
     public void run() {
       includeLaterAppends();
       try {
+        log.manifest.sync();
         for (Segment segment : flushed) {
           segment.flush();
         }
@@ -442,9 +381,6 @@ public final class PartitionLog implements ReplicatedLog {
         if (forceDirectory) {
           log.forceDirectory();
         }
-        if (manifest != null) {
-          manifest.write();
-        }
       } catch (IOException e) {
         throw LogFailedException.of(log.directory, "flushing", e);
       }
@@ -453,13 +389,13 @@ public final class PartitionLog implements ReplicatedLog {
     /**
      * Extends the flush to the records that were appended while it waited for its turn. Syncing the
      * active segment covers them anyway, because a view is published only after its records are
-     * written. A new segment or leader epoch needs other files to be synced, so it must wait for
-     * the next flush. A truncation voids the whole flush when it is completed.
+     * written. A new segment needs other files to be synced, so it must wait for the next flush. A
+     * truncation voids the whole flush when it is completed.
      */
     private void includeLaterAppends() {
       PublishedView now = log.view;
       Segment active = now.segments()[now.segments().length - 1];
-      if (active.equals(unsealed) && now.latestLeaderEpoch() == savedEpoch) {
+      if (active.equals(unsealed)) {
         offset = now.logEndOffset();
       }
     }
@@ -471,17 +407,17 @@ public final class PartitionLog implements ReplicatedLog {
    * @param upToOffset the exclusive upper bound, which is capped at the log end offset
    */
   public PendingFlush prepareFlush(long upToOffset) {
-    try {
-      return LogFlusher.prepare(log, upToOffset);
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "preparing a flush", e);
-    }
+    return LogFlusher.prepare(log, upToOffset);
   }
 
   /** Advances the recovery point after a prepared flush has run. */
   public void completeFlush(PendingFlush flush) {
-    if (flush.log == log) {
-      LogFlusher.complete(log, flush);
+    try {
+      if (flush.log == log) {
+        LogFlusher.complete(log, flush);
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "completing a flush", e);
     }
   }
 
@@ -528,6 +464,7 @@ public final class PartitionLog implements ReplicatedLog {
   private int deleteOldSegments(long retentionMs, long retentionBytes, long nowMs, long endOffset) {
     deleteExpiredFiles(nowMs);
     try {
+      LogFailedException.unlessShortage(log.manifest::maintain);
       int count = Retention.deletable(log.view, retentionMs, retentionBytes, nowMs, endOffset);
       if (count == 0) {
         return 0;
@@ -539,11 +476,11 @@ public final class PartitionLog implements ReplicatedLog {
         return 0;
       }
       long newStart = log.segments.get(count).baseOffset();
-      log.manifest.beforeDeleting(count);
-      log.removeSegments(0, count, nowMs);
       if (newStart > log.logStartOffset) {
         log.moveLogStart(newStart);
       }
+      log.manifest.sync();
+      log.removeSegments(0, count, nowMs);
       log.publish();
       return count;
     } catch (IOException e) {
@@ -566,6 +503,8 @@ public final class PartitionLog implements ReplicatedLog {
 
   /**
    * Advances the log start offset. Has no effect if the offset is not higher than the current one.
+   * The change survives a crash of the process, and with {@code durability=fsync} also a power
+   * failure.
    *
    * @param offset at most the log end offset; the caller must keep it at or below the high
    *     watermark
@@ -577,8 +516,16 @@ public final class PartitionLog implements ReplicatedLog {
           "log start offset " + offset + " is beyond the log end offset " + log.logEndOffset);
     }
     if (offset > log.logStartOffset) {
-      log.moveLogStart(offset);
-      log.publish();
+      try {
+        log.moveLogStart(offset);
+        log.publish();
+        if (log.config.durability() == LogConfig.Durability.FSYNC) {
+          log.manifest.sync();
+        }
+      } catch (IOException e) {
+        throw LogFailedException.of(
+            log.directory, "deleting the records before offset " + offset, e);
+      }
     }
   }
 
@@ -606,6 +553,22 @@ public final class PartitionLog implements ReplicatedLog {
     LogQuarantine.save(log, offset);
   }
 
+  /**
+   * Quarantines and removes the records at and after an offset, including damaged ones before the
+   * log start offset if no record remains.
+   *
+   * @return the quarantined directory, or empty if there were no such records
+   */
+  public Optional<Path> quarantineAndTruncate(long offset) {
+    Optional<Path> quarantined = LogQuarantine.save(log, offset);
+    if (offset <= log.logStartOffset) {
+      truncateFullyAndStartAt(offset);
+    } else {
+      truncateTo(offset);
+    }
+    return quarantined;
+  }
+
   /** Deletes all records and restarts the empty log at an offset. */
   @Override
   public void truncateFullyAndStartAt(long offset) {
@@ -621,14 +584,15 @@ public final class PartitionLog implements ReplicatedLog {
    */
   @Override
   public void updateCompaction(CompactionState state) {
-    if (state.equals(log.compaction)) {
+    if (state.equals(log.compaction())) {
       return;
     }
     try {
-      log.saveCompaction(state);
+      log.manifest.append(List.of(new Compacted(state)));
+      log.manifest.sync();
       log.publish();
     } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "writing " + CompactionStateFile.NAME, e);
+      throw LogFailedException.of(log.directory, "recording a compaction", e);
     }
   }
 
@@ -643,7 +607,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Returns false while the log is being moved, or is a partial copy of a compacted log. */
   boolean isCompactable() {
-    return !moving && !log.compaction.isPartial(log.logEndOffset);
+    return !moving && !log.compaction().isPartial(log.logEndOffset);
   }
 
   /**
@@ -672,7 +636,8 @@ public final class PartitionLog implements ReplicatedLog {
    * @param baseOffsets the ascending base offsets of the old, sealed segments; the new segment has
    *     the first
    * @param endOffset the exclusive end of the range that the new segment covers
-   * @return false if the log no longer has exactly these segments, in which case it is unchanged
+   * @return false if the log no longer has exactly these segments or the disk is full, in which
+   *     case it is unchanged
    */
   boolean replaceSegments(
       Path directory, List<Long> baseOffsets, long endOffset, SegmentSummary summary, long nowMs) {
@@ -738,6 +703,15 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
+  /** Prepares this copy to replace a log, whose checkpoint must not make it appear outdated. */
+  void continueManifestOf(PartitionLog other) {
+    try {
+      log.manifest.continueAfter(other.log.manifest.number());
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "writing its manifest", e);
+    }
+  }
+
   /**
    * Switches to the files of another log, which must have the same content and no other owner. The
    * old files are no longer written.
@@ -747,7 +721,7 @@ public final class PartitionLog implements ReplicatedLog {
    */
   OldFiles switchTo(PartitionLog other, long highWatermark) {
     LogState old = log;
-    old.manifest.release();
+
     other.updateConfig(old.config);
     other.log.producers = old.producers;
     other.onHighWatermark(highWatermark);
@@ -801,29 +775,23 @@ public final class PartitionLog implements ReplicatedLog {
       if (active.sizeBytes() > 0) {
         active.beforeClosing();
       }
-      log.manifest.skipInFlushes();
+      log.hasNewSummary = false; // The segments are listed below, after their indexes are written.
       flush(log.logEndOffset);
-      for (Segment segment : log.segments.array()) {
-        if (segment.hasUnflushedSummary()) {
-          segment.flush();
-        }
+      boolean hasData = log.logEndOffset > 0 || log.manifest.number() > 1;
+      if (hasData) {
+        log.flushSummaries();
       }
-      log.saveEpochs();
       log.takeSnapshot(true);
       log.snapshots.retain(log.segments.baseOffsets());
       deleteExpiredFiles(Long.MAX_VALUE);
       for (Segment segment : log.segments.array()) {
         segment.close();
       }
-      if (log.logEndOffset > 0 || log.manifest.exists()) { // An empty log has no data to lose.
-        log.forceDirectory();
-        ManifestWriter.Update manifest = log.manifest.afterFlush();
-        if (manifest != null) {
-          manifest.write();
-        }
+      if (hasData) {
+        LogFailedException.unlessShortage(
+            () -> log.manifest.append(log.unlistedSegments(Long.MAX_VALUE)));
+        log.manifest.close();
       }
-      log.manifest.deleteRecentEpochs();
-      log.manifest.release();
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "closing it", e);
     }
@@ -831,7 +799,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Stops writing to the files and leaves them unchanged, so that the log can be reopened. */
   public void abandon() {
-    log.manifest.release();
+
     for (Segment segment : log.segments.array()) {
       segment.retire();
     }
@@ -839,7 +807,7 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Closes the files without flushing. The log must not have been read or written. */
   public void discard() {
-    log.manifest.release();
+
     try {
       log.segments.closeQuietly();
     } catch (IOException e) {
@@ -857,7 +825,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private static void rename(LogState log) {
-    log.manifest.release();
+
     String name = LogFiles.deletedName(log.partition);
     Path target = log.directory.resolveSibling(name);
     try {
@@ -882,7 +850,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private static void delete(LogState log) {
-    log.manifest.release();
+
     try {
       log.segments.closeQuietly();
       LogFiles.deleteRecursively(log.directory);
@@ -906,11 +874,7 @@ public final class PartitionLog implements ReplicatedLog {
                 BatchScanner.verifying(reader.segment().channel(), 0, reader.sizeBytes()),
                 reader.expected(),
                 reader.segment().baseOffset());
-        BatchHeader batch;
-        do {
-          batch = scanner.next();
-        } while (batch != null);
-        if (scanner.fault() != null) {
+        if (scanner.firstFault() != null) {
           return Optional.of(reader.segment().file() + ": " + scanner.fault());
         }
       }

@@ -1,7 +1,9 @@
 package io.milena.storage;
 
+import io.milena.storage.compaction.CompactedSegmentWriter;
 import io.milena.storage.compaction.CompactionSource;
-import io.milena.storage.compaction.SegmentSwap;
+import io.milena.storage.manifest.ManifestEvent.SwapEnded;
+import io.milena.storage.manifest.ManifestEvent.SwapStarted;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentSummary;
@@ -47,12 +49,22 @@ final class SegmentReplacement {
     }
     try {
       long base = baseOffsets.getFirst();
-      SegmentSwap.commit(log.directory, base);
-      log.manifest.beforeReplacing(from, to, summary);
+      // Recovery needs the summaries of both the originals and the compacted segment.
+      boolean hasStarted =
+          LogFailedException.unlessShortage(() -> {
+            log.listSegments();
+            log.manifest.append(List.of(new SwapStarted(summary, endOffset)));
+          });
+      if (!hasStarted) {
+        return false;
+      }
+      log.manifest.sync();
       for (int i = from; i < to; i++) {
         log.expire(log.segments.get(i), nowMs);
       }
-      SegmentSwap.finish(log.directory, base);
+      CompactedSegmentWriter.rename(log.directory, base);
+      log.forceDirectory();
+      log.commit(new SwapEnded(true));
       Segment compacted = Segment.existing(log.directory, base);
       compacted.openTransactions();
       compacted.adopt(summary);

@@ -3,10 +3,10 @@ package io.milena.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.actor.MetadataQuorumSettings;
+import io.milena.storage.ForgedLogs;
 import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -161,11 +161,17 @@ final class DamageFixture {
     }
   }
 
-  private boolean isCompacted() {
-    return data.partitions().stream()
-        .filter(partition -> partition.topic().equals(DamageData.COMPACTED))
-        .map(partition -> cluster.replica(DAMAGED, partition).directory())
-        .allMatch(log -> Files.exists(log.resolve("compaction-state")));
+  private boolean isCompacted() throws IOException {
+    for (TopicPartition partition : data.partitions()) {
+      if (partition.topic().equals(DamageData.COMPACTED)
+          && ForgedLogs.manifest(cluster.replica(DAMAGED, partition).directory())
+                  .compaction()
+                  .cleanOffset()
+              == 0) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Restores the directories of all nodes, which must be down. */

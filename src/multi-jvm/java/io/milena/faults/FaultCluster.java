@@ -6,6 +6,7 @@ import io.milena.ClientAccess;
 import io.milena.NodeProcesses;
 import io.milena.SmallDisk;
 import io.milena.node.Await;
+import io.milena.storage.ForgedLogs;
 import io.milena.testing.process.FreePorts;
 import io.milena.testing.process.NodeProcess;
 import java.io.EOFException;
@@ -362,7 +363,7 @@ final class FaultCluster implements AutoCloseable {
   void restorePower(int id) throws Exception {
     loopDisks.get(id).restorePower();
     // A real power failure changes the kernel's boot ID, by which a node detects it.
-    Files.writeString(node(id).data().resolve("partitions/.boot-id"), "before the power failure");
+    ForgedLogs.changeBootId(node(id).data().resolve("partitions"));
     network.heal();
   }
 

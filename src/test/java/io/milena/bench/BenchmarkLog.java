@@ -9,8 +9,8 @@ import io.milena.storage.recovery.OpenState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** A log with default settings in a temporary directory. */
@@ -23,7 +23,7 @@ record BenchmarkLog(PartitionLog log, Path parent) {
         PartitionLog.open(
                 parent.resolve(partition.toString()),
                 partition,
-                Optional.empty(),
+                Uuid.ONE_UUID,
                 LogConfig.DEFAULTS,
                 Clock.system(),
                 OpenState.UNKNOWN)

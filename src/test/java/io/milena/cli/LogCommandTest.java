@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.common.Clock;
 import io.milena.node.cli.Main;
+import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
@@ -17,7 +18,6 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -36,7 +36,7 @@ class LogCommandTest {
   private StringWriter err;
 
   @BeforeEach
-  void writeLogs() {
+  void writeLogs() throws Exception {
     try (LogDirectory logs = LogDirectory.open(data.resolve("partitions"))) {
       logs.claim();
       for (String topic : new String[] {"bad", "good"}) {
@@ -45,7 +45,7 @@ class LogCommandTest {
             PartitionLog.open(
                     logs.logPath(partition),
                     partition,
-                    Optional.of(Uuid.randomUuid()),
+                    Uuid.randomUuid(),
                     LogConfig.of(Map.of()),
                     Clock.system(),
                     OpenState.UNKNOWN)
@@ -57,8 +57,8 @@ class LogCommandTest {
         }
         log.close();
       }
-      logs.writeRecoveryPoints(
-          Map.of(new TopicPartition("bad", 0), 10L, new TopicPartition("good", 0), 10L));
+      ForgedLogs.setRecoveryPoint(logs.path().resolve("bad-0"), BATCHES);
+      ForgedLogs.setRecoveryPoint(logs.path().resolve("good-0"), BATCHES);
       logs.markCleanShutdown();
     }
   }
@@ -110,7 +110,7 @@ class LogCommandTest {
     assertThat(run("log", "repair", "--data", data.toString(), "bad-0", "--truncate"))
         .isEqualTo(ExitCode.OK);
     assertThat(out.toString())
-        .contains("truncated 00000000000000000000.log", "lost offsets 6 to 9", "valid");
+        .contains("truncated the log at offset 6", "lost offsets 6 to 9", "valid");
   }
 
   @Test

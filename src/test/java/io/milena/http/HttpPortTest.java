@@ -86,17 +86,13 @@ class HttpPortTest {
       producer.send(new ProducerRecord<>("first", "a")).get();
       producer.send(new ProducerRecord<>("second", "a")).get();
     }
-    Path epochs;
+    Path manifest;
     try (var files = Files.walk(recovering)) {
-      epochs =
-          files
-              .filter(file -> file.endsWith("second-0/leader-epoch-checkpoint"))
-              .findFirst()
-              .orElseThrow();
+      manifest = files.filter(file -> file.endsWith("second-0/manifest")).findFirst().orElseThrow();
     }
     // Replace the file with a named pipe, which blocks reads until something writes to it.
-    Path whole = Files.move(epochs, directory.resolve("whole"));
-    assertThat(new ProcessBuilder("mkfifo", epochs.toString()).start().waitFor()).isZero();
+    Path whole = Files.move(manifest, directory.resolve("whole"));
+    assertThat(new ProcessBuilder("mkfifo", manifest.toString()).start().waitFor()).isZero();
     CompletableFuture<TestNode> starting =
         CompletableFuture.supplyAsync(() -> TestNode.start(recovering, settings));
     try (HttpClients client = new HttpClients("http://" + settings.get("milena.http"))) {
@@ -106,8 +102,8 @@ class HttpPortTest {
         assertThat(client.get("/topics").statusCode()).isEqualTo(503);
       } finally {
         byte[] content = Files.readAllBytes(whole);
-        try (RandomAccessFile pipe = new RandomAccessFile(epochs.toFile(), "rw")) {
-          Files.move(whole, epochs, StandardCopyOption.REPLACE_EXISTING);
+        try (RandomAccessFile pipe = new RandomAccessFile(manifest.toFile(), "rw")) {
+          Files.move(whole, manifest, StandardCopyOption.REPLACE_EXISTING);
           pipe.write(content);
         }
       }

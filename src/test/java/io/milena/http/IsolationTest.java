@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.node.TestNode;
+import io.milena.storage.ForgedLogs;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,8 +49,7 @@ class IsolationTest {
 
   /** Puts batches into the log of a node that has been killed. */
   private static void write(Path data, MemoryRecords... batches) throws Exception {
-    Files.delete(data.resolve("partitions/.kafka_cleanshutdown"));
-    Files.delete(data.resolve("partitions/recovery-point-offset-checkpoint"));
+    ForgedLogs.forgetFlushes(data.resolve("partitions"));
     Path log;
     try (var files = Files.walk(data)) {
       log =

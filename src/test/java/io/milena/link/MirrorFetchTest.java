@@ -23,7 +23,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -67,7 +66,7 @@ class MirrorFetchTest {
 
   private static PartitionLog.Opened open(Path path) {
     return PartitionLog.open(
-        path, PARTITION, Optional.empty(), LogConfig.DEFAULTS, Clock.system(), OpenState.UNKNOWN);
+        path, PARTITION, Uuid.ONE_UUID, LogConfig.DEFAULTS, Clock.system(), OpenState.UNKNOWN);
   }
 
   private ReplicaCore replica(int id) {

@@ -2,7 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.storage.CompactionStateFile;
+import io.milena.storage.ForgedLogs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -98,9 +98,10 @@ class CompactionTest {
       Await.until(() -> logBytes("table-0") < 2L * SEGMENT_BYTES, "the log shrinks");
       assertThat(table(node, "table")).isEqualTo(expected);
       Path log = data.resolve("partitions/table-0");
-      // The state file is written after the log has shrunk.
+      // The clean offset is stored after the log has shrunk.
       Await.until(
-          () -> CompactionStateFile.read(log).cleanOffset() > 0, "the clean offset is stored");
+          () -> ForgedLogs.manifest(log).compaction().cleanOffset() > 0,
+          "the clean offset is stored");
     }
     try (TestNode node = TestNode.start(data, EAGER)) {
       assertThat(table(node, "table")).isEqualTo(expected);

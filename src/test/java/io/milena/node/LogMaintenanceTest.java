@@ -3,7 +3,9 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.Checkpoint;
+import io.milena.storage.ForgedLogs;
+import io.milena.storage.manifest.ManifestFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -107,7 +109,7 @@ class LogMaintenanceTest {
   }
 
   @Test
-  void deleteRecordsCheckpointsLogStartOffsetImmediately() throws Exception {
+  void deleteRecordsStoresLogStartOffsetImmediately() throws Exception {
     try (TestNode node = start();
         Admin admin = node.admin()) {
       createTopic(node, "t", Map.of());
@@ -116,13 +118,38 @@ class LogMaintenanceTest {
           .deleteRecords(Map.of(new TopicPartition("t", 0), RecordsToDelete.beforeOffset(7)))
           .all()
           .get();
-      Path checkpoint = data.resolve("partitions/log-start-offset-checkpoint");
-      Await.until(
-          () -> Files.exists(checkpoint) && Files.readString(checkpoint).contains("t 0 7\n"),
-          "the log start offset is checkpointed");
+      assertThat(ForgedLogs.manifest(directory("t-0")).startOffset()).isEqualTo(7);
     }
     try (TestNode node = start()) {
       assertThat(offset(node, "t", OffsetSpec.earliest())).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void checkpointOfADeletedTopicDeletesNothingOfItsSuccessor() throws Exception {
+    Path checkpoint = data.resolve("partitions").resolve(Checkpoint.NAME);
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      createTopic(node, "t", Map.of());
+      write(node, "t", 29);
+      admin
+          .deleteRecords(Map.of(new TopicPartition("t", 0), RecordsToDelete.beforeOffset(20)))
+          .all()
+          .get();
+    }
+    byte[] old = Files.readAllBytes(checkpoint);
+    try (TestNode node = start();
+        Admin admin = node.admin()) {
+      admin.deleteTopics(List.of("t")).all().get();
+      createTopic(node, "t", Map.of());
+      write(node, "t", 9);
+    }
+
+    Files.write(checkpoint, old);
+
+    try (TestNode node = start()) {
+      assertThat(offset(node, "t", OffsetSpec.earliest())).isZero();
+      assertThat(offset(node, "t", OffsetSpec.latest())).isEqualTo(10);
     }
   }
 
@@ -138,14 +165,16 @@ class LogMaintenanceTest {
     copyWithTopicId("kept-0", "remade-0");
     copyWithTopicId("kept-0", "gone-1.0123456789abcdef0123456789abcdef-delete");
     copyWithTopicId("kept-0", "nameless-0");
-    Files.delete(directory("nameless-0").resolve("partition.metadata"));
+    Files.delete(directory("nameless-0").resolve(ManifestFile.NAME));
     Path foreign = Files.createDirectory(directory("lost+found"));
     try (TestNode node = start()) {
       assertThat(directory("gone-0")).doesNotExist();
       assertThat(foreign).exists();
       assertThat(offset(node, "kept", OffsetSpec.latest())).isEqualTo(4);
       write(node, "remade", 0);
-      assertThat(offset(node, "remade", OffsetSpec.latest())).isEqualTo(1);
+      assertThat(offset(node, "remade", OffsetSpec.earliest()))
+          .as("no offset is reused")
+          .isEqualTo(4);
       Await.until(
           () -> {
             try (Stream<Path> entries = Files.list(data.resolve("partitions"))) {
@@ -170,10 +199,7 @@ class LogMaintenanceTest {
             file, directory(to).resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
       }
     }
-    Files.delete(directory(to).resolve(LogManifest.NAME)); // It has the topic ID too.
-    Files.writeString(
-        directory(to).resolve("partition.metadata"),
-        "version: 0\ntopic_id: " + Uuid.randomUuid() + "\n");
+    ForgedLogs.changeTopicId(directory(to), Uuid.randomUuid());
   }
 
   @Test
@@ -198,9 +224,9 @@ class LogMaintenanceTest {
           .hasCauseInstanceOf(KafkaStorageException.class);
       write(node, "good", 3);
     }
-    assertThat(data.resolve("partitions/.kafka_cleanshutdown"))
+    assertThat(Checkpoint.read(data.resolve("partitions")).lastRun().isClean())
         .as("one log was not closed")
-        .doesNotExist();
+        .isFalse();
     Files.writeString(directory("bad-0"), "not a directory");
     try (TestNode node = start()) {
       write(node, "good", 3);
@@ -216,10 +242,8 @@ class LogMaintenanceTest {
     try (TestNode node = TestNode.start(data, settings)) {
       createTopic(node, "idle", Map.of());
       write(node, "idle", 3);
-      Path checkpoint = data.resolve("partitions/replication-offset-checkpoint");
       Await.until(
-          () -> Files.exists(checkpoint) && Files.readString(checkpoint).contains("idle 0 4\n"),
-          "a checkpoint");
+          () -> ForgedLogs.checkpointOf(directory("idle-0")).highWatermark() == 4, "a checkpoint");
       deleteFiles(directory("idle-0"));
       Await.until(() -> !hasLeader(node, "idle"), "the replica is offline");
     }
@@ -263,8 +287,7 @@ class LogMaintenanceTest {
       }
     }
     // Simulate a kill -9 with nothing flushed.
-    Files.delete(data.resolve("partitions/.kafka_cleanshutdown"));
-    Files.delete(data.resolve("partitions/recovery-point-offset-checkpoint"));
+    ForgedLogs.forgetFlushes(data.resolve("partitions"));
     Files.write(
         directory("tail-0").resolve("00000000000000000000.log"),
         new byte[300],
@@ -272,11 +295,8 @@ class LogMaintenanceTest {
     flipBit("active-0");
     flipBit("sealed-0");
     try (TestNode node = start()) {
-      Path recoveryPoints = data.resolve("partitions/recovery-point-offset-checkpoint");
       Await.until(
-          () ->
-              Files.exists(recoveryPoints)
-                  && Files.readString(recoveryPoints).contains("tail 0 6\n"),
+          () -> ForgedLogs.checkpointOf(directory("tail-0")).recoveryPoint() == 6,
           "the recovery point is checkpointed");
       assertThat(offset(node, "tail", OffsetSpec.latest())).isEqualTo(6);
       write(node, "tail", 0);

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
 import io.milena.cli.Commands;
+import io.milena.storage.ForgedLogs;
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestEvent;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -286,8 +289,7 @@ class ReplicatedTopicsTest {
       acknowledged(send(producer, 0, 3_000));
       nodes.remove(1).close();
       Path partitions = directory.resolve("node-1/partitions");
-      Files.delete(partitions.resolve(".kafka_cleanshutdown"));
-      Files.delete(partitions.resolve("recovery-point-offset-checkpoint"));
+      ForgedLogs.forgetFlushes(partitions);
       for (int partition = 0; partition < PARTITIONS; partition++) {
         if (partition % 3 == 2) {
           delete(log(1, partition).getParent());
@@ -312,7 +314,7 @@ class ReplicatedTopicsTest {
     awaitSameBytesEverywhere();
     Map<String, byte[]> valid = segments(1);
     nodes.remove(1).close();
-    LogFiles.requireRescan(log(1, 0).getParent(), 0);
+    ForgedLogs.append(log(1, 0).getParent(), new ManifestEvent.DamageRecorded(LogManifest.NONE, 0));
     long size = Files.size(log(1, 0));
     flipBit(log(1, 0), size / 4);
     flipBit(log(2, 0), size * 3 / 4);

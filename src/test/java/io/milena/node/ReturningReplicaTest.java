@@ -3,7 +3,7 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.Commands;
-import io.milena.storage.CompactionStateFile;
+import io.milena.storage.ForgedLogs;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -198,7 +198,7 @@ class ReturningReplicaTest {
       send(producer, topic, FILLER, FILLER);
       for (int node : nodes.keySet()) {
         Path log = directory.resolve("node-%d/partitions/%s-0".formatted(node, topic));
-        purged &= CompactionStateFile.read(log).purgedOffset() > missedOffsets.get(topic);
+        purged &= ForgedLogs.manifest(log).compaction().purgedOffset() > missedOffsets.get(topic);
       }
     }
     return purged;

@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -78,12 +77,7 @@ class CompactedCopyTest {
     private void open(Path directory, long highWatermark) {
       log =
           PartitionLog.open(
-                  directory,
-                  PARTITION,
-                  Optional.of(TOPIC_ID),
-                  CONFIG,
-                  Clock.system(),
-                  OpenState.UNKNOWN)
+                  directory, PARTITION, TOPIC_ID, CONFIG, Clock.system(), OpenState.UNKNOWN)
               .log();
       core =
           new ReplicaCore(

@@ -5,14 +5,12 @@ import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.storage.CheckpointFile;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.ForgedLogs;
-import io.milena.storage.LogDirectory;
-import io.milena.storage.LogLoader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -75,13 +73,13 @@ enum PlantedBug {
       }
       case WRONG_TOPIC_ID_TRUSTED -> ForgedLogs.changeTopicId(log, new Uuid(6, 6));
       case WRONG_LEADER_EPOCH_TRUSTED -> {
-        int epoch = CheckpointFile.readEpochs(log.resolve(LogLoader.EPOCHS_FILE)).latestEpoch();
+        int epoch = ForgedLogs.manifest(log).epochs().latestEpoch();
         ForgedLogs.changeEpoch(log, epoch, epoch + 1);
       }
       case WRONG_BASE_OFFSET_TRUSTED -> ForgedLogs.moveLastBatch(log, 1_024);
     }
     // The high watermark and its epoch would reveal the change.
-    Files.deleteIfExists(log.resolveSibling(LogDirectory.HIGH_WATERMARKS));
+    Checkpoint.write(log.getParent(), Checkpoint.read(log.getParent()).lastRun(), Map.of());
     disk.flushAll();
     return new DiskDamage(DiskDamage.Kind.FLIP, log, 0);
   }

@@ -27,10 +27,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
@@ -208,7 +208,7 @@ final class TierChecker {
         PartitionLog.open(
                 disk.resolve("t-0"),
                 partition,
-                Optional.empty(),
+                Uuid.ONE_UUID,
                 LogConfig.DEFAULTS,
                 Clock.system(),
                 OpenState.UNKNOWN)

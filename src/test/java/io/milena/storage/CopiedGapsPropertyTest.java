@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.Seeds;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.AppendOutcome;
-import io.milena.storage.recovery.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.CompactionState;
@@ -72,7 +71,7 @@ class CopiedGapsPropertyTest {
     PartitionLog.Opened opened =
         subject.open(
             subject.disk,
-            new OpenState(0, log.logStartOffset(), false, fault == Fault.POWER_FAILURE));
+            new OpenState(0, log.manifestNumber(), false, fault == Fault.POWER_FAILURE, -1));
 
     RecoveryReport report = opened.report();
     if (report.firstMissingOffset().isPresent() || !report.corruptRanges().isEmpty()) {
@@ -88,7 +87,7 @@ class CopiedGapsPropertyTest {
   private static List<Long> copy(PartitionLog log, MemoryDisk disk, Random random) {
     log.updateCompaction(CompactionState.of(1L << 50, 0, 0));
     if (random.nextInt(3) == 0) {
-      loseManifest(log, disk);
+      deleteOnAFullDisk(log, disk);
     }
     List<Long> offsets = new ArrayList<>();
     for (int left = 1 + random.nextInt(100); left > 0; left--) {
@@ -105,14 +104,13 @@ class CopiedGapsPropertyTest {
   }
 
   /** Retention deletes the manifest if the disk is too full to update it. */
-  private static void loseManifest(PartitionLog log, MemoryDisk disk) {
+  private static void deleteOnAFullDisk(PartitionLog log, MemoryDisk disk) {
     log.appendAsFollower(Batches.batch().ofCount(1), 0);
     log.roll(0);
     log.advanceLogStartOffset(1);
     disk.fillWhen(() -> true);
     log.enforceRetention(0, 1);
     disk.fillWhen(() -> false);
-    assertThat(Files.exists(log.directory().resolve(LogManifest.NAME))).isFalse();
   }
 
   private static List<Long> offsets(PartitionLog log) throws IOException {

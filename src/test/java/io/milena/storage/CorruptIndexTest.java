@@ -15,9 +15,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -146,7 +146,7 @@ class CorruptIndexTest {
     return PartitionLog.open(
             directory,
             new TopicPartition("orders", 0),
-            Optional.empty(),
+            Uuid.ONE_UUID,
             CONFIG,
             Clock.system(),
             state)

@@ -7,9 +7,7 @@ import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.check.LogCheck;
 import io.milena.storage.check.LogCondition;
-import io.milena.storage.check.LogRepair;
-import io.milena.storage.recovery.LogManifest;
-import io.milena.storage.recovery.ManifestCheck;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.CheckBudget;
@@ -31,7 +29,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
@@ -39,7 +36,6 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -67,24 +63,6 @@ class DamagedLogTest {
         throw new AssertionError("seed " + seed + " after " + history + ": " + failure, failure);
       }
     }
-  }
-
-  @ParameterizedTest(name = "{1}")
-  @CsvSource({
-    "253954379704611, a segment is replaced after its corrupt end was truncated",
-    "192485979756319, the recorded epochs start within a batch that follows a gap",
-    "429, the manifest is replaced with a copy from before the first compaction",
-    "69, the manifest is replaced with a copy that ends before the compacted offset",
-    "2345, the manifest predates a compaction that depends on the active segment",
-    "2285, a compacted segment is corrupted before its interrupted swap is completed",
-    "5002000, the manifest predates a truncation, and the segment has the same size again",
-    "93, log check reads a log whose compaction was interrupted",
-    "9000666, a crash interrupts a compaction that empties an unflushed segment",
-    "3076, an outdated segment has only offsets whose deletion was not checkpointed",
-    "1002817, a power failure follows a truncation that removed a segment"
-  })
-  void seedThatOnceFailed(long seed, String description) throws Exception {
-    run(new Random(seed), new ArrayList<>(List.of(description)));
   }
 
   @Test
@@ -141,7 +119,7 @@ class DamagedLogTest {
       history.add(stop.toString());
       List<MutableRecordBatch> written = runAndStop(subject, stop, random);
       MemoryDisk stopped = subject.disk.copy();
-      LogManifest manifest = LogManifest.read(subject.log.directory().resolve(LogManifest.NAME));
+
       LogCondition checked = LogCheck.check(subject.log.directory());
       PartitionLog.Opened opened = subject.open(subject.disk);
       if (hasLoss(opened.report())) {
@@ -167,21 +145,12 @@ class DamagedLogTest {
         assertThat(batches).endsWith(written.toArray(MutableRecordBatch[]::new));
       }
       assertDescribes(intact, batches, false);
-      if (checked.has(LogCondition.Kind.CORRUPT) && !batches.isEmpty()) {
-        // A power failure can undo a truncation, whose records then overlap the next segment.
-        long durableEnd =
-            stop == Stop.POWER_FAILURE ? subject.state.recoveryPoint() : Long.MAX_VALUE;
-        assertThat(checked.endOffset())
-            .as("the offset at which log repair truncates after %s", checked.findings())
-            .isGreaterThanOrEqualTo(Math.min(durableEnd, batches.getLast().nextOffset()));
-      }
+      assertThat(hasLoss(checked)).as("%s", checked).isFalse();
       for (int i = 0; i < DAMAGES_PER_RESTART; i++) {
         MemoryDisk damaged = stopped.copy();
         DiskDamage damage = DiskDamage.inflict(damaged, subject.backups, random);
         // Only other replicas can show that a whole directory is missing or outdated.
-        if (damage != null
-            && damage.path().getNameCount() > 1
-            && (written != null || !hidesInterruption(damage, manifest))) {
+        if (damage != null && damage.path().getNameCount() > 1) {
           history.add(damage.toString());
           assertSurvives(subject, damaged, damage, opened.log(), batches);
           history.removeLast();
@@ -192,20 +161,6 @@ class DamagedLogTest {
       subject.resume(opened.log());
     }
     subject.log.discard();
-  }
-
-  /**
-   * Returns whether an interrupted operation cannot be rolled back exactly. That needs a manifest
-   * which still lists segments, as it does not during a full truncation, and the originals of a
-   * compaction.
-   */
-  private static boolean hidesInterruption(DiskDamage damage, LogManifest manifest) {
-    Path file = damage.path();
-    return manifest == null
-        || manifest.segments().isEmpty()
-        || file.endsWith(LogManifest.NAME)
-        || (Files.notExists(file)
-            && Files.exists(file.resolveSibling(file.getFileName() + LogFiles.SWAP)));
   }
 
   /** Corrupts or deletes a file other than a segment while the log is open. */
@@ -261,7 +216,7 @@ class DamagedLogTest {
 
     if (!staysOpen) {
       PartitionLog.Opened opened =
-          subject.open(disk, new OpenState(log.logEndOffset(), log.logStartOffset(), true));
+          subject.open(disk, new OpenState(log.logEndOffset(), log.manifestNumber(), true));
       log = opened.log();
       if (hasLoss(opened.report())) {
         assertThat(firstLostOffset(opened.report()))
@@ -290,7 +245,7 @@ class DamagedLogTest {
       if (stop == Stop.CLOSE) {
         subject.log.close();
         subject.state =
-            new OpenState(subject.log.logEndOffset(), subject.log.logStartOffset(), true);
+            new OpenState(subject.log.logEndOffset(), subject.log.manifestNumber(), true);
       }
     } catch (MemoryDisk.ProcessKilled killed) {
       written = null;
@@ -304,12 +259,14 @@ class DamagedLogTest {
     subject.state =
         new OpenState(
             state.recoveryPoint(),
-            state.logStartOffset(),
+            state.manifestNumber(),
             state.cleanShutdown(),
-            stop == Stop.POWER_FAILURE);
+            stop == Stop.POWER_FAILURE,
+            -1);
     return written;
   }
 
+  /** The two exemptions are valid earlier states of a file, which no evidence contradicts yet. */
   private static void assertSurvives(
       RandomLog subject,
       MemoryDisk disk,
@@ -317,161 +274,91 @@ class DamagedLogTest {
       PartitionLog intact,
       List<MutableRecordBatch> batches)
       throws Exception {
+    Path directory = damage.path().getParent();
     boolean isSegment = damage.path().toString().contains(LogFiles.LOG);
-    if (damage.path().endsWith(PartitionMetadataFile.NAME)
-        && (subject.state.mayHaveLostUnflushed() || batches.isEmpty())
-        && PartitionMetadataFile.readManifest(damage.path().getParent()).isEmpty()) {
-      return; // The log was never flushed, so there is no other copy of its topic ID.
-    }
-    boolean isAfterManifest = isSegment && isAfterManifest(damage);
-    LogCondition checked = LogCheck.check(damage.path().getParent());
-    if (damage.path().toString().endsWith(LogFiles.SWAP)
-        && checked.has(LogCondition.Kind.CORRUPT)) {
-      assertRepairRemovesCorruption(disk.copy().root().resolve(RandomLog.PARTITION.toString()));
-    }
+    boolean isManifest = damage.path().endsWith(ManifestFile.NAME);
+    ManifestFile.Content stored = ManifestFile.read(directory);
+    LogCondition checked = LogCheck.check(directory);
+    MemoryDisk before = disk.copy();
     PartitionLog.Opened opened = subject.open(disk);
     PartitionLog log = opened.log();
-    if (hasLoss(opened.report())) {
-      assertThat(damage.path().toString())
-          .as("a file that can be rebuilt caused %s", opened.report())
-          .doesNotEndWith("index")
-          .doesNotEndWith(".snapshot")
-          .doesNotEndWith("checkpoint");
-      List<MutableRecordBatch> retained =
-          isSegment ? List.of() : confirmedBatches(log.view(), subject.state, damage, batches);
-      assertRetainsEpochs(opened, retained);
-      PartitionLog accepted = assertLossRemainsUntilAccepted(subject, disk, log);
-      assertReadable(accepted.view(), retained);
-      accepted.discard();
-      return;
-    }
     LogView view = log.view();
-    if (isSegment && view.logEndOffset() < subject.state.recoveryPoint()) {
-      log.discard(); // The caller finds this loss by comparing the log with its checkpoints.
-      return;
-    }
-    if (damage.kind() == DiskDamage.Kind.ROLL_BACK
-        && damage.path().endsWith(LogManifest.NAME)
-        && log.verify().isPresent()) {
-      // The old manifest lists other batches of the same size, so the segment counts as corrupt.
-      assertThat(checked.isValid()).as("log check found nothing").isFalse();
-      log.discard();
-      return;
-    }
-    if (subject.state.mayHaveLostUnflushed() && isAfterManifest) {
-      log.discard(); // After a power failure, only the batches' own checksums protect this part.
-      return;
-    }
-    if (isSegment
-        && damage.kind() == DiskDamage.Kind.ROLL_BACK
-        && isAfterManifest
-        && view.logEndOffset() > view.logStartOffset()
-        && (view.latestLeaderEpoch() > intact.view().epochAt(view.logEndOffset() - 1)
-            || view.logEndOffset() <= subject.log.logStartOffset())) {
-      // The copy has batches of a newer epoch, which a power failure had removed, or only deleted
-      // offsets, whose epochs no file records. That is a valid earlier state of the log, and a
-      // replica reconciles it with its leader by their epochs.
-      log.discard();
-      return;
-    }
-    if (isSegment && view.logEndOffset() > intact.logEndOffset()) {
-      // A copy from before a truncation has the same effect as a crash before that truncation.
-      assertThat(damage.kind()).isEqualTo(DiskDamage.Kind.ROLL_BACK);
-      assertThat(batches(view).stream().limit(batches.size())).containsExactlyElementsOf(batches);
-      log.discard();
-      return;
-    }
-    // After a crash, nothing describes the unflushed end of the log, so it may be shorter.
-    boolean mayBeShorter = isSegment && !subject.state.cleanShutdown();
-    long end = mayBeShorter ? view.logEndOffset() : intact.logEndOffset();
-    assertThat(view.logEndOffset()).isEqualTo(end).isLessThanOrEqualTo(intact.logEndOffset());
-    if ((!batches.isEmpty() || damage.path().endsWith(LogManifest.NAME))
-        && view.logStartOffset() != intact.logStartOffset()) {
-      // The manifest can be the only record of a DeleteRecords request.
-      assertThat(damage.path()).hasFileName(LogManifest.NAME);
-      long start = Math.max(view.logStartOffset(), intact.logStartOffset());
-      assertThat(download(view.batches(start, end)))
-          .isEqualTo(download(intact.view().batches(start, end)));
+    assertNoBatchIsRewritten(before, disk);
+    if (hasLoss(opened.report()) || view.logEndOffset() < subject.state.recoveryPoint()) {
+      assertThat(isSegment || isManifest).as("a cache caused %s", opened.report()).isTrue();
+      if (hasLoss(opened.report())) { // Otherwise the caller finds the loss with its checkpoint.
+        log = assertLossRemainsUntilAccepted(subject, disk, log);
+      }
+    } else if (isManifest && !subject.state.cleanShutdown()) {
+      // Exemption 1: a crash hides the loss of the entries that are newer than the checkpoint. The
+      // log is then as it was at an earlier time, and replication reconciles it with its leader.
+      assertThat(stored == null ? 0 : stored.number())
+          .matches(number -> number >= subject.state.manifestNumber() || view.logEndOffset() == 0);
+      assertSameWhereBothHaveRecords(view, intact.view());
+    } else if (isSegment && view.logEndOffset() != intact.logEndOffset()) {
+      // Exemption 2: nothing records how far a log extends beyond its flushed records.
+      long flushedEnd =
+          Math.max(
+              subject.state.recoveryPoint(),
+              stored == null || stored.manifest().isRestarting()
+                  ? 0
+                  : stored.manifest().listedEndOffset());
+      assertThat(view.logEndOffset()).isGreaterThanOrEqualTo(flushedEnd);
+      assertSameWhereBothHaveRecords(view, intact.view());
     } else {
-      List<MutableRecordBatch> expected =
-          batches.stream().filter(batch -> batch.lastOffset() < end).toList();
+      assertThat(view.logStartOffset()).isEqualTo(intact.logStartOffset());
+      assertThat(view.logEndOffset()).isEqualTo(intact.logEndOffset());
+      assertThat(view.compaction()).isEqualTo(intact.view().compaction());
+      // Recovery restores the originals of a swap whose output is damaged.
+      boolean isRolledBack =
+          isSegment
+              && stored != null
+              && stored.manifest().swap() != null
+              && view.sizeBytes() != intact.view().sizeBytes();
+      List<MutableRecordBatch> expected = isRolledBack ? batches(view) : batches;
+      assertThat(records(expected)).containsAll(records(batches));
       boolean hasFailed = assertDescribes(view, expected, isSegment);
       assertThat(hasFailed && checked.isValid()).as("log check found nothing").isFalse();
-    }
-    if (end == intact.logEndOffset()) {
-      assertThat(Math.max(view.compaction().compactedOffset(), view.logStartOffset()))
-          .isEqualTo(Math.max(intact.view().compaction().compactedOffset(), view.logStartOffset()));
       assertThat(openTransactions(log, batches)).isEqualTo(openTransactions(intact, batches));
     }
-    assertThat(PartitionMetadataFile.readFile(log.directory())).contains(RandomLog.TOPIC_ID);
     log.discard();
   }
 
-  /**
-   * Checks a log whose segments are intact. It can lead despite a reported loss, unless that loss
-   * is in its compacted part, and its followers then truncate according to its epochs.
-   */
-  private static void assertRetainsEpochs(
-      PartitionLog.Opened opened, List<MutableRecordBatch> batches) {
-    LogView view = opened.log().view();
-    if (opened.report().firstMissingOffset().orElse(Long.MAX_VALUE)
-        < view.compaction().compactedOffset()) {
-      return;
-    }
+  private static void assertSameWhereBothHaveRecords(LogView view, LogView intact)
+      throws Exception {
+    long start = Math.max(view.logStartOffset(), intact.logStartOffset());
+    long end = Math.min(view.logEndOffset(), intact.logEndOffset());
+    List<String> expected = records(download(intact.batches(start, end)));
+    new Lookups(true)
+        .attempt(() -> records(download(view.batches(start, end))))
+        .ifPresent(found -> assertThat(found).containsAll(expected));
+  }
+
+  private static List<String> records(List<MutableRecordBatch> batches) {
+    List<String> records = new ArrayList<>();
     for (RecordBatch batch : batches) {
-      assertThat(view.epochAt(batch.lastOffset()))
-          .as("epoch of the intact batch at %d", batch.lastOffset())
-          .isEqualTo(batch.partitionLeaderEpoch());
+      batch.forEach(record -> records.add(batch.partitionLeaderEpoch() + " " + record));
     }
+    return records;
   }
 
-  /**
-   * Returns the batches whose leader epoch a second file confirms. Any other batch that contradicts
-   * the corrupt file looks like a batch with a flipped bit.
-   */
-  private static List<MutableRecordBatch> confirmedBatches(
-      LogView view, OpenState state, DiskDamage damage, List<MutableRecordBatch> batches) {
-    long end = state.mayHaveLostUnflushed() ? state.recoveryPoint() : Long.MAX_VALUE;
-    boolean omitsLast = damage.path().endsWith(LogManifest.RECENT_EPOCHS) && !batches.isEmpty();
-    return batches.stream()
-        .limit(omitsLast ? batches.size() - 1 : batches.size())
-        .filter(batch -> batch.lastOffset() >= view.logStartOffset() && batch.lastOffset() < end)
-        .toList();
-  }
-
-  private static void assertRepairRemovesCorruption(Path directory) throws IOException {
-    List<ByteBuffer> originals = segmentContents(directory);
-    LogRepair.repair(LogCheck.check(directory), true);
-    assertThat(segmentContents(directory.getParent())).containsAll(originals);
-    assertThat(LogCheck.check(directory).findings())
-        .noneMatch(finding -> finding.kind() == LogCondition.Kind.CORRUPT)
-        .noneMatch(finding -> finding.file().endsWith(LogFiles.LOG + LogFiles.SWAP));
-  }
-
-  private static List<ByteBuffer> segmentContents(Path root) throws IOException {
-    List<ByteBuffer> contents = new ArrayList<>();
-    try (Stream<Path> files = Files.walk(root)) {
-      for (Path file : files.filter(path -> path.toString().endsWith(LogFiles.LOG)).toList()) {
-        contents.add(ByteBuffer.wrap(Files.readAllBytes(file)));
+  /** Every segment must be the start of a file that the log had before its recovery. */
+  private static void assertNoBatchIsRewritten(MemoryDisk before, MemoryDisk after)
+      throws IOException {
+    for (Path file : after.list()) {
+      if (file.getParent().endsWith(RandomLog.PARTITION.toString())
+          && file.toString().endsWith(LogFiles.LOG)
+          && Files.size(file) > 0) {
+        byte[] now = Files.readAllBytes(file);
+        assertThat(before.list())
+            .filteredOn(old -> old.toString().startsWith(file.toString()))
+            .anySatisfy(old -> assertThat(Files.readAllBytes(old)).startsWith(now));
       }
     }
-    return contents;
   }
 
-  private static void assertReadable(LogView view, List<MutableRecordBatch> batches)
-      throws IOException {
-    for (MutableRecordBatch batch : batches) {
-      FileRegion region =
-          view.readVerified(batch.lastOffset(), 1, view.logEndOffset(), true, new CheckBudget());
-      assertThat(decode(region)).containsExactly(batch);
-    }
-  }
-
-  private static boolean isAfterManifest(DiskDamage damage) throws IOException {
-    ManifestCheck listed =
-        new ManifestCheck(LogManifest.read(damage.path().resolveSibling(LogManifest.NAME)));
-    long baseOffset = LogFiles.offsetOf(damage.path().getFileName().toString());
-    return listed.mayHaveGrown(baseOffset);
+  private static boolean hasLoss(LogCondition checked) {
+    return checked.has(LogCondition.Kind.CORRUPT) || checked.has(LogCondition.Kind.LOST);
   }
 
   /** Returns the producers of the given batches that have an open transaction. */
@@ -487,7 +374,7 @@ class DamagedLogTest {
   private static PartitionLog assertLossRemainsUntilAccepted(
       RandomLog subject, MemoryDisk disk, PartitionLog log) {
     log.close();
-    OpenState closed = new OpenState(log.logEndOffset(), log.logStartOffset(), true);
+    OpenState closed = new OpenState(log.logEndOffset(), log.manifestNumber(), true);
     PartitionLog.Opened again = subject.open(disk, closed);
     assertThat(hasLoss(again.report())).as("the loss is reported again").isTrue();
     again.log().acceptLoss();

@@ -2,7 +2,6 @@ package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
@@ -12,6 +11,8 @@ import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
@@ -39,36 +40,28 @@ class LogDirectoryTest {
   }
 
   @Test
-  void checkpointsUseKafkasTextFormat() throws Exception {
-    var committed = new LogDirectory.HighWatermarks(Map.of(ORDERS, 4711L), Map.of(ORDERS, 3));
-    directory.writeHighWatermarks(committed);
-    assertThat(Files.readAllLines(path.resolve("replication-offset-checkpoint")))
-        .hasSize(5)
-        .startsWith("0", "3", "my-orders 12 4711", "#epoch:my-orders 12 3")
-        .last(STRING)
-        .matches("#crc32c 0 \\d+");
-    assertThat(directory.highWatermarks()).isEqualTo(committed);
-    assertThat(directory.recoveryPoints()).isEmpty();
-  }
+  void damagedCheckpointNeverReturnsAWrongValue() throws Exception {
+    var logs =
+        Map.of(new Checkpoint.Key(new Uuid(1, 2), 12), new Checkpoint.Entry(4700, 9, 4711, 3));
+    directory.writeCheckpoint(logs);
+    directory.markInUse();
+    Checkpoint written = Checkpoint.read(path);
+    assertThat(written.logs()).isEqualTo(logs);
+    assertThat(written.isCorrupt()).isFalse();
+    Path file = path.resolve(Checkpoint.NAME);
+    byte[] valid = Files.readAllBytes(file);
 
-  @Test
-  void ignoresCheckpointWithOneWrongDigit() throws Exception {
-    directory.writeLogStartOffsets(Map.of(ORDERS, 142L));
-    Path file = path.resolve("log-start-offset-checkpoint");
-    Files.writeString(file, Files.readString(file).replace(" 142\n", " 942\n"));
-    assertThat(directory.logStartOffsets()).isEmpty();
-  }
-
-  @Test
-  void readsCheckpointWithoutChecksum() throws Exception {
-    Files.writeString(path.resolve("log-start-offset-checkpoint"), "0\n1\nmy-orders 12 142\n");
-    assertThat(directory.logStartOffsets()).isEqualTo(Map.of(ORDERS, 142L));
-  }
-
-  @Test
-  void ignoresTruncatedCheckpoint() throws Exception {
-    Files.writeString(path.resolve("recovery-point-offset-checkpoint"), "0\n2\na 0 1\n");
-    assertThat(directory.recoveryPoints()).isEmpty();
+    for (int at = 0; at < valid.length; at++) {
+      byte[] flipped = valid.clone();
+      flipped[at] ^= 1;
+      for (byte[] damaged : List.of(flipped, Arrays.copyOf(valid, at))) {
+        Files.write(file, damaged);
+        Checkpoint read = Checkpoint.read(path);
+        assertThat(read.isCorrupt()).as("byte %d", at).isTrue();
+        assertThat(read.logs()).isIn(logs, Map.of());
+        assertThat(read.lastRun()).isIn(written.lastRun(), Checkpoint.Run.UNKNOWN);
+      }
+    }
   }
 
   @Test
@@ -76,10 +69,6 @@ class LogDirectoryTest {
     Uuid id = Uuid.randomUuid();
     PartitionLog log = openLog(id);
     assertThat(directory.partitions()).isEqualTo(Map.of(ORDERS, Optional.of(id)));
-    assertThatThrownBy(() -> openLog(Uuid.randomUuid()))
-        .isInstanceOfSatisfying(
-            LogFailedException.class,
-            e -> assertThat(e.kind()).isEqualTo(LogFailedException.Kind.CORRUPT));
     log.renameForDeletion();
     assertThat(directory.partitions()).isEmpty();
     assertThat(directory.deleteLeftovers()).isEqualTo(1);
@@ -95,8 +84,7 @@ class LogDirectoryTest {
       logs.markCleanShutdown();
       disk.fill();
       logs.markInUse();
-      assertThat(logs.wasShutDownCleanly()).isFalse();
-      assertThat(logs.mayHaveLostRecords()).as("as far as it can know").isTrue();
+      assertThat(logs.readCheckpoint().lastRun().isClean()).isFalse();
     }
   }
 
@@ -128,7 +116,7 @@ class LogDirectoryTest {
     return PartitionLog.open(
             directory.logPath(ORDERS),
             ORDERS,
-            Optional.of(id),
+            id,
             LogConfig.DEFAULTS,
             Clock.system(),
             OpenState.UNKNOWN)

@@ -3,35 +3,31 @@ package io.milena.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.network.ManualClock;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
-import io.milena.storage.check.LogCheck;
-import io.milena.storage.check.LogCondition;
-import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.zip.CRC32C;
+import java.util.Random;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -47,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LogManifestTest {
 
   private static final OpenState CLOSED = new OpenState(8, 0, true);
-  private static final OpenState KILLED = new OpenState(0, 0, false, false);
+  private static final OpenState KILLED = new OpenState(0, 0, false, false, -1);
 
   private final MemoryDisk disk = new MemoryDisk();
   private final Path directory = disk.root().resolve("t-0");
@@ -76,7 +72,7 @@ class LogManifestTest {
         PartitionLog.open(
             directory,
             RandomLog.PARTITION,
-            Optional.of(RandomLog.TOPIC_ID),
+            RandomLog.TOPIC_ID,
             LogConfig.of(Map.of("retention.ms", "-1", "cleanup.policy", "compact")),
             new ManualClock(),
             state);
@@ -92,6 +88,21 @@ class LogManifestTest {
     return LogFiles.file(directory, baseOffset, LogFiles.LOG);
   }
 
+  private Path manifest() {
+    return directory.resolve(ManifestFile.NAME);
+  }
+
+  private List<Path> quarantinedSegments() {
+    return disk.list().stream().filter(path -> path.toString().matches(".*-stray/.*log")).toList();
+  }
+
+  private static void assertCorruptAt(RecoveryReport report, long firstOffset, long nextOffset) {
+    assertThat(report.corruptRanges())
+        .singleElement()
+        .returns(firstOffset, RecoveryReport.CorruptRange::firstOffset)
+        .returns(nextOffset, RecoveryReport.CorruptRange::nextOffset);
+  }
+
   private static void flip(Path file, int position, int bits) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     bytes[position] ^= (byte) bits;
@@ -99,40 +110,14 @@ class LogManifestTest {
   }
 
   @Test
-  void compactedLogWithAManifestOfVersionZeroHasLostNothing() throws IOException {
-    log.updateCompaction(CompactionState.of(6, 0, 0));
-    log.close();
-    Path file = directory.resolve(LogManifest.NAME);
-    byte[] current = Files.readAllBytes(file);
-    int summaryBytes = 68;
-    int end = current.length - Integer.BYTES;
-    int start = end - 4 * summaryBytes;
-    ByteBuffer old = ByteBuffer.allocate(current.length - 4 * Long.BYTES);
-    old.put(current, 0, start).putShort(0, (short) 0);
-    for (int at = start; at < end; at += summaryBytes) {
-      old.put(current, at, 28).put(current, at + 36, 32); // This omits the first batch's CRC.
-    }
-    CRC32C crc = new CRC32C();
-    crc.update(old.array(), 0, old.position());
-    Files.write(file, old.putInt((int) crc.getValue()).array());
-
-    assertThat(open(CLOSED).untouched()).isTrue();
-  }
-
-  @Test
   void lateFlushOfAnAbandonedLogLeavesTheFilesOfItsSuccessorAlone() throws IOException {
     PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
     log.abandon();
-    List<Path> updates = new ArrayList<>();
-    for (int number = 0; number < 50; number++) {
-      updates.add(Files.writeString(directory.resolve("manifest-" + number + ".tmp"), "new"));
-    }
+    Files.writeString(manifest(), "new");
 
     flush.run();
 
-    for (Path update : updates) {
-      assertThat(Files.readString(update)).isEqualTo("new");
-    }
+    assertThat(Files.readString(manifest())).isEqualTo("new");
   }
 
   @ParameterizedTest
@@ -159,44 +144,28 @@ class LogManifestTest {
   @Test
   void missingFirstSegmentIsReportedAfterAPowerFailure() throws IOException {
     Files.delete(segment(0));
-    Files.delete(directory.resolve(LogManifest.RECENT_EPOCHS));
-    assertThat(open(new OpenState(0, 0, false, true)).firstMissingOffset()).hasValue(0);
-  }
 
-  @ParameterizedTest
-  @CsvSource({"3 7, 0", "7 6, 1"})
-  void wrongLeaderEpochCheckpointIsRewrittenAndCausesAScanOnlyIfItHasANewerEpoch(
-      String lastEntry, int scannedSegments) throws IOException {
-    log.close();
-    Path file = directory.resolve(LogLoader.EPOCHS_FILE);
-    String valid = Files.readString(file);
-    Files.writeString(file, valid.replace("3 6", lastEntry));
-
-    RecoveryReport report = open(CLOSED);
-    assertThat(report.scannedSegments()).isEqualTo(scannedSegments);
-    assertThat(report.faults()).isEmpty();
-    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
-    assertThat(Files.readString(file)).isEqualTo(valid);
+    assertThat(open(OpenState.UNKNOWN).firstMissingOffset()).hasValue(0);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void baseOffsetOfTheLastBatchIsRestored(boolean isClosed) throws IOException {
+  void wrongBaseOffsetIsReportedAndNotRewritten(boolean isClosed) throws IOException {
     if (isClosed) {
       log.close();
     }
-    byte[] valid = Files.readAllBytes(segment(6));
     flip(segment(6), 6, 4);
+    byte[] corrupt = Files.readAllBytes(segment(6));
 
-    assertThat(open(isClosed ? CLOSED : KILLED).firstMissingOffset()).isEmpty();
-    assertThat(log.logEndOffset()).isEqualTo(8);
-    assertThat(Files.readAllBytes(segment(6))).isEqualTo(valid);
+    assertCorruptAt(open(isClosed ? CLOSED : KILLED), 6, 8);
+    assertThat(Files.readAllBytes(segment(6))).isEqualTo(corrupt);
   }
 
   @Test
   void wrongEpochOfAnUnflushedBatchIsReportedAndNotAdopted() throws IOException {
     flip(segment(6), BatchLayout.MAGIC - 1, 4);
-    assertThat(open(KILLED).firstMissingOffset()).hasValue(6);
+
+    assertCorruptAt(open(KILLED), 6, 8);
     assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
   }
 
@@ -205,7 +174,7 @@ class LogManifestTest {
   void outdatedManifestDoesNotOverrideTheEpochOfAnIntactBatch(int epoch, boolean isClosed)
       throws IOException {
     log.close();
-    Path manifest = directory.resolve(LogManifest.NAME);
+    Path manifest = directory.resolve(ManifestFile.NAME);
     byte[] outdated = Files.readAllBytes(manifest);
     open(CLOSED);
     log.truncateTo(6);
@@ -216,21 +185,11 @@ class LogManifestTest {
     }
     Files.write(manifest, outdated);
 
+    OpenState checkpointed = new OpenState(0, log.manifestNumber(), isClosed, false, -1);
     for (int restart = 0; restart < 2; restart++) {
-      assertThat(open(isClosed ? CLOSED : KILLED).firstMissingOffset()).hasValue(6);
+      assertThat(open(checkpointed).firstMissingOffset()).hasValue(0);
       assertThat(List.of(6, 8)).map(log.view()::epochAt).containsExactly(epoch, 5);
     }
-  }
-
-  @Test
-  void compactionStateIsRestored() throws IOException {
-    CompactionState state = CompactionState.of(6, 2, 1);
-    log.updateCompaction(state);
-    log.close();
-    Files.writeString(directory.resolve(CompactionStateFile.NAME), "rubbish");
-
-    assertThat(open(CLOSED).firstMissingOffset()).isEmpty();
-    assertThat(CompactionStateFile.read(directory)).isEqualTo(state);
   }
 
   @Test
@@ -245,33 +204,17 @@ class LogManifestTest {
     assertThat(log.view().read(6, 1_000, 1_032, true).firstBatchBaseOffset()).isEqualTo(1_030);
   }
 
-  /** Release 0.2.0 deletes all temporary files when it opens a log. */
   @Test
-  void logOfThePreviousReleaseIsScannedOnce() throws IOException {
-    log.close();
-    for (String name : LogFiles.names(directory)) {
-      if (name.endsWith(AtomicFileWriter.TEMPORARY_SUFFIX)) {
-        Files.delete(directory.resolve(name));
-      }
-    }
-    Files.delete(segment(0)); // Its retention is no loss.
-
-    RecoveryReport first = open(CLOSED);
-    assertThat(first.firstMissingOffset()).isEmpty();
-    assertThat(first.scannedSegments()).isEqualTo(3);
-    assertThat(open(new OpenState(8, 2, false)).untouched()).isTrue();
-  }
-
-  @Test
-  void truncationOfRecentRecordsLeavesTheManifestUnchanged() throws IOException {
+  void truncationOfRecentRecordsSyncsNothing() {
     log.close();
     open(CLOSED);
-    byte[] before = Files.readAllBytes(directory.resolve(LogManifest.NAME));
+
     append(4);
     log.flush(10);
+    disk.failNextFlush();
     log.truncateTo(8);
     append(5);
-    assertThat(Files.readAllBytes(directory.resolve(LogManifest.NAME))).isEqualTo(before);
+    assertThatThrownBy(() -> log.flush(10)).hasMessageContaining("syncing " + manifest());
   }
 
   @Test
@@ -318,7 +261,7 @@ class LogManifestTest {
         PartitionLog.open(
             directory,
             new TopicPartition("t", 1),
-            Optional.empty(),
+            RandomLog.TOPIC_ID,
             log.config(),
             new ManualClock(),
             isClosed ? CLOSED : KILLED);
@@ -365,37 +308,6 @@ class LogManifestTest {
   }
 
   @Test
-  void gapWithinASegmentIsSkippedIfItsLossIsAcceptedAfterARestart() throws IOException {
-    log.close();
-    Files.write(segment(0), Files.readAllBytes(segment(4)), StandardOpenOption.APPEND);
-    Files.delete(segment(2));
-    Files.delete(segment(4));
-    assertThat(open(CLOSED).firstMissingOffset()).isPresent();
-    log.close();
-    open(CLOSED);
-    log.acceptLoss();
-
-    FileRegion region = log.view().readVerified(2, 1_000, 8, true, new CheckBudget());
-    assertThat(RegionReader.read(region).firstBatch().baseOffset()).isEqualTo(4);
-    log.close();
-    assertThat(open(CLOSED).untouched()).isTrue();
-  }
-
-  @Test
-  void logCheckIgnoresAManifestThatPredatesACompaction() throws IOException {
-    log.close();
-    Files.write(segment(0), Files.readAllBytes(segment(4)), StandardOpenOption.APPEND);
-    Files.delete(segment(2));
-    Files.delete(segment(4));
-    CompactionStateFile.write(directory, CompactionState.of(6, 0, 0));
-
-    LogCondition checked = LogCheck.check(directory);
-    assertThat(checked.has(LogCondition.Kind.LOST)).isTrue();
-    assertThat(checked.has(LogCondition.Kind.CORRUPT)).isFalse();
-    assertThat(checked.endOffset()).isEqualTo(8);
-  }
-
-  @Test
   void acceptedCorruptionAtTheEndOfTheLogIsNotReportedAgain() throws IOException {
     log.close();
     flip(segment(6), BatchLayout.HEADER_BYTES + 5, 1);
@@ -428,27 +340,200 @@ class LogManifestTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3})
-  void corruptEpochOfTheLastBatchIsNotInheritedAfterAPowerFailure(int epochByte)
-      throws IOException {
-    flip(segment(6), BatchLayout.LEADER_EPOCH + epochByte, 4);
+  @ValueSource(booleans = {false, true})
+  void noFlippedEpochIsAdoptedAfterAPowerFailure(boolean isAlone) throws IOException {
+    MemoryDisk intact = disk.copy();
+    for (long offset = 0; offset < 8; offset += 2) {
+      for (int bit = 0; bit < Integer.SIZE; bit++) {
+        disk.restore(disk.root(), intact);
+        flip(segment(offset), BatchLayout.LEADER_EPOCH + bit / 8, 1 << (bit % 8));
 
-    assertThat(open(new OpenState(0, 0, false, true, 3)).firstMissingOffset()).hasValue(6);
-    assertThatThrownBy(() -> log.view().readVerified(6, 1, 8, true, new CheckBudget()))
-        .isInstanceOf(CorruptSegmentException.class);
-    append(3);
-    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
+        RecoveryReport report = open(new OpenState(0, 0, false, true, isAlone ? 3 : -1));
 
-    assertThat(open(OpenState.UNKNOWN).firstMissingOffset()).hasValue(6);
-    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
+        if (offset < 6) {
+          assertCorruptAt(report, offset, offset + 2);
+          assertThat(log.view().epochAt(offset)).isEqualTo(offset / 2);
+        } else {
+          assertThat(log.logEndOffset()).isEqualTo(6);
+          assertThat(log.view().latestLeaderEpoch()).isEqualTo(2);
+          assertThat(quarantinedSegments()).hasSize(1);
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, false, 10, 0", "4, true, 10, 0", "-1, false, 10, 1", "-1, true, 8, 0"})
+  void onlyASoleReplicaAcceptsAnUnrecordedEpoch(
+      int maxEpoch, boolean hasLostPower, long endOffset, int ranges) throws IOException {
+    byte[] outdated = Files.readAllBytes(manifest());
+    append(4);
+    Files.write(manifest(), outdated);
+
+    for (OpenState state : List.of(new OpenState(0, 0, false, hasLostPower, maxEpoch), KILLED)) {
+      RecoveryReport report = open(state);
+      assertThat(report.firstMissingOffset()).isEmpty();
+      assertThat(report.corruptRanges()).hasSize(ranges);
+      assertThat(log.logEndOffset()).isEqualTo(endOffset);
+      assertThat(log.view().latestLeaderEpoch()).isEqualTo(Math.max(3, maxEpoch));
+      assertThat(quarantinedSegments()).hasSize(endOffset == 8 ? 1 : 0);
+    }
   }
 
   @Test
-  void recentEpochsConfirmALastBatchThatIsNewerThanRestoredMetadata() {
-    append(4);
+  void soleReplicaRejectsAnUnrecordedEpochThatTheNextBatchContradicts() throws IOException {
+    append(3);
+    flip(segment(6), BatchLayout.MAGIC - 1, 4);
 
-    assertThat(open(new OpenState(0, 0, false, true, 0)).firstMissingOffset()).isEmpty();
-    assertThat(log.view().latestLeaderEpoch()).isEqualTo(4);
+    assertCorruptAt(open(new OpenState(0, 0, false, true, 9)), 6, 8);
+    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deleted", "corrupt", "older than a compaction"})
+  void lostManifestIsReportedAndRebuiltFromTheBatches(String fault) throws Exception {
+    log.flush(8);
+    byte[] outdated = Files.readAllBytes(manifest());
+    CleanableLog.snapshot(log, 8, 8, 1)
+        .compact(1 << 12, _ -> true, 1, change -> change.accept(log));
+    List<byte[]> batches = LogFixtures.readAll(log.view(), 0, 8, 1_000);
+    assertThat(batches).as("compaction has left a gap").hasSize(3);
+    log.close();
+    OpenState closed = new OpenState(8, log.manifestNumber(), true);
+    switch (fault) {
+      case "deleted" -> Files.delete(manifest());
+      case "corrupt" -> flip(manifest(), 100, 1);
+      default -> Files.write(manifest(), outdated);
+    }
+
+    assertThat(open(closed).firstMissingOffset()).hasValue(0);
+    log.acceptLoss();
+    log.close();
+
+    assertThat(open(closed).untouched()).isTrue();
+    assertThat(LogFixtures.readAll(log.view(), 0, 8, 1_000)).containsExactlyElementsOf(batches);
+    assertThat(List.of(4, 6)).map(log.view()::epochAt).containsExactly(2, 3);
+  }
+
+  @Test
+  void recordsThatNeitherAManifestNorTheCheckpointIdentifiesAreQuarantined() throws IOException {
+    Files.delete(manifest());
+
+    open(OpenState.UNKNOWN);
+
+    assertThat(log.logEndOffset()).isZero();
+    assertThat(quarantinedSegments()).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void manifestThatIsDamagedWhileTheLogIsOpenIsWrittenAgain(boolean isDeleted) throws IOException {
+    if (isDeleted) {
+      Files.delete(manifest());
+    } else {
+      flip(manifest(), 40, 1);
+    }
+    log.close();
+
+    assertThat(open(new OpenState(8, log.manifestNumber(), true)).untouched()).isTrue();
+  }
+
+  @Test
+  void maintenanceRemovesObsoleteEntries() throws IOException {
+    for (int epoch = 4; epoch < 200; epoch++) {
+      log.truncateTo(6);
+      append(epoch);
+    }
+    long grown = Files.size(manifest());
+
+    log.enforceRetention(1, 8);
+
+    assertThat(Files.size(manifest())).isLessThan(grown / 5);
+    assertThat(open(KILLED).faults()).isEmpty();
+    assertThat(List.of(4, 6)).map(log.view()::epochAt).containsExactly(2, 199);
+  }
+
+  @Test
+  void deletionsThatExceedTheReserveAreStoredOnceTheDiskHasSpace() throws IOException {
+    log.appendAsLeader(LogFixtures.batch(1, 300, 1), 3, AppendOrigin.CLIENT, 1);
+    disk.fillWhen(() -> true);
+    LongStream.rangeClosed(1, 300).forEach(log::advanceLogStartOffset);
+    assertThat(ForgedLogs.manifest(directory).startOffset()).isBetween(30L, 299L);
+    assertThatThrownBy(() -> append(4)).isInstanceOf(LogFailedException.class);
+    assertThat(log.view().latestLeaderEpoch()).isEqualTo(3);
+
+    disk.fillWhen(() -> false);
+    append(3);
+
+    assertThat(open(KILLED).faults()).isEmpty();
+    assertThat(log.logStartOffset()).isEqualTo(300);
+  }
+
+  @Test
+  void recoveryMakesADeletionDurableBeforeItRemovesTheSegments() throws IOException {
+    log.flush(8);
+    disk.flushAll();
+    log.advanceLogStartOffset(4);
+    long deletion = ManifestFile.read(directory).number();
+
+    open(new OpenState(8, log.manifestNumber(), false, false, -1));
+
+    assertThat(disk.list()).doesNotContain(segment(2));
+    assertThat(log.manifestNumber()).isGreaterThanOrEqualTo(deletion);
+  }
+
+  @Test
+  void followerRejectsADecreasingEpoch() {
+    MemoryRecords older = Batches.batch().at(8).ofCount(1);
+    older.buffer().putInt(BatchLayout.LEADER_EPOCH, 2);
+
+    assertThat(log.appendAsFollower(older, 1)).isInstanceOf(AppendOutcome.Rejected.class);
+  }
+
+  @Test
+  void fileThatIsRestoredAfterItsCorruptionWasAcceptedIsReadAgain() throws Exception {
+    byte[] valid = Files.readAllBytes(segment(2));
+    flip(segment(2), BatchLayout.LENGTH, 1);
+    assertCorruptAt(open(KILLED), 2, 4);
+    log.acceptLoss();
+    log.close();
+    Files.write(segment(2), valid);
+
+    assertThat(open(CLOSED).faults()).isEmpty();
+    assertThat(LogFixtures.readAll(log.view(), 0, 8, 1_000)).hasSize(4);
+  }
+
+  @Test
+  void segmentIsIdentifiedAgainAfterItsCorruptionWasTruncated() throws IOException {
+    append(3);
+    log.close();
+    flip(segment(6), (int) Files.size(segment(6)) - 1, 1);
+    assertCorruptAt(open(CLOSED), 8, 10);
+    log.truncateTo(8);
+    log.close();
+    ByteBuffer foreign =
+        LogFixtures.batch(2, 2, 10).buffer().putLong(0, 6).putInt(BatchLayout.LEADER_EPOCH, 3);
+    Files.write(segment(6), Utils.toArray(foreign));
+
+    assertThat(open(CLOSED).firstMissingOffset()).hasValue(6);
+  }
+
+  @Test
+  void powerFailureDoesNotRestoreASegmentThatATruncationHasRemoved() {
+    for (int seed = 0; seed < 20; seed++) {
+      log.roll(1);
+      append(3);
+      disk.flushAll();
+      assertThat(disk.list()).contains(segment(8));
+      log.truncateTo(6);
+      append(3);
+      disk.losePower(new Random(seed));
+
+      assertThat(disk.list()).doesNotContain(segment(8));
+      open(OpenState.UNKNOWN);
+      log.truncateTo(6);
+      append(3);
+    }
   }
 
   @Test
@@ -462,7 +547,7 @@ class LogManifestTest {
         ByteBuffer.allocate(3 * size).put(all, 0, size).put(all, 2 * size, 2 * size).array();
     Files.write(segment(6), remaining);
 
-    assertThat(open(KILLED).firstMissingOffset()).hasValue(8);
+    assertCorruptAt(open(KILLED), 8, 12);
     assertThat(log.logEndOffset()).isEqualTo(14);
     assertThat(Files.readAllBytes(segment(6))).isEqualTo(remaining);
   }
@@ -473,12 +558,9 @@ class LogManifestTest {
     log.roll(1);
     log.updateCompaction(CompactionState.of(10, 0, 0));
     log.close();
-    byte[] valid = Files.readAllBytes(segment(6));
     flip(segment(6), 7, 1);
-    Files.delete(directory.resolve(LogManifest.NAME));
 
-    open(KILLED);
-    assertThat(Files.readAllBytes(segment(6))).isEqualTo(valid);
+    assertCorruptAt(open(KILLED), 6, 10);
   }
 
   @Test
@@ -510,7 +592,7 @@ class LogManifestTest {
     Files.copy(segment(2), segment(3));
 
     RecoveryReport report = open(CLOSED);
-    assertThat(report.firstMissingOffset()).hasValue(2);
+    assertThat(report.firstMissingOffset()).hasValue(3);
     assertThat(report.faults()).contains(segment(3).getFileName() + " is not part of the log");
   }
 }

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -57,7 +56,7 @@ class LogMoveTest {
     return PartitionLog.open(
             directory.logPath(PARTITION),
             PARTITION,
-            Optional.of(Uuid.ONE_UUID),
+            Uuid.ONE_UUID,
             CONFIG,
             Clock.system(),
             OpenState.UNKNOWN)

@@ -11,8 +11,8 @@ import io.milena.storage.segment.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +30,7 @@ class OffsetBoundTest {
         PartitionLog.open(
                 new MemoryDisk().root().resolve("t-0"),
                 new TopicPartition("t", 0),
-                Optional.empty(),
+                Uuid.ONE_UUID,
                 config,
                 Clock.system(),
                 OpenState.UNKNOWN)

@@ -195,10 +195,10 @@ class PartitionLogModelTest {
     return PartitionLog.open(
             directory.resolve(PARTITION.toString()),
             PARTITION,
-            Optional.of(TOPIC_ID),
+            TOPIC_ID,
             CONFIG,
             Clock.system(),
-            new OpenState(recoveryPoint, logStartOffset, clean))
+            new OpenState(recoveryPoint, 0, clean))
         .log();
   }
 

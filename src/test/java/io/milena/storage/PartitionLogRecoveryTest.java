@@ -1,6 +1,7 @@
 package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeds;
 import io.milena.common.Clock;
@@ -12,7 +13,7 @@ import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
-import io.milena.storage.segment.LeaderEpochHistory;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
@@ -22,11 +23,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -151,16 +152,9 @@ class PartitionLogRecoveryTest {
       Path corrupt = files.get(random.nextInt(files.size()));
       int position = random.nextInt((int) Files.size(corrupt));
       int start = batchStart(corrupt, position);
-      int inBatch = position - start;
-      if (inBatch >= BatchLayout.LEADER_EPOCH && inBatch < BatchLayout.MAGIC) {
-        continue; // Kafka's format does not protect the leader epoch.
-      }
       boolean isLast =
           corrupt.equals(files.getLast())
               && start + batches.getLast().length == Files.size(corrupt);
-      if (isLast && inBatch < BatchLayout.LENGTH) {
-        continue; // No later batch exists from which to derive its offset.
-      }
       String context = "seed %d, run %d: byte %d of %s".formatted(seed, i, position, corrupt);
       Path copy = copy(original, "garbled");
       Path file = copy.resolve(corrupt.getFileName());
@@ -176,15 +170,13 @@ class PartitionLogRecoveryTest {
       }
       assertThat(opened.log().logEndOffset()).as(context).isEqualTo(end);
       int lost = (int) (bytesBefore(corrupt) + start);
-      boolean healed = inBatch < BatchLayout.CRC;
-      assertHoldsAllBut(opened.log(), healed ? -1 : lost, context);
-      assertThat(opened.report().corruptRanges()).as(context).hasSize(healed ? 0 : 1);
-      if (!healed) {
-        assertThat(opened.report().corruptRanges().getFirst())
-            .as(context)
-            .returns((long) start, RecoveryReport.CorruptRange::position)
-            .returns(file, RecoveryReport.CorruptRange::file);
-      }
+      assertThat(Files.readAllBytes(file)).as(context).isEqualTo(bytes);
+      assertHoldsAllBut(opened.log(), lost, context);
+      assertThat(opened.report().corruptRanges()).as(context).hasSize(1);
+      assertThat(opened.report().corruptRanges().getFirst())
+          .as(context)
+          .returns((long) start, RecoveryReport.CorruptRange::position)
+          .returns(file, RecoveryReport.CorruptRange::file);
       assertThat(open(copy, 0, false).log().logEndOffset())
           .as("%s, once more", context)
           .isEqualTo(end + 10);
@@ -197,24 +189,23 @@ class PartitionLogRecoveryTest {
    * which a reader must see as corrupt.
    */
   private void assertHoldsAllBut(PartitionLog actual, int lostAt, String context) throws Exception {
-    List<byte[]> read = LogFixtures.readAll(actual.view(), 0, actual.view().logEndOffset(), 700);
-    assertThat(read).as(context).hasSameSizeAs(batches);
     int at = 0;
-    for (int i = 0; i < batches.size(); i++) {
-      if (at == lostAt) {
-        var bad = java.nio.ByteBuffer.wrap(read.get(i));
-        assertThat(BatchLayout.storedCrc(bad, 0))
-            .as(context)
-            .isNotEqualTo(BatchLayout.computedCrc(bad, 0, read.get(i).length));
-      } else {
-        assertThat(read.get(i)).as("%s, batch %d", context, i).isEqualTo(batches.get(i));
+    for (byte[] batch : batches) {
+      BatchHeader header = BatchHeader.read(ByteBuffer.wrap(batch), 0);
+      for (long offset : List.of(header.baseOffset(), header.lastOffset())) {
+        if (at == lostAt) {
+          assertThatThrownBy(() -> actual.view().read(offset, 1, Long.MAX_VALUE, true))
+              .as(context)
+              .isInstanceOfSatisfying(
+                  CorruptSegmentException.class,
+                  corrupt -> assertThat(corrupt.nextOffset()).hasValue(header.nextOffset()));
+        } else {
+          assertThat(LogFixtures.readAll(actual.view(), offset, header.nextOffset(), 700))
+              .as("%s, offset %d", context, offset)
+              .containsExactly(batch);
+        }
       }
-      at += batches.get(i).length;
-    }
-    for (long offset = 0; offset < actual.logEndOffset(); offset++) {
-      assertThat(actual.view().read(offset, 1, Long.MAX_VALUE, true).isEmpty())
-          .as(context)
-          .isFalse();
+      at += batch.length;
     }
     assertThat(actual.view().latestLeaderEpoch()).as(context).isEqualTo(3);
     assertThat(
@@ -245,9 +236,9 @@ class PartitionLogRecoveryTest {
         }
         PartitionLog.Opened opened = open(copy, end, true);
         assertThat(opened.log().logEndOffset()).isEqualTo(end);
-        boolean healed = field == BatchLayout.LENGTH;
-        assertThat(opened.report().corruptRanges()).hasSize(healed ? 0 : 1);
-        assertHoldsAllBut(opened.log(), healed ? -1 : (int) bytesBefore(last) + start, "closed");
+
+        assertThat(opened.report().corruptRanges()).hasSize(1);
+        assertHoldsAllBut(opened.log(), (int) bytesBefore(last) + start, "closed");
         LogFiles.deleteRecursively(copy);
       }
     }
@@ -272,11 +263,10 @@ class PartitionLogRecoveryTest {
 
     bytes[second + BatchLayout.LENGTH] ^= 1;
     Files.write(file, bytes);
-    PartitionLog healed = open(directory, 0, false).log();
-    assertThat(LogFixtures.readAll(healed.view(), 0, 4, 10_000))
+    assertThat(open(directory, 0, false).report().corruptRanges())
         .as("the batch's checksum determines where it ends")
-        .usingElementComparator(java.util.Arrays::compare)
-        .containsExactlyElementsOf(written);
+        .singleElement()
+        .returns(second, RecoveryReport.CorruptRange::sizeBytes);
 
     java.util.Arrays.fill(bytes, second + 20, 2 * second + 30, (byte) 0);
     Files.write(file, bytes);
@@ -292,7 +282,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void producersContinueAfterCorruptBatch() throws Exception {
+  void corruptBatchIsNotTakenForADuplicate() throws Exception {
     for (int sequence = 0; sequence < 6; sequence += 2) {
       log.appendAsLeader(idempotent(sequence), 9, AppendOrigin.CLIENT, NOW_MS);
     }
@@ -305,9 +295,9 @@ class PartitionLogRecoveryTest {
     PartitionLog again = open(copy, end, false).log();
     assertThat(again.appendAsLeader(idempotent(4), 9, AppendOrigin.CLIENT, NOW_MS))
         .as("resent because its response was lost")
-        .isEqualTo(new AppendOutcome.Duplicate(end - 2, end - 1, -1));
-    assertThat(again.appendAsLeader(idempotent(6), 9, AppendOrigin.CLIENT, NOW_MS))
         .isEqualTo(new AppendOutcome.Appended(end, end + 1, -1));
+    assertThat(again.appendAsLeader(idempotent(6), 9, AppendOrigin.CLIENT, NOW_MS))
+        .isEqualTo(new AppendOutcome.Appended(end + 2, end + 3, -1));
   }
 
   @Test
@@ -450,58 +440,6 @@ class PartitionLogRecoveryTest {
     actual.delete();
   }
 
-  /** A machine crash can destroy the contents of a file that was replaced just before. */
-  @Test
-  void rebuildsLeaderEpochsFromBatchesIfCheckpointIsLost() throws Exception {
-    long end = log.logEndOffset();
-    log.flush(end);
-    for (String found : List.of("", "0\n4\n0 0\n", "\0\0\0\0")) {
-      Files.writeString(original.resolve(LogLoader.EPOCHS_FILE), found);
-      PartitionLog opened = open(original, end, false).log();
-      for (int epoch = 0; epoch < 4; epoch++) {
-        assertThat(opened.view().endOffsetForEpoch(epoch))
-            .isEqualTo(log.view().endOffsetForEpoch(epoch));
-      }
-    }
-  }
-
-  @Test
-  void rebuildsLeaderEpochsIfCheckpointIsLostAfterCleanShutdown() throws Exception {
-    long end = log.logEndOffset();
-    LogView.EpochEnd expected = log.view().endOffsetForEpoch(1);
-    log.close();
-    Path checkpoint = original.resolve(LogLoader.EPOCHS_FILE);
-
-    Files.delete(checkpoint);
-    PartitionLog opened = open(original, end, true).log();
-    assertThat(opened.view().endOffsetForEpoch(1)).isEqualTo(expected);
-    opened.close();
-
-    Files.writeString(checkpoint, "");
-    opened = open(original, end, true).log();
-    assertThat(opened.view().endOffsetForEpoch(1)).isEqualTo(expected);
-    opened.close();
-
-    assertThat(open(original, end, true).report().scannedBytes()).as("the next startup").isZero();
-  }
-
-  /** A log can be truncated on a full disk, where the epoch checkpoint cannot be updated. */
-  @Test
-  void ignoresCheckpointedLeaderEpochsThatWereTruncated() throws Exception {
-    CheckpointFile.writeEpochs(
-        original.resolve(LogLoader.EPOCHS_FILE),
-        new LeaderEpochHistory(
-            List.of(
-                new LeaderEpochHistory.Entry(0, 0),
-                new LeaderEpochHistory.Entry(9, log.view().endOffsetForEpoch(0).endOffset() - 1))));
-    PartitionLog opened = open(original, 0, false).log();
-    assertThat(opened.view().latestLeaderEpoch()).isEqualTo(log.view().latestLeaderEpoch());
-    for (int epoch = 0; epoch < 4; epoch++) {
-      assertThat(opened.view().endOffsetForEpoch(epoch))
-          .isEqualTo(log.view().endOffsetForEpoch(epoch));
-    }
-  }
-
   /** A client that got no response before the first crash may get none before the second either. */
   @Test
   void detectsDuplicateBatchesAfterSeveralCrashes() {
@@ -529,7 +467,7 @@ class PartitionLogRecoveryTest {
     return PartitionLog.open(
         directory,
         PARTITION,
-        Optional.empty(),
+        Uuid.ONE_UUID,
         CONFIG,
         Clock.system(),
         new OpenState(recoveryPoint, 0, clean));

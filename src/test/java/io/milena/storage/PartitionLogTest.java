@@ -14,6 +14,7 @@ import io.milena.storage.check.LogCheck;
 import io.milena.storage.check.LogCondition;
 import io.milena.storage.compaction.CompactedSegmentWriter;
 import io.milena.storage.compaction.CompactionSource;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
@@ -35,6 +36,7 @@ import java.util.Optional;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -63,7 +65,7 @@ class PartitionLogTest {
     return PartitionLog.open(
             root.resolve(name),
             PARTITION,
-            Optional.empty(),
+            Uuid.ONE_UUID,
             LogConfig.of(config),
             Clock.system(),
             OpenState.UNKNOWN)
@@ -134,9 +136,8 @@ class PartitionLogTest {
     assertThat(readValid(0)).isEqualTo(batchBytes);
     assertThatThrownBy(() -> readValid(3))
         .isInstanceOf(CorruptSegmentException.class)
-        .hasMessageContaining("offset 3");
+        .hasMessageContaining("offsets 3 to 5");
     assertThat(readValid(6)).isPositive();
-    assertThat(log.view().read(3, 1, 6, true).sizeInBytes()).as("for others").isPositive();
   }
 
   private int readValid(long offset) throws IOException {
@@ -382,7 +383,6 @@ class PartitionLogTest {
     assertThat(again.view().abortedTransactions(0, end))
         .containsExactly(new LogView.AbortedTransaction(9, 0));
     assertThat(again.logEndOffset()).isEqualTo(end);
-    assertThat(LogFiles.file(directory, 0, LogFiles.RESCAN)).doesNotExist();
   }
 
   @Test
@@ -414,7 +414,7 @@ class PartitionLogTest {
     return PartitionLog.open(
         directory,
         PARTITION,
-        Optional.empty(),
+        Uuid.ONE_UUID,
         LogConfig.of(Map.of()),
         Clock.system(),
         new OpenState(endOffset, 0, true));
@@ -475,7 +475,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void flushCoversAppendsUntilItRunsButNotThoseOfANewEpoch() {
+  void flushCoversAppendsUntilItRuns() throws Exception {
     appendAt(NOW_MS);
     PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
     appendAt(NOW_MS);
@@ -488,7 +488,10 @@ class PartitionLogTest {
     log.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 1), 1, AppendOrigin.CLIENT, NOW_MS);
     flush.run();
     log.completeFlush(flush);
-    assertThat(log.recoveryPoint()).as("the new epoch is not checkpointed").isEqualTo(9);
+    assertThat(log.recoveryPoint()).isEqualTo(10);
+    assertThat(log.manifestNumber())
+        .as("the new epoch is durable")
+        .isEqualTo(ManifestFile.read(log.directory()).number());
   }
 
   private AppendOutcome appendAt(long nowMs) {

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -76,7 +75,7 @@ final class RandomLog {
     return PartitionLog.open(
         on.root().resolve(PARTITION.toString()),
         PARTITION,
-        Optional.of(TOPIC_ID),
+        TOPIC_ID,
         config,
         new ManualClock(),
         with);
@@ -87,7 +86,7 @@ final class RandomLog {
     log = reopened;
     running = null;
     committed = Math.min(committed, log.logEndOffset());
-    state = new OpenState(log.recoveryPoint(), log.logStartOffset(), false);
+    state = new OpenState(log.recoveryPoint(), log.manifestNumber(), false);
     newEpoch();
   }
 
@@ -129,7 +128,7 @@ final class RandomLog {
   }
 
   private void checkpoint(long recoveryPoint) {
-    state = new OpenState(recoveryPoint, log.logStartOffset(), false);
+    state = new OpenState(recoveryPoint, log.manifestNumber(), false);
   }
 
   private long commit() {
@@ -157,9 +156,6 @@ final class RandomLog {
       long offset = random.nextLong(committed, log.logEndOffset());
       checkpoint(Math.min(state.recoveryPoint(), committed));
       log.truncateTo(offset);
-      if (log.logStartOffset() < state.logStartOffset()) {
-        checkpoint(state.recoveryPoint()); // ReplicaActor checkpoints every new log start offset.
-      }
     }
     newEpoch();
   }

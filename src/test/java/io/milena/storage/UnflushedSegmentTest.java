@@ -19,10 +19,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,7 +58,7 @@ class UnflushedSegmentTest {
         PartitionLog.open(
             directory,
             new TopicPartition("t", 0),
-            Optional.empty(),
+            Uuid.ONE_UUID,
             LogConfig.of(Map.of()),
             Clock.system(),
             state);
@@ -106,8 +106,10 @@ class UnflushedSegmentTest {
   @Test
   void gapBelowTheLogStartOffsetIsNoLoss() throws IOException {
     appendBatch();
+    log.advanceLogStartOffset(4);
     crashKeeping(1);
-    assertThat(open(new OpenState(0, 4, false))).isEmpty();
+
+    assertThat(open(CRASHED)).isEmpty();
     assertThat(log.logEndOffset()).isEqualTo(6);
   }
 
@@ -175,7 +177,7 @@ class UnflushedSegmentTest {
     return PartitionLog.open(
             disk.root().resolve("t-0"),
             new TopicPartition("t", 0),
-            Optional.empty(),
+            Uuid.ONE_UUID,
             LogConfig.of(Map.of("cleanup.policy", "compact", "segment.bytes", "100")),
             Clock.system(),
             CRASHED)

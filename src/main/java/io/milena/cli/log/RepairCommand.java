@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     description = {
       "Repair the log files of partitions. The node must be stopped.",
-      "Corrupt indexes, leader epochs and producer snapshots are rebuilt without data loss. Corrupt"
+      "Corrupt indexes and producer snapshots are rebuilt without data loss. Corrupt"
           + " records are left in place unless you specify --truncate. If the partition has another"
           + " replica, prefer deleting its directory so that it is replicated again. Back up"
           + " important data before a repair."

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the logs at shutdown, and writes the clean shutdown marker in each directory whose logs
- * all closed successfully, so that the next startup skips recovery there. An instance is used once,
- * and blocks the calling thread.
+ * Closes the logs at shutdown, and records a clean shutdown in each directory whose logs all closed
+ * successfully, so that the next startup skips recovery there. An instance is used once, and blocks
+ * the calling thread.
  */
 final class CleanShutdown {
 
@@ -46,15 +46,14 @@ final class CleanShutdown {
   }
 
   /**
-   * Closes all logs and writes the checkpoints and markers.
+   * Closes all logs and writes the checkpoints.
    *
    * @param onProgress receives the number of closed logs and the total
    */
   void run(BiConsumer<Integer, Integer> onProgress) {
-    boolean noted = checkpoints.writeHighWatermarks();
+    checkpoints.write(); // The process may be killed before it has closed all logs.
     await(beginToClose(), onProgress);
-    noted &= checkpoints.writeRecoveryPoints();
-    if (noted) {
+    if (checkpoints.write()) {
       markDirectories();
     }
   }

@@ -34,6 +34,7 @@ import io.milena.replication.actor.scrub.CorruptionRepairs;
 import io.milena.replication.actor.scrub.ReplicaVerifications;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.Scrubber;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.scrub.VerifiedBatches;
@@ -255,7 +256,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             clock,
             io,
             threads.flushers(),
-            checkpoints::writeRecoveryPointsSoon,
+            checkpoints::writeSoon,
             diskSpace,
             failures::onOpened,
             failures::onOffline,
@@ -476,13 +477,17 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   private ReplicaHandle newReplica(TopicPartition partition, Uuid topicId, int setId) {
-    directories.forgetOtherTopics(partition, topicId);
+
     ReplicaHandle handle =
         new ReplicaHandle(
-            partition, topicId, setId, () -> directories.offsetsAtStart(partition), clock);
+            partition,
+            topicId,
+            setId,
+            () -> directories.offsetsAtStart(new Checkpoint.Key(topicId, partition.partition())),
+            clock);
     handle.repairs(requireNonNull(corruptions));
     handle.tier(tier);
-    LogDirectory noted = directories.checkpointedIn(partition);
+    LogDirectory noted = directories.checkpointedIn(handle.key());
     if (noted != null) {
       handle.directory(noted);
     }
@@ -571,7 +576,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * at least as new as the node's own registration.
    */
   public void removeStrays() {
-    checkpoints.findObsoleteEntries(partition -> assigned.find(partition) == null);
+    checkpoints.findObsoleteEntries();
     strays.remove();
   }
 
@@ -590,7 +595,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     if (directories.mayHaveLostRecords()) {
       // The next start will not know about the machine crash, so it would report a high watermark
       // beyond the end of a recovered log as corruption.
-      checkpoints.writeHighWatermarks();
+      checkpoints.write();
     }
     directories.begin();
     io.execute(strays::deleteFiles);

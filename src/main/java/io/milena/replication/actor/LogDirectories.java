@@ -2,6 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Path;
@@ -16,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -166,40 +166,27 @@ public final class LogDirectories {
    * Returns the directory whose startup checkpoints list a partition, without searching for the
    * log.
    */
-  @Nullable LogDirectory checkpointedIn(TopicPartition partition) {
+  @Nullable LogDirectory checkpointedIn(Checkpoint.Key log) {
     return usable().stream()
-        .filter(directory -> checkpoints(directory).knows(partition))
+        .filter(directory -> checkpoints(directory).logs().containsKey(log))
         .findFirst()
         .orElse(null);
   }
 
   /** Returns the checkpointed offsets of a partition whose log has not been opened yet. */
-  ReplicaHandle.Offsets offsetsAtStart(TopicPartition partition) {
-    LogDirectory noted = checkpointedIn(partition);
-    return (noted == null ? StartCheckpoints.NONE : checkpoints(noted)).offsets(partition);
+  Checkpoint.Entry offsetsAtStart(Checkpoint.Key log) {
+    LogDirectory noted = checkpointedIn(log);
+    return (noted == null ? StartCheckpoints.NONE : checkpoints(noted))
+        .logs()
+        .getOrDefault(log, Checkpoint.Entry.NONE);
   }
 
   /**
-   * Discards the startup checkpoints of a partition whose log was deleted or moved to other nodes.
-   * Checkpoints are keyed by name, so a later log with the same name would otherwise appear to have
-   * lost records.
+   * Discards the startup checkpoints of a log that was removed. If its replica is assigned to this
+   * node again, the new log would otherwise appear to have lost records.
    */
-  void forget(TopicPartition partition) {
-    usable.values().forEach(checkpoints -> checkpoints.forget(partition));
-  }
-
-  /**
-   * Discards the checkpointed offsets of another topic with the same name. After a restore, its log
-   * start offset would otherwise delete the records of the restored log.
-   */
-  void forgetOtherTopics(TopicPartition partition, Uuid topicId) {
-    usable.values().forEach(checkpoints -> checkpoints.forgetIfOfAnotherTopic(partition, topicId));
-  }
-
-  /** Marks an obsolete log, which must not be open, for deletion. */
-  void markForDeletion(LogDirectory directory, TopicPartition partition) {
-    directory.markForDeletion(partition);
-    forget(partition);
+  void forget(Checkpoint.Key log) {
+    usable.values().forEach(checkpoints -> checkpoints.logs().remove(log));
   }
 
   /** Syncs all usable directories, which makes the creation and renaming of logs durable. */
@@ -262,7 +249,7 @@ public final class LogDirectories {
     for (LogDirectory directory : usable()) {
       try {
         directory.markInUse();
-        checkpoints(directory).forget();
+        checkpoints(directory).logs().clear();
       } catch (LogFailedException failure) {
         fail(directory, failure);
         if (usable.isEmpty()) {
@@ -411,21 +398,5 @@ public final class LogDirectories {
         allFailed.complete(null);
       }
     }
-  }
-
-  /**
-   * Returns the selected offset of each partition whose log is in a directory or is moving there.
-   */
-  static <T> Map<TopicPartition, T> offsetsIn(
-      LogDirectory directory,
-      Collection<ReplicaHandle> replicas,
-      Function<ReplicaHandle.Offsets, T> offsetOf) {
-    Map<TopicPartition, T> offsets = new LinkedHashMap<>();
-    for (ReplicaHandle handle : replicas) {
-      if (directory.equals(handle.directory()) || directory.equals(handle.movingTo())) {
-        offsets.put(handle.partition(), offsetOf.apply(handle.offsets()));
-      }
-    }
-    return offsets;
   }
 }

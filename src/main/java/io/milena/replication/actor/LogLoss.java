@@ -3,7 +3,7 @@ package io.milena.replication.actor;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.metadata.placement.LogSummary.Position;
-import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.LogView;
@@ -31,7 +31,7 @@ record LogLoss(String description, long firstLostOffset, LogSummary summary) {
    */
   static @Nullable LogLoss of(
       PartitionLog.Opened opened,
-      ReplicaHandle.Offsets known,
+      Checkpoint.Entry known,
       boolean mayHaveLostUnflushed,
       boolean isAlone) {
     LogView log = opened.log().view();
@@ -66,7 +66,13 @@ record LogLoss(String description, long firstLostOffset, LogSummary summary) {
     }
     if (missing.isPresent()) {
       return new LogLoss(
-          "records are missing at offset " + missing.getAsLong(), missing.getAsLong(), summary);
+          "records are missing at offset "
+              + missing.getAsLong()
+              + " ("
+              + String.join("; ", opened.report().faults())
+              + ")",
+          missing.getAsLong(),
+          summary);
     }
     if (!ranges.isEmpty()) {
       return new LogLoss(ranges.getFirst().toString(), Long.MAX_VALUE, summary);

@@ -297,9 +297,9 @@ final class LogMoves {
   private boolean finish(Move move, LogMove running) throws IOException, InterruptedException {
     ReplicaHandle handle = move.handle;
     LogDirectory from = handle.directory();
-    // Write the checkpoints before the rename. Otherwise a crash could restore deleted records.
+    // Write the checkpoint before the rename. Otherwise a crash could lose the high watermark.
     handle.movingTo(move.target);
-    if (!checkpoints.writeAll(move.target)) {
+    if (!checkpoints.write(move.target)) {
       throw new IOException("its checkpoints cannot be written");
     }
     PartitionLog.OldFiles[] left = new PartitionLog.OldFiles[1];
@@ -325,7 +325,7 @@ final class LogMoves {
     if (left[0] == null) {
       return false;
     }
-    checkpoints.writeRecoveryPoints();
+    checkpoints.write();
     LOG.info("Moved {} from {} to {}", handle.partition(), pathOf(from), move.target.path());
     remove(left[0]);
     return true;

@@ -14,7 +14,6 @@ import io.milena.replication.actor.scrub.CorruptionRepairs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.producer.ActiveProducer;
-import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
@@ -27,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -131,17 +129,17 @@ final class LogOpener {
     try {
       TopicPartition partition = handle.partition();
       LogDirectory directory = directories.find(partition, handle.topicId());
-      Optional<Uuid> found = directory == null ? Optional.empty() : directory.topicId(partition);
-      boolean ofAnother = found.isPresent() && !found.get().equals(handle.topicId());
+      // If the checkpoint lists this replica, another topic ID is damage, and justifies no
+      // deletion.
+      boolean ofAnother =
+          directory != null
+              && !directories.checkpoints(directory).lists(handle)
+              && !directory.topicId(partition).orElse(handle.topicId()).equals(handle.topicId());
       if (!replicas.has(handle)) {
         handle.fail(); // The replica was deleted while queued. The removal deletes its files.
         return;
       }
-      // Checkpoints are keyed by name, so those of a deleted topic with this name must be ignored.
-      boolean ownDirectory =
-          !ofAnother
-              && directory != null
-              && (found.isPresent() || directory.hasLostTopicId(partition));
+      boolean ownDirectory = directory != null && !ofAnother;
       if (directory != null && ofAnother) {
         strays.removeConflictingLog(directory, partition);
       }
@@ -149,11 +147,11 @@ final class LogOpener {
         stayOffline(handle);
         return;
       }
-      if (!ownDirectory && !checkpointFiles.removeObsoleteEntries(partition)) {
+      if (!ownDirectory && !checkpointFiles.removeObsoleteEntries(handle.key())) {
         openLater(
             handle,
             config,
-            new IOException("the offset checkpoints cannot be written; check the free disk space"));
+            new IOException("the checkpoint cannot be written; check the free disk space"));
         return;
       }
       if (directory == null) {
@@ -167,7 +165,7 @@ final class LogOpener {
         return;
       }
       handle.directory(directory);
-      openIn(directory, handle, config, ownDirectory, ownDirectory && found.isPresent());
+      openIn(directory, handle, config);
     } catch (Exception failure) {
       onFailure(handle, config, failure);
     }
@@ -178,28 +176,16 @@ final class LogOpener {
     failures.onMissing(handle);
   }
 
-  /**
-   * Opens a log in the given directory.
-   *
-   * @param ownDirectory whether the directory already has this partition's log, so that its
-   *     checkpoints apply
-   * @param isNamed whether the log's topic ID is already stored
-   */
-  private void openIn(
-      LogDirectory directory,
-      ReplicaHandle handle,
-      ReplicaConfig config,
-      boolean ownDirectory,
-      boolean isNamed) {
+  private void openIn(LogDirectory directory, ReplicaHandle handle, ReplicaConfig config) {
     StartCheckpoints checkpoints = directories.checkpoints(directory);
     PartitionLog.Opened opened =
         PartitionLog.open(
             directory.logPath(handle.partition()),
             handle.partition(),
-            isNamed ? Optional.empty() : Optional.of(handle.topicId()),
+            handle.topicId(),
             config.log(),
             clock,
-            ownDirectory ? repairs.openState(handle, checkpoints) : OpenState.UNKNOWN);
+            repairs.openState(handle, checkpoints));
     recovery.add(opened.report());
     if (repairFromBackup(directory, handle, config, opened)) {
       return;
@@ -227,9 +213,7 @@ final class LogOpener {
                 handle,
                 opened.log(),
                 config,
-                ownDirectory
-                    ? ReplicaRepairs.highWatermark(opened.log().view(), handle.offsets())
-                    : 0,
+                ReplicaRepairs.highWatermark(opened.log().view(), handle.offsets()),
                 ReplicaRepairs.rangesBefore(opened.log().logEndOffset(), opened)));
   }
 
@@ -243,8 +227,7 @@ final class LogOpener {
     if (remote == null || afterBackupRepair.remove(handle) || handle.hasOthers()) {
       return false;
     }
-    BackupRepair repair =
-        BackupRepair.of(opened, handle.tierPointer(), handle.offsets().logStartOffset());
+    BackupRepair repair = BackupRepair.of(opened, handle.tierPointer());
     if (repair == null) {
       return false;
     }

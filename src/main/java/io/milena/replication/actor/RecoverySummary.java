@@ -30,7 +30,7 @@ final class RecoverySummary {
    * Returns the summary.
    *
    * @param cleanShutdown whether the last run closed every log, in which case only files that were
-   *     deleted or corrupted since then, or that have no manifest yet, needed recovery
+   *     deleted or corrupted since then needed recovery
    */
   synchronized String sentence(boolean cleanShutdown) {
     String read = "%d bytes in %d of %d logs".formatted(checkedBytes, checkedLogs, logs);
@@ -39,8 +39,7 @@ final class RecoverySummary {
             ? "no truncation was needed"
             : "truncated " + truncatedBytes + " bytes of incomplete writes";
     if (cleanShutdown && rebuiltIndexes == 0) {
-      return "Some logs are from an older release, or differ from their manifests: checked %s; %s"
-          .formatted(read, truncated);
+      return "Some logs differ from their manifests: checked %s; %s".formatted(read, truncated);
     }
     return cleanShutdown
         ? "Rebuilt missing or corrupt indexes (%d) by reading %s; %s"

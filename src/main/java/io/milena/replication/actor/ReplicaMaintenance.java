@@ -82,7 +82,7 @@ final class ReplicaMaintenance {
     OpenFiles.ofProcess().closeIdle();
     long now = highWatermarks();
     boolean isWritten = now == written || directories.isStarting();
-    if (!isWritten && checkpoints.writeHighWatermarks()) {
+    if (!isWritten && checkpoints.write()) {
       written = now;
     }
     directories.usable().forEach(directories::measure);
@@ -151,7 +151,7 @@ final class ReplicaMaintenance {
    */
   void checkpointRecoveryPoints() {
     if (!directories.isStarting()) {
-      tasks.run("Checkpointing the recovery points", checkpoints::writeRecoveryPoints);
+      tasks.run("Checkpointing the recovery points", checkpoints::write);
     }
   }
 }

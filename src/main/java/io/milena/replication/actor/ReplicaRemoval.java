@@ -22,8 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Removes the replicas that are no longer assigned to this node, along with their logs and
- * checkpoint entries. These are all keyed by name, so a new topic with the same name must wait for
- * the removal.
+ * checkpoint entries. A new replica of a partition with the same name must wait for the removal.
  *
  * <p>One thread at a time does the work in rounds. It renames the directories of all queued
  * replicas, and deletes files while the queue is empty. One checkpoint write covers many removals.
@@ -220,11 +219,7 @@ final class ReplicaRemoval {
             handle.partition(),
             failure.getMessage());
       }
-      // If the replica was never opened, the checkpoints may belong to another topic with this
-      // name.
-      if (handle.hasHadLog()) {
-        directories.forget(handle.partition());
-      }
+      directories.forget(handle.key());
       noted.add(removed);
     }
     directories.syncDirectories();
@@ -240,22 +235,22 @@ final class ReplicaRemoval {
     ReplicaHandle handle = removed.handle;
     for (LogDirectory directory : directories.usable()) {
       if (directory.topicId(handle.partition()).equals(Optional.of(handle.topicId()))) {
-        directories.markForDeletion(directory, handle.partition());
+        directory.markForDeletion(handle.partition());
         hasLeftovers = true;
       }
     }
   }
 
   /**
-   * Removes deleted partitions from the checkpoint files, which are keyed by name. Only then may a
-   * topic with the same name open its logs, or it would inherit the old offsets after a crash.
+   * Removes deleted replicas from the checkpoint. A replica that is assigned to this node again
+   * must wait for that, or it would appear to have lost records after a crash.
    */
   private void removeFromCheckpoints() {
     isPausing = false;
     if (noted.isEmpty()) {
       return; // The replica that a caller is waiting for has not been released yet.
     }
-    if (!checkpoints.writeRecoveryPoints() || !checkpoints.writeHighWatermarks()) {
+    if (!checkpoints.write()) {
       isPausing = true;
       later(RETRY_MS);
       return;

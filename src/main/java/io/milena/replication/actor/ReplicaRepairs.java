@@ -11,6 +11,7 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.actor.comparison.LogSummaries;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
@@ -168,22 +169,16 @@ final class ReplicaRepairs {
    */
   OpenState openState(ReplicaHandle handle, StartCheckpoints atStart) {
     Repair repair = repairs.get(handle);
-    ReplicaHandle.Offsets last = expectedOffsets(handle, atStart);
-    if (repair == null) {
-      return new OpenState(
-          last.recoveryPoint(),
-          last.logStartOffset(),
-          // The clean shutdown marker does not cover a log that was added since the shutdown.
-          atStart.wasClosed(handle.partition()) && !handle.hasHadLog(),
-          atStart.mayHaveLostUnflushed(),
-          handle.maxLeaderEpoch());
-    }
+    Checkpoint.Entry last = expectedOffsets(handle, atStart);
+    // The checkpoint describes the end of the last run, and not a log that was opened or added
+    // since.
+    boolean isFirstOpen = repair == null && !handle.hasHadLog();
     return new OpenState(
-        Math.min(last.recoveryPoint(), repair.firstLostOffset()),
-        last.logStartOffset(),
-        false,
-        true,
-        handle.maxLeaderEpoch());
+        Math.min(last.recoveryPoint(), repair == null ? Long.MAX_VALUE : repair.firstLostOffset()),
+        last.manifestNumber(),
+        isFirstOpen && atStart.cleanShutdown() && atStart.lists(handle),
+        isFirstOpen && atStart.mayHaveLostUnflushed(),
+        handle.maxUnrecordedEpoch());
   }
 
   /**
@@ -191,15 +186,14 @@ final class ReplicaRepairs {
    * before it lowers the checkpoint, so after a crash its recovery point holds only up to the high
    * watermark.
    */
-  private static ReplicaHandle.Offsets expectedOffsets(
-      ReplicaHandle handle, StartCheckpoints atStart) {
-    ReplicaHandle.Offsets last = handle.offsets();
+  private static Checkpoint.Entry expectedOffsets(ReplicaHandle handle, StartCheckpoints atStart) {
+    Checkpoint.Entry last = handle.offsets();
     if (atStart.cleanShutdown() || handle.hasHadLog() || !handle.hasOthers()) {
       return last;
     }
-    return new ReplicaHandle.Offsets(
+    return new Checkpoint.Entry(
         Math.min(last.recoveryPoint(), last.highWatermark()),
-        last.logStartOffset(),
+        last.manifestNumber(),
         last.highWatermark(),
         last.highWatermarkEpoch());
   }
@@ -208,7 +202,7 @@ final class ReplicaRepairs {
    * Returns the end of the records in a log that are committed according to its last high
    * watermark. The offset alone would also match the uncommitted end of an old copy of the log.
    */
-  static long highWatermark(LogView log, ReplicaHandle.Offsets last) {
+  static long highWatermark(LogView log, Checkpoint.Entry last) {
     long offset = Math.clamp(last.highWatermark(), log.logStartOffset(), log.logEndOffset());
     int epoch = last.highWatermarkEpoch();
     return epoch == LogSummary.UNKNOWN_EPOCH || Position.of(log, offset).epoch() == epoch
@@ -226,7 +220,10 @@ final class ReplicaRepairs {
     }
     PartitionLog log = opened.log();
     long offset = repair.truncationOffset(opened);
-    boolean lacksFiles = repair.isFileMissing() || offset < log.logStartOffset();
+    boolean lacksFiles =
+        repair.isFileMissing()
+            || opened.report().firstMissingOffset().orElse(Long.MAX_VALUE) <= log.logStartOffset()
+            || offset < log.logStartOffset();
     if (lacksFiles && log.logStartOffset() < log.logEndOffset()) {
       return OfflineRepair.ofMissingFiles(log, offset);
     }
@@ -286,19 +283,14 @@ final class ReplicaRepairs {
     if (loss == null) {
       return;
     }
-    List<RecoveryReport.CorruptRange> ranges = opened.report().corruptRanges();
+
     if (handle.hasOthers() && repair == null) {
-      if (!ranges.isEmpty()) {
-        // The repair must find these ranges again, even if it is started for a later gap.
-        OfflineRepair.requireRescan(log, ranges.getFirst());
-      }
       repairs.put(handle, new Repair(loss.summary(), loss.firstLostOffset(), false));
       throw LogFailedException.lostRecords(
           log.directory(), loss.description(), loss.firstLostOffset());
     }
     if (loss.summary().logEndOffset() < log.logEndOffset()) {
-      log.quarantineFrom(loss.summary().logEndOffset());
-      truncate(log, loss.summary().logEndOffset());
+      var _ = log.quarantineAndTruncate(loss.summary().logEndOffset());
     }
     long tieredEnd = handle.tierPointer().tieredEndOffset();
     rangesBefore(log.logEndOffset(), opened).stream()

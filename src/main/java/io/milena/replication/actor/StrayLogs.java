@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.RemovedReplicas;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Path;
@@ -103,12 +104,13 @@ final class StrayLogs {
         || (assigned != null && topicId.map(assigned.topicId()::equals).orElse(true))) {
       return Outcome.RETAINED;
     }
+    topicId.ifPresent(id -> directories.forget(new Checkpoint.Key(id, partition.partition())));
     if (topicId.isPresent() && isRemovalRecorded(directory, partition, topicId.get())) {
-      directories.markForDeletion(directory, partition);
+      directory.markForDeletion(partition);
       return Outcome.DELETED;
     }
     Path target = directory.quarantine(partition);
-    directories.forget(partition);
+
     LOG.debug("Renamed the log of {} to {}", partition, target);
     return Outcome.QUARANTINED;
   }

@@ -1,6 +1,5 @@
 package io.milena.storage.check;
 
-import io.milena.storage.segment.LeaderEpochHistory;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -16,7 +15,6 @@ import java.util.List;
  * @param sizeBytes the total size of the log files
  * @param batches the number of valid batches, including those after the corruption
  * @param records the number of records in the valid batches
- * @param epochs the leader epochs of the batches before the first corruption
  * @param findings the problems and notes, if any
  */
 public record LogCondition(
@@ -28,7 +26,6 @@ public record LogCondition(
     long sizeBytes,
     long batches,
     long records,
-    LeaderEpochHistory epochs,
     List<Finding> findings) {
 
   public LogCondition {

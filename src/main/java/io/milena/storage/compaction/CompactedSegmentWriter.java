@@ -10,11 +10,16 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.List;
 
 /** Writes a compacted segment and its indexes as {@code .cleaned} files. */
 public final class CompactedSegmentWriter implements Closeable {
+
+  private static final List<String> KINDS =
+      List.of(LogFiles.LOG, LogFiles.OFFSET_INDEX, LogFiles.TIME_INDEX, LogFiles.TRANSACTION_INDEX);
 
   private final Path directory;
   private final long baseOffset;
@@ -33,7 +38,7 @@ public final class CompactedSegmentWriter implements Closeable {
     this.directory = directory;
     this.baseOffset = baseOffset;
     this.indexIntervalBytes = indexIntervalBytes;
-    SegmentSwap.deleteCleaned(directory, baseOffset);
+    delete(directory, baseOffset);
     this.channel =
         FileChannel.open(
             file(LogFiles.LOG), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
@@ -99,10 +104,6 @@ public final class CompactedSegmentWriter implements Closeable {
     addTimeEntry();
     offsets.writeTo(file(LogFiles.OFFSET_INDEX), true);
     times.writeTo(file(LogFiles.TIME_INDEX), true);
-    if (transactions.isEmpty()) {
-      // Create an empty file, so that the swap always replaces any old transaction index.
-      Files.createFile(file(LogFiles.TRANSACTION_INDEX));
-    }
     transactions.flush();
     channel.force(true);
     close();
@@ -113,5 +114,26 @@ public final class CompactedSegmentWriter implements Closeable {
   public void close() throws IOException {
     transactions.close();
     channel.close();
+  }
+
+  /**
+   * Gives a finished segment its final names. The files of its originals must have been renamed.
+   */
+  public static void rename(Path directory, long baseOffset) throws IOException {
+    for (String kind : KINDS) {
+      Path cleaned = LogFiles.file(directory, baseOffset, kind + LogFiles.CLEANED);
+      // A segment without aborted transactions has no transaction index.
+      if (!kind.equals(LogFiles.TRANSACTION_INDEX) || Files.exists(cleaned)) {
+        Files.move(
+            cleaned, LogFiles.file(directory, baseOffset, kind), StandardCopyOption.ATOMIC_MOVE);
+      }
+    }
+  }
+
+  /** Deletes the files of a segment that has not been renamed. */
+  static void delete(Path directory, long baseOffset) throws IOException {
+    for (String kind : KINDS) {
+      Files.deleteIfExists(LogFiles.file(directory, baseOffset, kind + LogFiles.CLEANED));
+    }
   }
 }

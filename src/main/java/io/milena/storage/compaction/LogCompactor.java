@@ -73,8 +73,7 @@ public final class LogCompactor {
   public interface Swapper {
 
     /**
-     * Calls {@link SegmentSwap#commit}, marks the old segments for deletion, and calls {@link
-     * SegmentSwap#finish}.
+     * Marks the old segments for deletion, and calls {@link CompactedSegmentWriter#rename}.
      *
      * @param replacedBaseOffsets the ascending base offsets of the old segments; the new segment
      *     has the first
@@ -149,7 +148,7 @@ public final class LogCompactor {
       } finally {
         if (!swapped) {
           // Clean up after a failure too, because on a full disk other logs need the space.
-          SegmentSwap.deleteCleaned(directory, group.getFirst().baseOffset());
+          CompactedSegmentWriter.delete(directory, group.getFirst().baseOffset());
         }
       }
       if (!swapped) {

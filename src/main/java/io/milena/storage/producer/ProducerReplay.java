@@ -6,6 +6,7 @@ import io.milena.storage.segment.CompletedTransaction;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,10 +37,23 @@ public final class ProducerReplay {
     SegmentIndex offsets = segment.offsetIndex();
     int entry = offsets.floorByOffset(producers.endOffset() - segment.baseOffset());
     int from = entry < 0 ? 0 : offsets.position(entry);
+    for (DamagedRange range : segment.damage()) {
+      if (range.position() >= from) {
+        replay(segment, from, range.position(), producers, verify);
+        producers.skipTo(range.nextOffset());
+        from = range.endPosition();
+      }
+    }
+    replay(segment, from, segment.sizeBytes(), producers, verify);
+  }
+
+  private static void replay(
+      Segment segment, int from, int to, ProducerStates producers, boolean verify)
+      throws IOException {
     BatchScanner scanner =
         verify
-            ? BatchScanner.verifying(segment.channel(), from, segment.sizeBytes())
-            : BatchScanner.headers(segment.channel(), from, segment.sizeBytes());
+            ? BatchScanner.verifying(segment.channel(), from, to)
+            : BatchScanner.headers(segment.channel(), from, to);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= producers.endOffset()) {
         applyBatch(producers, null, scanner.producerBytes(), 0);

@@ -1,6 +1,7 @@
 package io.milena.storage.producer;
 
 import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
@@ -88,10 +88,6 @@ public final class ProducerSnapshots {
     return List.copyOf(offsets);
   }
 
-  public OptionalLong latestOffset() {
-    return offsets.isEmpty() ? OptionalLong.empty() : OptionalLong.of(offsets.last());
-  }
-
   /**
    * Writes a snapshot at the state's end offset, unless it already exists.
    *
@@ -144,11 +140,10 @@ public final class ProducerSnapshots {
     }
   }
 
-  /** Returns the checksums of the snapshots up to an offset (inclusive), by offset. */
-  public Map<Long, Integer> checksumsUpTo(long endOffset) {
-    Map<Long, Integer> found = new HashMap<>(checksums);
-    found.keySet().removeIf(offset -> offset > endOffset);
-    return found;
+  /** Returns the checksum of the snapshot at an offset, or {@link SegmentSummary#UNKNOWN}. */
+  public long checksumAt(long offset) {
+    Integer checksum = checksums.get(offset);
+    return checksum == null ? SegmentSummary.UNKNOWN : checksum;
   }
 
   private void add(long offset) {

@@ -512,6 +512,11 @@ public final class ProducerStates {
     endOffset = Math.max(endOffset, logStartOffset);
   }
 
+  /** Advances {@link #endOffset()} over a range of damaged batches, whose producers are unknown. */
+  public void skipTo(long offset) {
+    endOffset = Math.max(endOffset, offset);
+  }
+
   private void removeUnreplicatedBelow(long offset) {
     if (!unreplicated.isEmpty()) {
       unreplicated.values().removeIf(transaction -> transaction.lastOffset() < offset);

@@ -22,25 +22,41 @@ final class BatchBoundarySearch {
   private final int from;
   private final long firstOffset;
 
-  private BatchBoundarySearch(ByteBuffer file, int from, long firstOffset) {
+  /**
+   * Creates a search.
+   *
+   * @param file the file, from its first byte to the end of the written data
+   * @param from the position at which no valid batch starts
+   * @param firstOffset the first offset of the corrupt range; later batches have larger offsets
+   */
+  BatchBoundarySearch(ByteBuffer file, int from, long firstOffset) {
     this.file = file;
     this.from = from;
     this.firstOffset = firstOffset;
   }
 
-  /**
-   * Finds the end of a corrupt range.
-   *
-   * @param file the file, from its first byte to the end of the written data
-   * @param from the position at which no valid batch starts
-   * @param firstOffset the first offset of the corrupt range; later batches have larger offsets
-   * @return the position of the next valid batch, or the end of the file
-   */
-  static int endOfCorruption(ByteBuffer file, int from, long firstOffset) {
-    return new BatchBoundarySearch(file, from, firstOffset).end();
+  /** Returns whether the bytes up to a position are one batch whose records are intact. */
+  boolean hasValidChecksum(int end) {
+    return end - from >= BatchLayout.HEADER_BYTES
+        && BatchLayout.storedCrc(file, from) == BatchLayout.computedCrc(file, from, end - from);
   }
 
-  private int end() {
+  /**
+   * Returns how many offsets the bytes up to a position had at least. The header counts only if its
+   * checksum or its record count confirms it.
+   */
+  long offsetCount(int end) {
+    if (end - from < BatchLayout.HEADER_BYTES) {
+      return 1;
+    }
+    long count = BatchLayout.lastOffsetDelta(file, from) + 1L;
+    return count > 0 && (BatchLayout.recordCount(file, from) == count || hasValidChecksum(end))
+        ? count
+        : 1;
+  }
+
+  /** Returns the position of the next batch, or the end of the file. */
+  int end() {
     int limit = file.limit();
     if (limit - from < BatchLayout.HEADER_BYTES) {
       return limit;
@@ -54,14 +70,16 @@ final class BatchBoundarySearch {
     int checked = from + BatchLayout.ATTRIBUTES;
     int longest = limit;
     int longestBytes = 0;
-    for (int at = from + BatchLayout.HEADER_BYTES; at <= limit; at++) {
+    for (int at = from + 1; at <= limit; at++) {
       if (at < limit && !mayBeBatch(at)) {
         continue;
       }
-      crc.update(file.slice(checked, at - checked));
-      checked = at;
-      if ((int) crc.getValue() == BatchLayout.storedCrc(file, from)) {
-        return at;
+      if (at >= from + BatchLayout.HEADER_BYTES) {
+        crc.update(file.slice(checked, at - checked));
+        checked = at;
+        if ((int) crc.getValue() == BatchLayout.storedCrc(file, from)) {
+          return at;
+        }
       }
       int runEnd = endOfRun(at);
       if (runEnd == limit && at < limit) {

@@ -1,39 +1,32 @@
 package io.milena.storage.recovery;
 
 /**
- * The checkpointed state with which a log is opened.
+ * The facts from outside its directory with which a log is opened. They decide what is verified and
+ * reported, and never justify the deletion of a valid batch.
  *
  * @param recoveryPoint the offset below which all records are known to be flushed
- * @param logStartOffset the first offset that may be read
- * @param cleanShutdown whether the log was closed cleanly and needs no recovery
- * @param mayHaveLostUnflushed false if the machine has kept running since the log was last written.
- *     Recovery can then also verify the leader epochs of the batches that were not flushed.
- * @param maxLeaderEpoch the highest leader epoch that a batch can have according to the metadata,
- *     or {@link #ANY_EPOCH}
+ * @param manifestNumber the last entry of the manifest that is known to be durable, 0 if there is
+ *     none, or {@link #NOT_CHECKPOINTED}
+ * @param cleanShutdown whether the log was closed cleanly
+ * @param mayHaveLostUnflushed false if the machine has kept running since the log was last written
+ * @param maxUnrecordedEpoch the highest leader epoch that is accepted although the manifest lacks
+ *     it. This is the partition's epoch if the log is its only replica, and otherwise -1.
  */
 public record OpenState(
     long recoveryPoint,
-    long logStartOffset,
+    long manifestNumber,
     boolean cleanShutdown,
     boolean mayHaveLostUnflushed,
-    int maxLeaderEpoch) {
-  /** The maximum leader epoch of a log whose epochs the metadata does not limit. */
-  public static final int ANY_EPOCH = Integer.MAX_VALUE;
+    int maxUnrecordedEpoch) {
 
-  /** The state for a new directory or one without checkpoints. */
-  public static final OpenState UNKNOWN = new OpenState(0, 0, false);
+  /** The manifest number of a log whose topic ID and partition are not in the checkpoint. */
+  public static final long NOT_CHECKPOINTED = -1;
+
+  /** The state of a new log, or of one without a checkpoint. */
+  public static final OpenState UNKNOWN = new OpenState(0, NOT_CHECKPOINTED, false);
 
   /** Creates a state that assumes a machine crash unless the log was closed cleanly. */
-  public OpenState(long recoveryPoint, long logStartOffset, boolean cleanShutdown) {
-    this(recoveryPoint, logStartOffset, cleanShutdown, !cleanShutdown);
-  }
-
-  /** Creates a state that allows any leader epoch. */
-  public OpenState(
-      long recoveryPoint,
-      long logStartOffset,
-      boolean cleanShutdown,
-      boolean mayHaveLostUnflushed) {
-    this(recoveryPoint, logStartOffset, cleanShutdown, mayHaveLostUnflushed, ANY_EPOCH);
+  public OpenState(long recoveryPoint, long manifestNumber, boolean cleanShutdown) {
+    this(recoveryPoint, manifestNumber, cleanShutdown, !cleanShutdown, -1);
   }
 }

@@ -115,9 +115,6 @@ public record RecoveryReport(
     public final List<CorruptRange> corruptRanges = new ArrayList<>();
     public OptionalLong firstMissingOffset = OptionalLong.empty();
 
-    /** The end of the last gap within a segment that compaction does not explain, or 0. */
-    public long innerGapEnd;
-
     /** Records that the log has lost records, or has wrong ones, from an offset on. */
     public void onLoss(long firstOffset, String fault) {
       if (firstOffset < firstMissingOffset.orElse(Long.MAX_VALUE)) {

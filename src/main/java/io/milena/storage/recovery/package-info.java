@@ -1,6 +1,4 @@
-/**
- * Log recovery after a crash, which scans for torn and corrupt batches and lets readers skip them.
- */
+/** The classification of the differences between the files of a log and its manifest. */
 @NullMarked
 package io.milena.storage.recovery;
 

@@ -4,7 +4,6 @@ import io.milena.storage.PartitionLog;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.List;
@@ -44,10 +43,9 @@ public final class OfflineRepair {
    * Prepares the repair of corrupt ranges.
    *
    * @param ranges the ranges to repair, in offset order; must not be empty
-   * @throws LogFailedException if the log cannot be marked for a rescan
    */
   public static OfflineRepair ofRanges(PartitionLog log, List<CorruptRange> ranges) {
-    requireRescan(log, ranges.getFirst());
+
     return new OfflineRepair(log, ranges, OptionalLong.empty());
   }
 
@@ -58,21 +56,6 @@ public final class OfflineRepair {
    */
   public static OfflineRepair ofMissingFiles(PartitionLog log, long firstLostOffset) {
     return new OfflineRepair(log, List.of(), OptionalLong.of(firstLostOffset));
-  }
-
-  /**
-   * Makes recovery scan a corrupt range and everything after it when the log is next opened, even
-   * if the node crashes first.
-   *
-   * @throws LogFailedException if the marker file cannot be written
-   */
-  public static void requireRescan(PartitionLog log, CorruptRange range) {
-    try {
-      LogFiles.requireRescan(
-          log.directory(), LogFiles.offsetOf(range.file().getFileName().toString()));
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory(), "marking a segment for a rescan", e);
-    }
   }
 
   /**

@@ -17,9 +17,6 @@ import java.util.function.LongToIntFunction;
  */
 final class RepairRules {
 
-  private static final int TRANSACTION_FLAGS =
-      BatchLayout.TRANSACTIONAL_FLAG | BatchLayout.CONTROL_FLAG;
-
   private RepairRules() {}
 
   /**
@@ -27,44 +24,17 @@ final class RepairRules {
    *
    * @param stored the start of the corrupt range: as many bytes as are offered, or all of them
    * @param epochAt returns the leader epoch of an offset in the local log, or -1 if it is unknown
+   * @param isMissingFromState whether the log is in service with a producer state that recovery has
+   *     built without this range. Restoring only the bytes of a transactional batch could then
+   *     expose aborted records.
    * @return the size of a whole number of batches, which may be 0
    */
   static int replaceableBytes(
-      Corruption corruption, ByteBuffer stored, VerifiedBatches offer, LongToIntFunction epochAt) {
-    int bytes = matchingBytes(corruption, stored, offer, epochAt, true);
-    return bytes > 0
-            && hidesProducerState(corruption, stored, BatchHeader.read(offer.bytes().slice(), 0))
-        ? 0
-        : bytes;
-  }
-
-  /**
-   * Like {@link #replaceableBytes}, for a log that has just been recovered and will be scanned
-   * again, which rebuilds its producer state.
-   *
-   * <p>If the epoch history was lost, recovery has guessed the leader epoch of the range. Only the
-   * valid batch after the range can confirm the guess: the leader that wrote it also wrote every
-   * earlier batch of its epoch. Without that confirmation, a batch must match the checksum.
-   */
-  static int replaceableBytesAfterRecovery(
       Corruption corruption,
       ByteBuffer stored,
       VerifiedBatches offer,
       LongToIntFunction epochAt,
-      int segmentBytes) {
-    boolean isEpochCertain =
-        corruption.endPosition() < segmentBytes
-            && epochAt.applyAsInt(corruption.firstOffset())
-                == epochAt.applyAsInt(corruption.nextOffset());
-    return matchingBytes(corruption, stored, offer, epochAt, isEpochCertain);
-  }
-
-  private static int matchingBytes(
-      Corruption corruption,
-      ByteBuffer stored,
-      VerifiedBatches offer,
-      LongToIntFunction epochAt,
-      boolean isEpochCertain) {
+      boolean isMissingFromState) {
     ByteBuffer offered = offer.bytes().slice().limit(stored.limit());
     boolean isUnchanged =
         corruption.isOffsetCertain() && offer.compactedOffset() <= corruption.firstOffset();
@@ -77,10 +47,11 @@ final class RepairRules {
       boolean exceedsRange = batch.nextOffset() > corruption.nextOffset();
       if (batch.baseOffset() != offset
           || (exceedsRange && !isUnchanged)
+          || (isMissingFromState && (exceedsRange || batch.transactional() || batch.control()))
           || (epoch >= 0 && epoch != batch.leaderEpoch())) {
         break;
       }
-      if (exceedsRange || !isUnchanged || !isEpochCertain || epoch < 0) {
+      if (exceedsRange || !isUnchanged || epoch < 0) {
         return position == 0 && hasSameChecksum(stored, batch) ? batch.sizeBytes() : position;
       }
       position += batch.sizeBytes();
@@ -105,22 +76,5 @@ final class RepairRules {
   private static boolean hasSameChecksum(ByteBuffer stored, BatchHeader batch) {
     return BatchLayout.storedCrc(stored, 0) == batch.crc()
         || BatchLayout.computedCrc(stored, 0, batch.sizeBytes()) == batch.crc();
-  }
-
-  /**
-   * Returns whether the range may be a placeholder that recovery wrote over transactional batches.
-   * Recovery built the producer state and the transaction index without those batches, so restoring
-   * only their bytes could expose aborted records.
-   */
-  private static boolean hidesProducerState(
-      Corruption corruption, ByteBuffer stored, BatchHeader first) {
-    boolean mayBePlaceholder =
-        BatchLayout.baseOffset(stored, 0) == corruption.firstOffset()
-            && BatchLayout.sizeBytes(stored, 0) == corruption.sizeBytes()
-            && (BatchLayout.attributes(stored, 0) & TRANSACTION_FLAGS) == 0
-            && BatchLayout.computedCrc(stored, 0, first.sizeBytes()) != first.crc();
-    return mayBePlaceholder
-        && (first.sizeBytes() != corruption.sizeBytes()
-            || (first.attributes() & TRANSACTION_FLAGS) != 0);
   }
 }

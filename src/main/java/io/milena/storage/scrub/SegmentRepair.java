@@ -1,7 +1,5 @@
 package io.milena.storage.scrub;
 
-import static java.util.Objects.requireNonNull;
-
 import io.milena.storage.CleanableLog;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.SegmentSnapshot;
@@ -10,9 +8,9 @@ import io.milena.storage.scrub.RepairSources.Source;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RepairOutcome;
 import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -30,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  *       leaves a part of the range corrupt, which is found and repaired again.
  *   <li>Otherwise, if another replica verifies everything that this one would copy from it, the log
  *       is failed. The replica then goes offline, truncates its log and catches up.
- *   <li>Otherwise, if only a base offset or leader epoch is wrong and the segment's summary proves
- *       its value, it is restored ({@link RestoredHeader}).
  *   <li>Otherwise the log is left as it is.
  * </ol>
  */
@@ -109,12 +105,6 @@ final class SegmentRepair {
       }
       if (corruption.nextOffset() > firstOffset) {
         RepairOutcome attempted = repair(corruption);
-        if (attempted.isUnresolved()) {
-          RestoredHeader header = RestoredHeader.find(log.reader(index), corruption);
-          if (header != null && header.position() != overwritten) {
-            attempted = overwrite(header.position(), header.bytes());
-          }
-        }
         if (attempted.isUnresolved() && segment.overwrites() != seenOverwrites) {
           seenOverwrites = segment.overwrites();
           verifier.reread();
@@ -130,10 +120,6 @@ final class SegmentRepair {
         }
         listener.accept(corruption, outcome);
         if (outcome == RepairOutcome.REPAIRED) {
-          if (overwritten != corruption.position()) {
-            isComplete = false; // The verifier has relied on the header that was wrong.
-            return null;
-          }
           verifier.reread();
           continue;
         }
@@ -149,7 +135,7 @@ final class SegmentRepair {
   /** Rebuilds the offset index and the time index of a sealed segment whose batches are valid. */
   void rebuildIndexes(String fault) throws IOException, InterruptedException {
     Segment reindexed = segment.reindexed(log.indexIntervalBytes());
-    if (writeIfCurrent(() -> segment.replaceIndexes(reindexed))) {
+    if (writeIfCurrent(_ -> segment.replaceIndexes(reindexed))) {
       listener.accept(
           inIndex("the indexes of %s (%s)".formatted(segment.file(), fault)),
           RepairOutcome.REPAIRED);
@@ -175,8 +161,8 @@ final class SegmentRepair {
   }
 
   /** Makes recovery scan the segment when the log is next opened. */
-  void requireRescan() throws IOException {
-    LogFiles.requireRescan(requireNonNull(segment.file().getParent()), segment.baseOffset());
+  void requireRescan() throws IOException, InterruptedException {
+    writeIfCurrent(owned -> owned.requireScan(segment.baseOffset()));
   }
 
   /**
@@ -247,11 +233,12 @@ final class SegmentRepair {
             : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
     ByteBuffer stored = SegmentVerifier.storedBytes(segment, corruption.position(), bytes);
     LeaderEpochHistory epochs = log.reader(index).expected().epochs();
+    DamagedRange known = segment.damageAfter(corruption.position());
+    boolean isMissingFromState =
+        !isOffline && known != null && known.position() == corruption.position();
     int replaceable =
-        isOffline
-            ? RepairRules.replaceableBytesAfterRecovery(
-                corruption, stored, offer, epochs::batchEpochAt, segment.sizeBytes())
-            : RepairRules.replaceableBytes(corruption, stored, offer, epochs::batchEpochAt);
+        RepairRules.replaceableBytes(
+            corruption, stored, offer, epochs::epochAt, isMissingFromState);
     return offer.bytes().slice().limit(replaceable);
   }
 
@@ -259,7 +246,7 @@ final class SegmentRepair {
   private RepairOutcome overwrite(int position, ByteBuffer batches)
       throws IOException, InterruptedException {
     boolean[] isWritten = new boolean[1];
-    writeIfCurrent(() -> {
+    writeIfCurrent(_ -> {
       if (segment.overwrites() == seenOverwrites) {
         segment.overwrite(position, batches);
         isWritten[0] = true;
@@ -322,16 +309,16 @@ final class SegmentRepair {
   }
 
   private interface Write {
-    void run() throws IOException;
+    void run(PartitionLog owned) throws IOException;
   }
 
   /** Like {@link #ifCurrent}, but a failed write does not take the replica offline. */
   private boolean writeIfCurrent(Write write) throws IOException, InterruptedException {
     IOException[] failure = new IOException[1];
     boolean isWritten =
-        ifCurrent(_ -> {
+        ifCurrent(owned -> {
           try {
-            write.run();
+            write.run(owned);
           } catch (IOException e) {
             failure[0] = e; // The data was corrupt already, so the replica can stay in service.
           }

@@ -9,6 +9,7 @@ import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentSummary;
+import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import io.milena.storage.segment.UncachedFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -109,6 +110,14 @@ final class SegmentVerifier implements Closeable {
       corruption = wholeSegment("it has been replaced with another segment");
       return null;
     }
+    DamagedRange known = segment.damageAfter(position);
+    if (known != null && known.position() == position) {
+      corruption =
+          corruption(
+              "recovery has found it invalid from byte " + position + " on",
+              hasValidChecksum(position));
+      return null;
+    }
     BatchVerifier batches = verifier();
     BatchHeader batch = batches.next();
     if (batch == null) {
@@ -204,11 +213,18 @@ final class SegmentVerifier implements Closeable {
       end = nextValidPosition(BatchLayout.sizeBytes(header, 0));
     }
     BatchHeader following = validBatch(end);
+    long followingOffset = following == null ? endOffset : following.baseOffset();
+    DamagedRange known = segment.damageAfter(position);
+    if (known != null && known.position() < end) {
+      boolean isKnown = known.position() <= position;
+      end = isKnown ? known.endPosition() : known.position();
+      followingOffset = isKnown ? known.nextOffset() : known.firstOffset();
+    }
     return new Corruption(
         position,
         end,
         firstOffset,
-        following == null ? endOffset : following.baseOffset(),
+        followingOffset,
         isOffsetConfirmed && !mayBeCompacted() && !hasValidChecksum,
         false,
         segment.file() + ": " + fault);

@@ -34,7 +34,7 @@ public final class BatchVerifier {
   private final Expected expected;
   private long nextOffset;
   private long validEnd;
-  private @Nullable BatchHeader rejected;
+
   private @Nullable String fault;
 
   /**
@@ -57,7 +57,7 @@ public final class BatchVerifier {
     BatchHeader batch = scanner.next();
     fault = batch == null ? scanner.fault() : headerFault(batch);
     if (batch == null || fault != null) {
-      rejected = batch;
+
       return null;
     }
     nextOffset = batch.nextOffset();
@@ -71,7 +71,7 @@ public final class BatchVerifier {
       return "the batch at byte %d has base offset %d, but %d was expected"
           .formatted(validEnd, batch.baseOffset(), nextOffset);
     }
-    int epoch = expected.epochs().batchEpochAt(batch.lastOffset());
+    int epoch = expected.epochs().epochAt(batch.lastOffset());
     return epoch < 0 || epoch == batch.leaderEpoch()
         ? null
         : "the batch at byte %d has leader epoch %d, but %d was expected"
@@ -93,8 +93,12 @@ public final class BatchVerifier {
     return fault;
   }
 
-  /** Returns the invalid batch if only its offsets or its leader epoch are wrong, and else null. */
-  public @Nullable BatchHeader rejected() {
-    return rejected;
+  /** Verifies the remaining batches, and returns {@link #fault}. */
+  public @Nullable String firstFault() throws IOException {
+    BatchHeader batch;
+    do {
+      batch = next();
+    } while (batch != null);
+    return fault;
   }
 }

@@ -5,13 +5,9 @@ import java.util.List;
 
 /**
  * An immutable list of a log's leader epochs and their start offsets, both in increasing order
- * (KIP-101, KIP-279). It is stored in {@code leader-epoch-checkpoint}.
- *
- * @param regressions the offsets from which the batches have an older epoch than the entries give
- *     them, in increasing order. Epoch -1 ends such a range. Release 0.2.0 writes these batches
- *     after the metadata has been restored from a backup. Only the manifest stores this list.
+ * (KIP-101, KIP-279). The manifest of the log stores it.
  */
-public record LeaderEpochHistory(List<Entry> entries, List<Entry> regressions) {
+public record LeaderEpochHistory(List<Entry> entries) {
 
   /**
    * The start of a leader epoch.
@@ -26,12 +22,6 @@ public record LeaderEpochHistory(List<Entry> entries, List<Entry> regressions) {
 
   public LeaderEpochHistory {
     entries = List.copyOf(entries);
-    regressions = List.copyOf(regressions);
-  }
-
-  /** Creates the history of a log in which the epochs of the batches never decrease. */
-  public LeaderEpochHistory(List<Entry> entries) {
-    this(entries, List.of());
   }
 
   /** Returns the latest epoch, or -1 if there is none. */
@@ -41,16 +31,6 @@ public record LeaderEpochHistory(List<Entry> entries, List<Entry> regressions) {
 
   /** Returns the epoch in which the record at an offset was written, or -1 if it is unknown. */
   public int epochAt(long offset) {
-    return epochAt(entries, offset);
-  }
-
-  /** Returns the epoch in the header of the batch at an offset, or -1 if it is unknown. */
-  public int batchEpochAt(long offset) {
-    int older = epochAt(regressions, offset);
-    return older >= 0 ? older : epochAt(offset);
-  }
-
-  private static int epochAt(List<Entry> entries, long offset) {
     int after = 0; // The index of the first epoch that starts after the offset.
     for (int end = entries.size(); after < end; ) {
       int middle = (after + end) >>> 1;
@@ -103,43 +83,24 @@ public record LeaderEpochHistory(List<Entry> entries, List<Entry> regressions) {
       }
     }
     retained.add(new Entry(epoch, startOffset));
-    return new LeaderEpochHistory(retained, below(regressions, startOffset));
-  }
-
-  /** Returns a history that includes a batch at the end of the log, whose epoch may be older. */
-  public LeaderEpochHistory withBatch(int epoch, long baseOffset) {
-    LeaderEpochHistory history = epoch > latestEpoch() ? with(epoch, baseOffset) : this;
-    int older = epoch < latestEpoch() ? epoch : -1;
-    if (epoch < 0 || older == epochAt(history.regressions, baseOffset)) {
-      return history;
-    }
-    List<Entry> extended = new ArrayList<>(history.regressions);
-    extended.add(new Entry(older, baseOffset));
-    return new LeaderEpochHistory(history.entries, extended);
+    return new LeaderEpochHistory(retained);
   }
 
   /** Returns a history without the epochs that start at or after an offset. */
   public LeaderEpochHistory truncatedToEnd(long endOffset) {
-    return new LeaderEpochHistory(below(entries, endOffset), below(regressions, endOffset));
-  }
-
-  private static List<Entry> below(List<Entry> entries, long endOffset) {
     return entries.isEmpty() || entries.getLast().startOffset() < endOffset
-        ? entries
-        : entries.stream().filter(entry -> entry.startOffset() < endOffset).toList();
+        ? this
+        : new LeaderEpochHistory(
+            entries.stream().filter(entry -> entry.startOffset() < endOffset).toList());
   }
 
   /** Returns a history that starts at an offset, with the epoch that was current at that offset. */
   public LeaderEpochHistory truncatedFromStart(long startOffset) {
-    return new LeaderEpochHistory(from(entries, startOffset), from(regressions, startOffset));
-  }
-
-  private static List<Entry> from(List<Entry> entries, long startOffset) {
     if (entries.isEmpty() || entries.getFirst().startOffset() >= startOffset) {
-      return entries;
+      return this;
     }
     List<Entry> retained = new ArrayList<>();
-    int inForce = epochAt(entries, startOffset);
+    int inForce = epochAt(startOffset);
     if (inForce >= 0) {
       retained.add(new Entry(inForce, startOffset));
     }
@@ -148,6 +109,6 @@ public record LeaderEpochHistory(List<Entry> entries, List<Entry> regressions) {
         retained.add(entry);
       }
     }
-    return retained;
+    return new LeaderEpochHistory(retained);
   }
 }

@@ -166,6 +166,25 @@ public final class LogFailedException extends RuntimeException {
     return shortage(e) != null;
   }
 
+  /** An operation on files. */
+  @FunctionalInterface
+  public interface Write {
+    void run() throws IOException;
+  }
+
+  /** Runs an optional write, and returns false if a resource shortage has prevented it. */
+  public static boolean unlessShortage(Write write) throws IOException {
+    try {
+      write.run();
+      return true;
+    } catch (IOException e) {
+      if (isShortage(e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
   private static @Nullable ResourceShortage shortage(IOException e) {
     return e instanceof ForceFailedException ? null : ResourceShortage.of(e);
   }

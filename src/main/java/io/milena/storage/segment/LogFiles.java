@@ -1,6 +1,5 @@
 package io.milena.storage.segment;
 
-import io.milena.common.files.AtomicFileWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -31,22 +30,13 @@ public final class LogFiles {
   public static final String TIME_INDEX = ".timeindex";
   public static final String TRANSACTION_INDEX = ".txnindex";
 
-  /**
-   * An empty file that makes recovery scan the segments from its offset on. It remains as long as
-   * that scan finds corrupt ranges whose loss has not been accepted.
-   */
-  public static final String RESCAN = ".rescan";
-
   public static final String PRODUCER_SNAPSHOT = ".snapshot";
 
   /** The suffix of a file that is pending deletion. */
   public static final String DELETED = ".deleted";
 
-  /** The suffix of a file that compaction is still writing. */
+  /** The suffix of a file that compaction has not swapped in yet. */
   public static final String CLEANED = ".cleaned";
-
-  /** The suffix of a compacted file that is complete but has not been swapped in yet. */
-  public static final String SWAP = ".swap";
 
   /** The suffix of a log's directory that is pending deletion. */
   public static final String DELETED_DIRECTORY = "-delete";
@@ -252,11 +242,5 @@ public final class LogFiles {
     while (buffer.hasRemaining()) {
       channel.write(buffer);
     }
-  }
-
-  /** Durably creates the {@link #RESCAN} file for a segment, unless it exists. */
-  public static void requireRescan(Path directory, long baseOffset) throws IOException {
-    Files.write(file(directory, baseOffset, RESCAN), new byte[0]);
-    AtomicFileWriter.syncDirectory(directory);
   }
 }

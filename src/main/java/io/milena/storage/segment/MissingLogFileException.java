@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /** Thrown if a file of an open log was deleted or replaced externally. */
-final class MissingLogFileException extends IOException {
-  MissingLogFileException(Path file) {
+public final class MissingLogFileException extends IOException {
+  public MissingLogFileException(Path file) {
     super(
         "its file "
             + file.getFileName()

@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.milena.common.files.OpenFiles;
 import io.milena.common.files.ReopenableFileChannel;
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,8 +15,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,6 +82,8 @@ public final class Segment {
 
   /** Null if this process has written or scanned all bytes of the segment. */
   private volatile @Nullable Inherited inherited;
+
+  private volatile List<DamagedRange> damage = List.of();
 
   // Confined to the owner thread:
   private long nextOffset;
@@ -173,6 +179,7 @@ public final class Segment {
     headerChecksum = stored.headerChecksum();
     identity = new SegmentIdentity(stored.firstBatchCrc(), sizeBytes > 0);
     maxTimestamp = stored.maxTimestampMs();
+    damage = stored.damage();
   }
 
   /**
@@ -199,35 +206,56 @@ public final class Segment {
     }
     unseal(offsets, times);
     indexesDirty = offsets.count() < allOffsets.count() || times.count() < allTimes.count();
-    // A scan would report an accepted loss again. Readers verify the batches in either case.
-    boolean hasKnownCorruption = stored.headerChecksum() == SegmentSummary.UNKNOWN;
-    return (hasKnownCorruption
-            || new SegmentReader(this, sizeBytes, offsets, times, new PositionHints(), expected)
-                .hasValidEnd())
+    return new SegmentReader(this, sizeBytes, offsets, times, new PositionHints(), expected)
+            .hasValidEnd()
         && restoreCounters() == stored.nextOffset();
   }
 
-  /**
-   * Records that recovery has scanned the segment from a position on.
-   *
-   * @param isValid false if the scan has found corruption, which readers must then look for
-   */
-  public void onScanned(int from, boolean isValid, int indexIntervalBytes) {
-    if (!isValid) {
+  /** Records that recovery has scanned the segment from a position on. */
+  public void onScanned(int from, int indexIntervalBytes) {
+    if (!damage.isEmpty()) {
       inherited = new Inherited(sizeBytes, SegmentSummary.UNKNOWN, from == 0, indexIntervalBytes);
     } else if (from == 0) {
       inherited = null;
     }
   }
 
-  /** Stops maintaining the header checksums, because a header is corrupt or a placeholder. */
-  public void forgetHeaderChecksum() {
-    identity = SegmentIdentity.UNKNOWN;
+  /**
+   * Extends the segment by a damaged range. The checksums of its headers are unknown from now on.
+   */
+  public void addDamage(DamagedRange range) {
+    damage = Stream.concat(damage().stream(), Stream.of(range)).toList();
+    if (!identity.isFinal()) {
+      identity = SegmentIdentity.UNKNOWN;
+    }
     headerChecksum = SegmentSummary.UNKNOWN;
+    nextOffset = range.nextOffset();
+    sizeBytes = range.endPosition();
+  }
+
+  /** Returns the ranges that recovery has found to be invalid, and that have not been repaired. */
+  public List<DamagedRange> damage() {
+    return damage;
+  }
+
+  /** Returns the first damaged range that ends after a position, or null if there is none. */
+  public @Nullable DamagedRange damageAfter(int position) {
+    for (DamagedRange range : damage) {
+      if (range.endPosition() > position) {
+        return range;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the last damaged range, or an empty one at the start of the segment. */
+  DamagedRange lastDamage() {
+    List<DamagedRange> ranges = damage;
+    return ranges.isEmpty() ? new DamagedRange(0, 0, baseOffset, baseOffset) : ranges.getLast();
   }
 
   /** Returns whether the batches that have been indexed so far are those of a summary. */
-  public boolean hasBatchesOf(SegmentSummary stored) {
+  private boolean hasBatchesOf(SegmentSummary stored) {
     return sizeBytes == stored.sizeBytes()
         && (stored.headerChecksum() == SegmentSummary.UNKNOWN
             || (headerChecksum == stored.headerChecksum() && nextOffset == stored.nextOffset()));
@@ -277,7 +305,8 @@ public final class Segment {
             maxTimestamp < 0 ? Long.MIN_VALUE : maxTimestamp,
             offsetIndex().summary(),
             timeIndex().summary(),
-            abortedSummary());
+            abortedSummary(),
+            damage);
   }
 
   private SegmentSummary.Entries abortedSummary() {
@@ -437,7 +466,7 @@ public final class Segment {
       throw new CorruptSegmentException(this, scanner.fault());
     }
     SegmentSummary stored = summary;
-    if (stored != null && !copy.hasBatchesOf(stored)) {
+    if (!damage.isEmpty() || (stored != null && !copy.hasBatchesOf(stored))) {
       throw new CorruptSegmentException(this, "its batches do not match the manifest");
     }
     copy.seal();
@@ -612,13 +641,32 @@ public final class Segment {
 
   /** Restores corrupt batches by writing their original bytes over them. Does not flush. */
   public void overwrite(int position, ByteBuffer batches) throws IOException {
+    List<DamagedRange> remaining = damageWithout(position, batches.slice());
     FileChannel target = channel();
     for (long at = position; batches.hasRemaining(); ) {
       at += target.write(batches, at);
     }
+    damage = remaining;
     clearPositionCaches(); // A corrupt base offset may have produced a wrong hint.
     int before = overwrites; // Volatile for readers; only the owner writes it.
     overwrites = before + 1;
+  }
+
+  private List<DamagedRange> damageWithout(int position, ByteBuffer batches) {
+    int end = position + batches.limit();
+    long endOffset = baseOffset;
+    for (int at = 0; at < batches.limit(); at += BatchLayout.sizeBytes(batches, at)) {
+      endOffset = BatchLayout.lastOffset(batches, at) + 1;
+    }
+    List<DamagedRange> remaining = new ArrayList<>();
+    for (DamagedRange range : damage) {
+      if (range.position() != position) {
+        remaining.add(range);
+      } else if (range.endPosition() > end) {
+        remaining.add(new DamagedRange(end, range.endPosition(), endOffset, range.nextOffset()));
+      }
+    }
+    return List.copyOf(remaining);
   }
 
   /** Returns how often {@link #overwrite} has completed. Any thread may call this. */
@@ -727,6 +775,7 @@ public final class Segment {
     summary = null;
     flushedSummary = null;
     inherited = null;
+    damage = List.of();
     clearPositionCaches();
     resetIndexes();
   }
@@ -760,6 +809,7 @@ public final class Segment {
     SegmentIndex newTimes = times.truncated(retainedTimes);
     clearPositionCaches();
     precedesPermanentGap = false;
+    damage = damage().stream().filter(range -> range.position() < position).toList();
     shortenSummaries(position);
 
     sizeBytes = position;
@@ -810,8 +860,9 @@ public final class Segment {
       return baseOffset;
     }
     int from = offsets.count() == 0 ? 0 : offsets.position(offsets.count() - 1);
-    long endOffset = baseOffset;
-    BatchScanner scanner = BatchScanner.headers(channel(), from, sizeBytes);
+    long endOffset = lastDamage().nextOffset();
+    BatchScanner scanner =
+        BatchScanner.headers(channel(), Math.max(from, lastDamage().endPosition()), sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.maxTimestamp() > maxTimestamp) {
         maxTimestamp = batch.maxTimestamp();
@@ -958,11 +1009,6 @@ public final class Segment {
   public void close() throws IOException {
     writeIndexes(true);
     closeQuietly();
-    TransactionIndex aborted = transactions;
-    if (aborted != null && aborted.isEmpty()) {
-      // A truncation has removed all entries. Release 0.2.0 would suspect that they were lost.
-      Files.deleteIfExists(path(LogFiles.TRANSACTION_INDEX));
-    }
   }
 
   /** Closes the files without flushing, because they are about to be deleted. */

@@ -2,6 +2,7 @@ package io.milena.storage.segment;
 
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchReader;
+import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,6 +51,17 @@ public record SegmentReader(
       from = 0; // Nothing confirms the offset of the batch there.
     }
     from = Math.max(from, indexedPosition(offsets.floorByOffset(offset - baseOffset()), from));
+    for (DamagedRange range : segment.damage()) {
+      if (range.nextOffset() <= offset) {
+        from = Math.max(from, range.endPosition());
+      } else if (range.firstOffset() <= offset) {
+        throw new CorruptSegmentException(
+            segment,
+            offset,
+            "offsets %d to %d are corrupt".formatted(range.firstOffset(), range.nextOffset() - 1),
+            range.nextOffset());
+      }
+    }
     long nextOffset = from == 0 ? baseOffset() : -1;
     BatchScanner scanner = BatchScanner.headers(segment.channel(), from, sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
@@ -73,6 +85,29 @@ public record SegmentReader(
       throw new CorruptSegmentException(segment, offset, scanner.fault());
     }
     return null;
+  }
+
+  /**
+   * A position between two batches, and the offset at which the log ends if it is truncated there.
+   */
+  public record Boundary(int position, long offset) {}
+
+  /** Returns the start of the first batch or damaged range that ends at or after an offset. */
+  public Boundary boundaryBefore(long offset) throws IOException {
+    for (DamagedRange range : segment.damage()) {
+      if (range.firstOffset() <= offset && offset < range.nextOffset()) {
+        return new Boundary(range.position(), range.firstOffset());
+      }
+    }
+    Located first = find(offset);
+    return first == null
+        ? new Boundary(sizeBytes, offset)
+        : new Boundary(first.positionBytes(), Math.min(offset, first.header().baseOffset()));
+  }
+
+  /** Returns the position of the last indexed batch, or the end of a later damaged range. */
+  private int lastKnownPosition() throws IOException {
+    return indexedPosition(offsets.count() - 1, segment.lastDamage().endPosition());
   }
 
   private long baseOffset() {
@@ -136,7 +171,7 @@ public record SegmentReader(
 
   /** Returns whether the batches from the last index entry on are valid. */
   boolean hasValidEnd() throws IOException {
-    int from = indexedPosition(offsets.count() - 1, 0);
+    int from = lastKnownPosition();
     BatchHeader first = BatchScanner.headers(segment.channel(), from, sizeBytes).next();
     long offset = from == 0 || first == null ? baseOffset() : first.baseOffset();
     return verify(from, offset, sizeBytes, sizeBytes).validEnd() == sizeBytes;
@@ -146,9 +181,8 @@ public record SegmentReader(
    * Returns the offset after the last batch that can be read, or the base offset if there is none.
    */
   public long nextOffset() throws IOException {
-    long nextOffset = baseOffset();
-    BatchScanner scanner =
-        BatchScanner.headers(segment.channel(), indexedPosition(offsets.count() - 1, 0), sizeBytes);
+    long nextOffset = segment.lastDamage().nextOffset();
+    BatchScanner scanner = BatchScanner.headers(segment.channel(), lastKnownPosition(), sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       nextOffset = batch.nextOffset();
     }
@@ -163,8 +197,7 @@ public record SegmentReader(
     if (hint != null && hint.offset() == offset) {
       return hint.position();
     }
-    Located batch = find(offset);
-    return batch == null ? sizeBytes : batch.positionBytes();
+    return boundaryBefore(offset).position();
   }
 
   /**
@@ -414,7 +447,10 @@ public record SegmentReader(
   /** Verifies batches until one is invalid or ends at or after {@code enough}. */
   private BatchVerifier verify(int from, long offset, long enough, int limit) throws IOException {
     VerifiedRanges ranges = segment.verifiedRanges(); // A concurrent change replaces the instance.
-    BatchScanner scanner = BatchScanner.sharingBuffer(segment.channel(), from, limit);
+    DamagedRange damage = segment.damageAfter(from);
+    BatchScanner scanner =
+        BatchScanner.sharingBuffer(
+            segment.channel(), from, damage == null ? limit : Math.min(limit, damage.position()));
     BatchVerifier verifier = new BatchVerifier(scanner, expected, offset);
     BatchHeader batch;
     do {

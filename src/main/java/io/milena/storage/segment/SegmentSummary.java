@@ -1,5 +1,7 @@
 package io.milena.storage.segment;
 
+import io.milena.common.BytesReader;
+import io.milena.common.BytesWriter;
 import io.milena.storage.batch.BatchHeader;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -8,6 +10,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /**
  * Describes the first bytes of a segment, and the index entries for them. The manifest of a log
@@ -18,6 +22,7 @@ import java.util.List;
  *     protects the base offsets where compaction has left gaps.
  * @param firstBatchCrc the {@link SegmentIdentity}, or {@link #UNKNOWN}
  * @param maxTimestampMs the largest timestamp, or a negative value if there is none
+ * @param damage the ranges that recovery has found to be invalid, in their order
  */
 public record SegmentSummary(
     long baseOffset,
@@ -28,15 +33,21 @@ public record SegmentSummary(
     long maxTimestampMs,
     Entries offsets,
     Entries times,
-    Entries aborted) {
+    Entries aborted,
+    List<DamagedRange> damage) {
 
   /** A checksum that is not known, for example because recovery has found a corrupt range. */
   public static final long UNKNOWN = Long.MIN_VALUE;
 
   private static final long ODD_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
-  /** The multiplicative inverse of {@link #ODD_MULTIPLIER} modulo 2^64. */
-  private static final long INVERSE_MULTIPLIER = 0xf1de83e19937733dL;
+  /**
+   * A range of a segment that does not have the batches that were written there. Readers fail at
+   * its offsets and can continue after it. Both ends are exclusive.
+   *
+   * @param firstOffset the offset after the preceding batch
+   */
+  public record DamagedRange(int position, int endPosition, long firstOffset, long nextOffset) {}
 
   /** The number of entries in an index, and their checksum. */
   public record Entries(int count, int checksum) {
@@ -47,21 +58,61 @@ public record SegmentSummary(
 
   /** Returns a summary that only states that a segment exists. */
   public static SegmentSummary empty(long baseOffset) {
-    return identifying(baseOffset, UNKNOWN);
-  }
-
-  /** Returns a summary that only states the {@link SegmentIdentity}. */
-  public static SegmentSummary identifying(long baseOffset, long firstBatchCrc) {
     return new SegmentSummary(
         baseOffset,
         baseOffset,
         0,
         0,
-        firstBatchCrc,
+        UNKNOWN,
         Long.MIN_VALUE,
         Entries.NONE,
         Entries.NONE,
-        Entries.NONE);
+        Entries.NONE,
+        List.of());
+  }
+
+  /** Encodes the summary for the manifest. */
+  public void write(BytesWriter out) {
+    LongStream.of(baseOffset, nextOffset, sizeBytes, headerChecksum, firstBatchCrc, maxTimestampMs)
+        .forEach(out::number);
+    for (Entries index : List.of(offsets, times, aborted)) {
+      out.number(index.count());
+      out.number(index.checksum());
+    }
+    out.list(
+        damage,
+        range ->
+            LongStream.of(range.position, range.endPosition, range.firstOffset, range.nextOffset)
+                .forEach(out::number));
+  }
+
+  /** Decodes the result of {@link #write}. */
+  public static SegmentSummary read(BytesReader in) {
+    return new SegmentSummary(
+        in.number(),
+        in.number(),
+        in.int32(),
+        in.number(),
+        in.number(),
+        in.number(),
+        new Entries(in.int32(), in.int32()),
+        new Entries(in.int32(), in.int32()),
+        new Entries(in.int32(), in.int32()),
+        List.copyOf(
+            in.list(() -> new DamagedRange(in.int32(), in.int32(), in.number(), in.number()))));
+  }
+
+  /** Returns whether a damaged range now starts with a valid batch, so that it must be scanned. */
+  public boolean hasRepairedRange(Supplier<FileChannel> log, BatchVerifier.Expected expected)
+      throws IOException {
+    for (DamagedRange range : damage) {
+      BatchScanner batches =
+          BatchScanner.sharingBuffer(log.get(), range.position, range.endPosition);
+      if (new BatchVerifier(batches, expected, range.firstOffset).next() != null) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Summarizes a segment that compaction has just written as {@code .cleaned} files. */
@@ -94,7 +145,10 @@ public record SegmentSummary(
           maxTimestampMs,
           SegmentIndex.read(SegmentIndex.Kind.OFFSET, offsets).summary(),
           SegmentIndex.read(SegmentIndex.Kind.TIME, times).summary(),
-          TransactionIndex.summaryOf(TransactionIndex.read(aborted)));
+          Files.exists(aborted)
+              ? TransactionIndex.summaryOf(TransactionIndex.read(aborted))
+              : Entries.NONE,
+          List.of());
     }
   }
 
@@ -139,16 +193,6 @@ public record SegmentSummary(
   /** Returns the term of a batch in the header checksum. A truncation subtracts it again. */
   public static long checksumOf(BatchHeader batch) {
     return mix(mix(mix(0, batch.baseOffset()), batch.lastOffsetDelta()), batch.crc());
-  }
-
-  /** Returns the base offset with which a batch would have a given {@link #checksumOf term}. */
-  public static long baseOffsetFor(BatchHeader batch, long term) {
-    return unmix(unmix(unmix(term, batch.crc()), batch.lastOffsetDelta()), 0);
-  }
-
-  /** Returns one argument of {@link #mix}, given the result and the other argument. */
-  private static long unmix(long hash, long value) {
-    return (hash ^ (hash >>> Integer.SIZE)) * INVERSE_MULTIPLIER - value - 1;
   }
 
   /** Returns the header checksum of a range of a file, or {@link #UNKNOWN} if it is malformed. */

@@ -40,13 +40,15 @@ import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.ScrubSettings;
 import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.replication.actor.scrub.Scrubber;
+import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.compaction.CompactionThrottle;
-import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestEvent;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.VerifiedBatches;
 import io.milena.storage.segment.LogFiles;
@@ -276,9 +278,8 @@ class LocalReplicasTest {
 
     awaitTrue(() -> lead(count));
     for (int i = 0; i < count; i++) {
-      assertThat(directory.resolve("n" + i + "-0").resolve("partition.metadata"))
-          .content()
-          .contains(new Uuid(7, i).toString());
+      assertThat(ForgedLogs.manifest(directory.resolve("n" + i + "-0")).topicId())
+          .isEqualTo(new Uuid(7, i));
     }
   }
 
@@ -766,7 +767,7 @@ class LocalReplicasTest {
     byte[] bytes = Files.readAllBytes(log);
     bytes[bytes.length / 2 - 1] ^= 1;
     Files.write(log, bytes);
-    LogFiles.requireRescan(log.getParent(), 0);
+    ForgedLogs.append(log.getParent(), new ManifestEvent.DamageRecorded(LogManifest.NONE, 0));
   }
 
   private void joinAfterRecovery(ReplicaSetImage set) {
@@ -820,7 +821,7 @@ class LocalReplicasTest {
       Path second = LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG);
       Files.write(second, Arrays.copyOf(Files.readAllBytes(second), original.length / 2));
       try (LogDirectory crashed = LogDirectory.open(directory)) {
-        crashed.writeRecoveryPoints(Map.of(PARTITION, 4L));
+        ForgedLogs.setRecoveryPoint(directory.resolve("t-0"), 4);
         crashed.markInUse();
       }
       corruptSecondBatch();
@@ -1022,13 +1023,10 @@ class LocalReplicasTest {
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
     restart(() -> {
       Files.write(directory.resolve(LOG_FILE), new byte[0]);
-      Files.delete(directory.resolve(LOG_FILE).resolveSibling(LogManifest.NAME));
-      try (LogDirectory crashed = LogDirectory.open(directory)) {
-        crashed.writeRecoveryPoints(Map.of());
-        crashed.markInUse();
-      }
+      ForgedLogs.append(directory.resolve("t-0"), ManifestEvent.TruncationStarted.EVERYTHING);
+      ForgedLogs.forgetFlushes(directory);
       if (hasMachineCrashed) {
-        Files.writeString(directory.resolve(".boot-id"), "an earlier boot");
+        ForgedLogs.changeBootId(directory);
       }
     });
     joinAfterRecovery(withOnlyThisNodeInSync());
@@ -1052,7 +1050,7 @@ class LocalReplicasTest {
     replicas.allOpened().toCompletableFuture().join();
     replicas.begin();
 
-    assertThat(directory.resolve(LogDirectory.HIGH_WATERMARKS)).content().contains("t 0 0\n");
+    assertThat(ForgedLogs.checkpointOf(directory.resolve("t-0")).highWatermark()).isZero();
   }
 
   @Test
@@ -1069,7 +1067,7 @@ class LocalReplicasTest {
     awaitTrue(() -> replicas.find(PARTITION).view().highWatermark() == 4);
     restart(() -> {
       try (LogDirectory crashed = LogDirectory.open(directory)) {
-        crashed.writeRecoveryPoints(Map.of(PARTITION, 9L));
+        ForgedLogs.setRecoveryPoint(directory.resolve("t-0"), 9);
         crashed.markInUse();
       }
     });
@@ -1126,7 +1124,7 @@ class LocalReplicasTest {
           PartitionLog.open(
                   files,
                   PARTITION,
-                  Optional.empty(),
+                  TOPIC,
                   LogConfig.of(Map.of()),
                   Clock.system(),
                   new OpenState(12, 0, true))

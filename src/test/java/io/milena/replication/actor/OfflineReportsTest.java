@@ -9,6 +9,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -68,11 +69,7 @@ class OfflineReportsTest implements MetadataService {
 
   private static ReplicaHandle replica(int partition) {
     return new ReplicaHandle(
-        new TopicPartition("t", partition),
-        TOPIC,
-        0,
-        () -> ReplicaHandle.Offsets.NONE,
-        Clock.system());
+        new TopicPartition("t", partition), TOPIC, 0, () -> Checkpoint.Entry.NONE, Clock.system());
   }
 
   private static MetadataCommand.ReportUsable reportOf(Integer... partitions) {

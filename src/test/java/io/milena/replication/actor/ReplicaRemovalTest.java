@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
+import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -102,13 +104,12 @@ class ReplicaRemovalTest {
                     new TopicPartition("t", i),
                     new Uuid(1, 1),
                     0,
-                    () -> ReplicaHandle.Offsets.NONE,
+                    () -> Checkpoint.Entry.NONE,
                     Clock.system()))
             .toList();
     for (ReplicaHandle handle : handles) {
       Path log = Files.createDirectory(directory.logPath(handle.partition()));
-      Files.writeString(
-          log.resolve("partition.metadata"), "version: 0\ntopic_id: " + handle.topicId() + "\n");
+      ForgedLogs.write(log, handle.topicId(), handle.partition().partition(), List.of());
       handle.fail();
       replicas.add(handle);
     }

@@ -8,6 +8,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.LogFixtures;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
@@ -36,7 +37,7 @@ class ReplicaRepairsTest {
         PartitionLog.open(
             disk.root().resolve("t-0"),
             PARTITION,
-            Optional.empty(),
+            Uuid.ONE_UUID,
             CONFIG,
             Clock.system(),
             new OpenState(0, 0, false));
@@ -46,7 +47,7 @@ class ReplicaRepairsTest {
     }
     var handle =
         new ReplicaHandle(
-            PARTITION, new Uuid(5, 5), 0, () -> ReplicaHandle.Offsets.NONE, Clock.system());
+            PARTITION, new Uuid(5, 5), 0, () -> Checkpoint.Entry.NONE, Clock.system());
     handle.hasOthers(true);
     List<Integer> none = List.of();
     ReplicaSetImage set =

@@ -9,7 +9,9 @@ import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.RemovedReplicas;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.manifest.ManifestEvent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,8 +120,7 @@ class StrayLogsTest {
 
   private void writeLog(String name, Uuid topicId, int epoch) throws IOException {
     Path log = Files.createDirectories(path.resolve(name));
-    Files.writeString(log.resolve("partition.metadata"), "version: 0\ntopic_id: " + topicId);
-    Files.writeString(log.resolve("leader-epoch-checkpoint"), "0\n1\n" + epoch + " 0\n");
+    ForgedLogs.write(log, topicId, 0, List.of(new ManifestEvent.EpochStarted(epoch, 0)));
   }
 
   private List<String> logsAfterStart() {

@@ -20,7 +20,6 @@ import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -60,7 +59,7 @@ final class TestReplica implements Replica {
         PartitionLog.open(
                 directory.resolve(partition.toString()),
                 partition,
-                Optional.of(topicId),
+                topicId,
                 LogConfig.of(settings),
                 Clock.system(),
                 OpenState.UNKNOWN)

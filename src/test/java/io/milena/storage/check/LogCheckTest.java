@@ -4,32 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
-import io.milena.storage.CheckpointFile;
-import io.milena.storage.CompactionStateFile;
+import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogFixtures;
-import io.milena.storage.LogLoader;
 import io.milena.storage.PartitionLog;
-import io.milena.storage.PartitionMetadataFile;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
-import io.milena.storage.recovery.LogManifest;
+import io.milena.storage.manifest.ManifestEvent;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.VerifiedBatches;
 import io.milena.storage.segment.CompactionState;
-import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -79,29 +76,23 @@ class LogCheckTest {
   }
 
   @Test
-  void epochFileNeedsNoEpochsOfDeletedRecords() throws Exception {
+  void manifestNeedsNoEpochsOfDeletedRecords() throws Exception {
     PartitionLog log = reopen();
     log.advanceLogStartOffset(50);
     log.close();
-    try (LogDirectory logs = LogDirectory.open(root)) {
-      logs.writeLogStartOffsets(Map.of(PARTITION, 50L));
-      logs.markCleanShutdown();
-    }
 
     assertThat(LogCheck.check(directory).findings()).isEmpty();
   }
 
-  private void checkpoint(long recoveryPoint) {
-    try (LogDirectory logs = LogDirectory.open(root)) {
-      logs.writeRecoveryPoints(Map.of(PARTITION, recoveryPoint));
-    }
+  private void checkpoint(long recoveryPoint) throws IOException {
+    ForgedLogs.setRecoveryPoint(directory, recoveryPoint);
   }
 
   private PartitionLog.Opened open(OpenState state) {
     return PartitionLog.open(
         directory,
         PARTITION,
-        Optional.of(Uuid.ONE_UUID),
+        Uuid.ONE_UUID,
         LogConfig.of(Map.of("segment.bytes", "2000", "index.interval.bytes", "300")),
         Clock.system(),
         state);
@@ -171,7 +162,7 @@ class LogCheckTest {
     assertThat(found.startOffset()).isZero();
     assertThat(found.endOffset()).isEqualTo(END);
     assertThat(found.segments()).isEqualTo(baseOffsets().size()).isGreaterThan(3);
-    assertThat(found.epochs().latestEpoch()).isEqualTo(2);
+
     assertThat(LogRepair.repair(found, true)).isEmpty();
     assertThat(LogCheck.logsIn(root)).containsExactly(directory);
   }
@@ -195,8 +186,8 @@ class LogCheckTest {
 
   @Test
   void unflushedTornTailIsLeftToRecovery() throws Exception {
-    Files.delete(root.resolve(LogDirectory.CLEAN_SHUTDOWN));
-    Files.delete(directory.resolve(LogManifest.NAME));
+    ForgedLogs.forgetFlushes(root);
+    ForgedLogs.append(directory, new ManifestEvent.TruncationStarted(baseOffsets().getLast(), 0));
     checkpoint(baseOffsets().getLast());
     Path last = file(baseOffsets().getLast(), LogFiles.LOG);
     truncateFile(last, 10);
@@ -220,9 +211,9 @@ class LogCheckTest {
       List<Long> bases = baseOffsets();
       int segment = random.nextInt(bases.size());
       Path file = file(bases.get(segment), LogFiles.LOG);
-      // Offset and epoch are outside of the checksum.
+
       int batch = random.nextInt((int) Files.size(file) / written.getFirst().length);
-      int inBatch = random.nextInt(BatchLayout.MAGIC, written.getFirst().length);
+      int inBatch = random.nextInt(written.getFirst().length);
       flip(file, (long) batch * written.getFirst().length + inBatch);
       long expectedEnd = bases.get(segment) + (long) batch * RECORDS;
 
@@ -248,7 +239,7 @@ class LogCheckTest {
   }
 
   @Test
-  void truncationQuarantinesEverySegmentThatItChanges() throws Exception {
+  void truncationQuarantinesEveryByteThatItRemoves() throws Exception {
     List<Long> changed = baseOffsets().stream().skip(1).toList();
     flip(file(changed.getFirst(), LogFiles.LOG), written.getFirst().length + 70);
     Path original = root.resolve("original");
@@ -261,30 +252,10 @@ class LogCheckTest {
       Path quarantine = logs.quarantined().getFirst();
       assertThat(LogFiles.names(quarantine)).hasSameSizeAs(changed);
       for (long baseOffset : changed) {
+        byte[] bytes = Files.readAllBytes(LogFiles.file(original, baseOffset, LogFiles.LOG));
+        int kept = baseOffset == changed.getFirst() ? written.getFirst().length : 0;
         assertThat(LogFiles.file(quarantine, baseOffset, LogFiles.LOG))
-            .hasSameBinaryContentAs(LogFiles.file(original, baseOffset, LogFiles.LOG));
-      }
-    }
-  }
-
-  @Test
-  void repairWithoutAManifestQuarantinesTheSegmentsThatASwapReplaces() throws Exception {
-    Files.delete(directory.resolve(LogManifest.NAME));
-    List<Long> replaced = baseOffsets().subList(0, 2);
-    Files.copy(file(replaced.getLast(), LogFiles.LOG), file(0, LogFiles.LOG + LogFiles.SWAP));
-    flip(file(baseOffsets().getLast(), LogFiles.LOG), 70);
-    Path original = root.resolve("original");
-    copy(directory, original);
-
-    LogRepair.repair(LogCheck.check(directory), true);
-
-    assertThat(file(replaced.getLast(), LogFiles.LOG)).doesNotExist();
-    try (LogDirectory logs = LogDirectory.open(root)) {
-      for (long baseOffset : replaced) {
-        assertThat(logs.quarantined())
-            .anySatisfy(quarantine ->
-                assertThat(LogFiles.file(quarantine, baseOffset, LogFiles.LOG))
-                    .hasSameBinaryContentAs(LogFiles.file(original, baseOffset, LogFiles.LOG)));
+            .hasBinaryContent(Arrays.copyOfRange(bytes, kept, bytes.length));
       }
     }
   }
@@ -330,12 +301,6 @@ class LogCheckTest {
     log.close();
     Files.delete(file(baseOffsets().get(1), LogFiles.LOG));
     assertFound(LogCheck.check(directory), Kind.LOST, "", ".log is missing");
-
-    Files.delete(directory.resolve(LogManifest.NAME));
-    assertThat(LogCheck.check(directory).isValid()).isTrue();
-    Files.delete(directory.resolve(CompactionStateFile.NAME));
-    CheckpointFile.writeOffsets(root.resolve("cleaner-offset-checkpoint"), Map.of(PARTITION, END));
-    assertThat(LogCheck.check(directory).isValid()).isTrue();
   }
 
   /** The corrupt batches are the first, one at the start of an epoch, and the last. */
@@ -399,20 +364,6 @@ class LogCheckTest {
   }
 
   @Test
-  void rebuildsCorruptLeaderEpochsFromBatches() throws Exception {
-    Path epochs = directory.resolve(LogLoader.EPOCHS_FILE);
-    LeaderEpochHistory before = CheckpointFile.readEpochs(epochs);
-    for (String content : List.of("rubbish", "0\n1\n7 0\n", "")) {
-      Files.writeString(epochs, content);
-      LogCondition found = LogCheck.check(directory);
-      assertThat(found.has(Kind.SIDE_FILE)).as(content).isTrue();
-      LogRepair.repair(found, false);
-      assertThat(CheckpointFile.readEpochs(epochs)).isEqualTo(before);
-      assertThat(LogCheck.check(directory).findings()).isEmpty();
-    }
-  }
-
-  @Test
   void openingRemovesAnOlderProducerSnapshotThatAMachineCrashLeftEmpty() throws Exception {
     Files.write(file(baseOffsets().get(1), LogFiles.PRODUCER_SNAPSHOT), new byte[0]);
 
@@ -433,15 +384,14 @@ class LogCheckTest {
   }
 
   @Test
-  void reportsLeftoverFilesAndMissingTopicId() throws Exception {
-    Files.delete(directory.resolve(PartitionMetadataFile.NAME));
+  void reportsLeftoverFilesAndAMissingManifest() throws Exception {
+
     Files.createFile(directory.resolve(LogFiles.prefix(7) + LogFiles.LOG + LogFiles.CLEANED));
     LogCondition found = LogCheck.check(directory);
     assertThat(found.isValid()).isTrue();
-    assertThat(found.findings()).hasSize(2);
-    Files.writeString(directory.resolve(PartitionMetadataFile.NAME), "version: 0\n");
-    assertThat(LogCheck.check(directory).isValid()).as("the manifest has the ID").isTrue();
-    Files.delete(directory.resolve(LogManifest.NAME));
-    assertFound(LogCheck.check(directory), Kind.LOST, PartitionMetadataFile.NAME, "no topic id");
+    assertThat(found.findings()).hasSize(1);
+
+    Files.delete(directory.resolve(ManifestFile.NAME));
+    assertFound(LogCheck.check(directory), Kind.LOST, "", "the manifest is missing");
   }
 }

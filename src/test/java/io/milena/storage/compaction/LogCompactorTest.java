@@ -87,9 +87,8 @@ class LogCompactorTest {
             log.endOffset(),
             nowMs,
             (replaced, _, _, _) -> {
-              SegmentSwap.commit(directory, replaced.getFirst(), steps::step);
+              steps.step(); // InterruptedSwapTest covers the steps of the swap itself.
               for (long old : replaced) {
-                steps.step();
                 Files.move(
                     LogFiles.file(directory, old, LogFiles.LOG),
                     LogFiles.file(directory, old, LogFiles.LOG + LogFiles.DELETED),
@@ -100,7 +99,7 @@ class LogCompactorTest {
                   Files.deleteIfExists(LogFiles.file(directory, old, kind));
                 }
               }
-              SegmentSwap.finish(directory, replaced.getFirst(), steps::step);
+              CompactedSegmentWriter.rename(directory, replaced.getFirst());
               return true;
             });
   }
@@ -248,7 +247,7 @@ class LogCompactorTest {
         } catch (Killed e) {
           kills++;
         }
-        SegmentSwap.recover(directory, Map.of(), Files::delete);
+
         checkMeaning(run, directory, log);
         LogCompactor.Outcome outcome =
             compact(directory, log, -1, 1 << 20, NOW, new Steps(Integer.MAX_VALUE));

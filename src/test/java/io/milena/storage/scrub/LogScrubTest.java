@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import akka.stream.javadsl.Source;
 import io.milena.storage.Batches;
 import io.milena.storage.CleanableLog;
+import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogFixtures;
-import io.milena.storage.LogLoader;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.SegmentSnapshot.Gap;
 import io.milena.storage.recovery.OpenState;
@@ -597,14 +597,14 @@ class LogScrubTest {
 
   /** Recovery assumes that the lost batch has epoch 1, as the other replica's batch does. */
   @Test
-  void offlineRepairDoesNotTrustGuessedLeaderEpoch() throws Exception {
+  void offlineRepairRejectsABatchOfAnotherLeaderEpoch() throws Exception {
     allowsRecopy = true;
     appendToBoth(BATCH, 1);
     peer.append(LogFixtures.batch(2, 1, 100), 1);
     local.append(BATCH, 2);
     local.append(BATCH, 2);
     zero(local, BATCH_BYTES, 2 * BATCH_BYTES);
-    Files.deleteIfExists(root.resolve("local").resolve(LogLoader.EPOCHS_FILE));
+
     assertThat(repairOffline()).isEqualTo(1);
     assertThat(local.corruptRanges).hasSize(1);
   }
@@ -658,7 +658,7 @@ class LogScrubTest {
     for (int position : List.of(producerIdLowByte, firstOffsetLowByte, lastOffsetLowByte)) {
       flipBit(index, position);
       assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
-      assertThat(LogFiles.file(root.resolve("local"), 0, LogFiles.RESCAN)).exists();
+      assertThat(ForgedLogs.manifest(root.resolve("local")).damage().scanOffset()).isZero();
       local.recover();
       assertThat(local.scrub(sources)).isEmpty();
       assertThat(local.log.view().abortedTransactions(0, 4))

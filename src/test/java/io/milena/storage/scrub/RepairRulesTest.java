@@ -42,11 +42,11 @@ class RepairRulesTest {
       int withoutChecksum) {
     Corruption range = range(4, isOffsetCertain);
     VerifiedBatches offer = offer(compactedOffset);
-    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch))
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch, false))
         .isEqualTo(withChecksum * SIZE);
 
     stored.putInt(BatchLayout.CRC, 0);
-    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch))
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch, false))
         .isEqualTo(withoutChecksum * SIZE);
   }
 
@@ -62,13 +62,13 @@ class RepairRulesTest {
   void repairStopsAtABatchThatWasCorruptedInTransit(int field) {
     offered.put(SIZE + field, (byte) 99);
 
-    assertThat(RepairRules.replaceableBytes(range(4, true), stored, offer(0), _ -> 0))
+    assertThat(RepairRules.replaceableBytes(range(4, true), stored, offer(0), _ -> 0, false))
         .isEqualTo(SIZE);
   }
 
   @Test
   void repairStopsAtABatchThatExceedsTheRange() {
-    assertThat(RepairRules.replaceableBytes(range(3, true), stored, offer(0), _ -> 0))
+    assertThat(RepairRules.replaceableBytes(range(3, true), stored, offer(0), _ -> 0, false))
         .isEqualTo(SIZE);
   }
 
@@ -82,34 +82,21 @@ class RepairRulesTest {
     Corruption range = range(1, true);
     VerifiedBatches offer = offer(compactedOffset);
 
-    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> 0))
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> 0, false))
         .isEqualTo(replaced * SIZE);
-    assertThat(RepairRules.replaceableBytesAfterRecovery(range, stored, offer, _ -> 0, 3 * SIZE))
-        .isEqualTo(replaced * SIZE);
-  }
-
-  @Test
-  void placeholderOfSeveralBatchesIsOnlyReplacedBeforeAnotherScan() {
-    stored.putInt(BatchLayout.LENGTH, 2 * SIZE - BatchLayout.LOG_OVERHEAD);
-
-    assertThat(RepairRules.replaceableBytes(range(4, true), stored, offer(0), _ -> 0)).isZero();
-    assertThat(
-            RepairRules.replaceableBytesAfterRecovery(
-                range(4, true), stored, offer(0), _ -> 0, 3 * SIZE))
-        .isEqualTo(2 * SIZE);
   }
 
   @ParameterizedTest
-  @CsvSource({"3, 0, 2", "3, 1, 1", "2, 0, 1"})
-  void onlyTheNextBatchConfirmsTheEpochThatRecoveryHasGuessed(
-      int batchesInSegment, int nextEpoch, int replaced) {
+  @CsvSource({"false, 2", "true, 1"})
+  void transactionalBatchIsNotRestoredIfTheProducerStateLacksIt(
+      boolean isMissingFromState, int replaced) {
+    offered
+        .put(SIZE, Batches.copyOf(Batches.batch().at(2).by(7, 0, 0).transactional().ofCount(2)))
+        .putInt(SIZE + BatchLayout.LEADER_EPOCH, 0);
+
     assertThat(
-            RepairRules.replaceableBytesAfterRecovery(
-                range(4, true),
-                stored,
-                offer(0),
-                offset -> offset < 4 ? 0 : nextEpoch,
-                batchesInSegment * SIZE))
+            RepairRules.replaceableBytes(
+                range(4, true), stored, offer(0), _ -> 0, isMissingFromState))
         .isEqualTo(replaced * SIZE);
   }
 

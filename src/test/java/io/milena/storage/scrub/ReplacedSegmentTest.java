@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Two partitions have the same offsets, leader epochs and leading transaction markers. */
 class ReplacedSegmentTest {
 
-  private static final OpenState PROCESS_CRASH = new OpenState(0, 0, false, false);
+  private static final OpenState PROCESS_CRASH = new OpenState(0, 0, false, false, -1);
 
   private final Path root = new MemoryDisk().root();
   private final ScrubbedReplica local = new ScrubbedReplica(root.resolve("local"), Map.of());

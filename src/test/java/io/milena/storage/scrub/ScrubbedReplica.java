@@ -22,11 +22,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ final class ScrubbedReplica implements CleanableLog.Owner {
   private PartitionLog open(OpenState state) {
     PartitionLog.Opened opened =
         PartitionLog.open(
-            directory, new TopicPartition("t", 0), Optional.empty(), config, Clock.system(), state);
+            directory, new TopicPartition("t", 0), Uuid.ONE_UUID, config, Clock.system(), state);
     corruptRanges = opened.report().corruptRanges();
     firstMissingOffset = opened.report().firstMissingOffset();
     return opened.log();

@@ -2,14 +2,9 @@ package io.milena.storage.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.storage.CheckpointFile;
 import io.milena.storage.segment.LeaderEpochHistory.Entry;
 import io.milena.storage.segment.LogView.EpochEnd;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class LeaderEpochHistoryTest {
 
@@ -50,13 +45,5 @@ class LeaderEpochHistoryTest {
         .containsExactly(new Entry(2, 10), new Entry(4, 20));
     assertThat(HISTORY.epochAt(9)).isEqualTo(-1);
     assertThat(HISTORY.epochAt(29)).isEqualTo(4);
-  }
-
-  @Test
-  void checkpointUsesKafkasFormat(@TempDir Path directory) throws Exception {
-    Path file = directory.resolve("leader-epoch-checkpoint");
-    CheckpointFile.writeEpochs(file, HISTORY);
-    assertThat(Files.readAllLines(file)).isEqualTo(List.of("0", "3", "2 10", "4 20", "7 30"));
-    assertThat(CheckpointFile.readEpochs(file)).isEqualTo(HISTORY);
   }
 }

@@ -17,8 +17,8 @@ import io.milena.storage.segment.CompactionState;
 import io.milena.tier.format.Bucket;
 import io.milena.tier.store.MemoryStore;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -37,7 +37,7 @@ class PartitionUploadTest {
         PartitionLog.open(
                 new MemoryDisk().root().resolve("t-0"),
                 PARTITION,
-                Optional.empty(),
+                Uuid.ONE_UUID,
                 CONFIG,
                 Clock.system(),
                 OpenState.UNKNOWN)

@@ -22,8 +22,6 @@ import io.milena.storage.segment.LogFailedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -66,7 +64,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * @param io runs background flushes and file deletions
    * @param flushers returns the executor for the flushes of one replica in fsync mode; see {@link
    *     FlushRounds}
-   * @param checkpoints stores a changed log start offset or recovery point
+   * @param checkpoints stores a changed recovery point or high watermark
    * @param diskSpace is notified when an append fails on a full disk
    * @param onOpened is notified once a replica has published the first view of its open log
    * @param onOffline is notified when a replica goes offline, with the cause
@@ -85,11 +83,11 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       Function<ReplicaHandle, IsrListener> inSync,
       BiConsumer<ReplicaHandle, FollowerAppendResult.Disputed> onDisputed) {}
 
-  /** Writes the log start offsets and recovery points of all replicas on this node. */
+  /** Writes the recovery points and high watermarks of all replicas on this node. */
   public interface Checkpoints {
 
-    /** Schedules a write. The stage completes after it, with false if it failed. */
-    CompletionStage<Boolean> writeSoon();
+    /** Schedules a write. */
+    void writeSoon();
   }
 
   private final ReplicaHandle handle;
@@ -375,7 +373,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   private void onAppendMirrored(ReplicaCommand.AppendMirrored command) {
-    long logStartOffset = log.logStartOffset();
+
     AppendOutcome.Rejected rejection;
     try {
       rejection = core.appendMirrored(command.append(), environment.clock().wallClockMs());
@@ -387,9 +385,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
           new AppendOutcome.Rejected(
               Errors.KAFKA_STORAGE_ERROR, String.valueOf(failure.getMessage()));
     }
-    if (log.logStartOffset() != logStartOffset) {
-      environment.checkpoints().writeSoon();
-    }
+
     if (rejection == null) {
       command.done().complete(null);
     } else {
@@ -424,43 +420,10 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   private void onDeleteRecords(ReplicaCommand.DeleteRecords delete) {
-    CompletableFuture<Long> deleted = core.isFsync() ? new CompletableFuture<>() : delete.reply();
-    if (core.isFsync()) {
-      replyAfterCheckpoint(deleted, delete.reply());
-    }
-    if (core.deleteRecords(delete.offset(), deleted)) {
+    if (core.deleteRecords(delete.offset(), delete.reply())) {
       publish();
-      environment.checkpoints().writeSoon();
       core.completeDeletions();
     }
-  }
-
-  /** Delays the reply until the log start offset is on disk, so a crash cannot undo a deletion. */
-  private void replyAfterCheckpoint(
-      CompletableFuture<Long> deleted, CompletableFuture<Long> reply) {
-    var _ = reply.whenComplete((_, _) -> deleted.cancel(false)); // The caller may give up.
-    var _ =
-        deleted
-            .thenCompose(lowWatermark ->
-                environment
-                    .checkpoints()
-                    .writeSoon()
-                    .thenApply(isWritten -> {
-                      if (!isWritten) {
-                        throw Errors.KAFKA_STORAGE_ERROR.exception(
-                            "the log start offset of "
-                                + handle.partition()
-                                + " could not be stored");
-                      }
-                      return lowWatermark;
-                    }))
-            .whenComplete((lowWatermark, failure) -> {
-              if (failure == null) {
-                reply.complete(lowWatermark);
-              } else {
-                reply.completeExceptionally(failure);
-              }
-            });
   }
 
   private void scheduleExpiry(long nowNanos) {
@@ -491,7 +454,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
 
   private void onLeaderResponded(ReplicaCommand.LeaderResponded response) {
     long recoveryPoint = log.recoveryPoint();
-    long logStartOffset = log.logStartOffset();
+
     FollowerAppendResult followed;
     try {
       followed = core.onLeaderResponse(response.response(), environment.clock().wallClockMs());
@@ -534,10 +497,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
         }
       }
     }
-    if (log.logStartOffset() != logStartOffset) {
-      // Otherwise deleted records would return if this node crashed and then became the leader.
-      environment.checkpoints().writeSoon();
-    }
+
     if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
       logRejection(message);
       response.done().completeExceptionally(error.exception(message));

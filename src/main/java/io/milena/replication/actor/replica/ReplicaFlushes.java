@@ -51,13 +51,7 @@ final class ReplicaFlushes {
       wanted = true;
       return;
     }
-    PartitionLog.PendingFlush flush;
-    try {
-      flush = log.prepareFlush(upToOffset);
-    } catch (LogFailedException failure) {
-      retryLater(failure);
-      return;
-    }
+    PartitionLog.PendingFlush flush = log.prepareFlush(upToOffset);
     running = true;
     wanted = false;
     threads.execute(() -> {
@@ -103,8 +97,8 @@ final class ReplicaFlushes {
   }
 
   /**
-   * Schedules a retry after an index or the epoch checkpoint could not be written to a full disk.
-   * The records' own fsync has not failed, so pending appends keep waiting until their timeouts.
+   * Schedules a retry after an index could not be written to a full disk. The records' own fsync
+   * has not failed, so pending appends keep waiting until their timeouts.
    */
   private void retryLater(LogFailedException failure) {
     if (failure.kind() != LogFailedException.Kind.SHORTAGE) {

@@ -1,8 +1,9 @@
 package io.milena.replication.actor.replica;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
-import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.FollowerPosition;
@@ -14,6 +15,7 @@ import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ServedLoad;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
@@ -34,7 +36,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -69,29 +70,17 @@ public final class ReplicaHandle implements Replica {
 
   private volatile ReplicaView view = EmptyViews.OPENING;
   private volatile @Nullable ActorRef<ReplicaCommand> actor;
-  private volatile LongSupplier recoveryPoint = () -> 0;
+
+  /** The last log that was opened, or null. Only its thread-safe methods may be called here. */
+  private volatile @Nullable PartitionLog openedLog;
+
   private volatile @Nullable ReplicaConfig config;
   private @Nullable ArrayDeque<ReplicaCommand> parked = new ArrayDeque<>(0);
 
-  /**
-   * The checkpointed offsets of a replica.
-   *
-   * @param recoveryPoint the offset below which all records are flushed
-   * @param logStartOffset the first readable offset
-   * @param highWatermark the high watermark (exclusive)
-   * @param highWatermarkEpoch the leader epoch of the last record below it, or {@link
-   *     LogSummary#UNKNOWN_EPOCH}
-   */
-  public record Offsets(
-      long recoveryPoint, long logStartOffset, long highWatermark, int highWatermarkEpoch) {
-    /** The offsets of a log that has never been written. */
-    public static final Offsets NONE = new Offsets(0, 0, 0, LogSummary.UNKNOWN_EPOCH);
-  }
-
-  private final Supplier<Offsets> atStart;
+  private final Supplier<Checkpoint.Entry> atStart;
 
   /** The offsets to keep checkpointing after the log has failed or could not be opened, or null. */
-  private volatile @Nullable Offsets lastOffsets;
+  private volatile Checkpoint.@Nullable Entry lastOffsets;
 
   /** The last view before the log failed, or null. */
   private volatile @Nullable ReplicaView lastView;
@@ -99,7 +88,7 @@ public final class ReplicaHandle implements Replica {
   private volatile boolean hasLog;
   private volatile boolean isAbandoned;
   private volatile boolean hasOthers;
-  private volatile int leaderEpoch = OpenState.ANY_EPOCH;
+  private volatile int leaderEpoch = -1;
   private volatile @Nullable Repairs repairs;
   private volatile @Nullable ReplicaTier tier;
   private volatile boolean diskFull;
@@ -123,7 +112,7 @@ public final class ReplicaHandle implements Replica {
       TopicPartition partition,
       Uuid topicId,
       int replicaSetId,
-      Supplier<Offsets> atStart,
+      Supplier<Checkpoint.Entry> atStart,
       Clock clock) {
     this.clock = clock;
     this.partition = partition;
@@ -152,20 +141,26 @@ public final class ReplicaHandle implements Replica {
     return actor != null;
   }
 
+  /** Returns the key of this replica in the checkpoint. */
+  public Checkpoint.Key key() {
+    return new Checkpoint.Key(topicId, partition.partition());
+  }
+
   /** Returns the offsets to checkpoint. This method is thread-safe. */
-  public Offsets offsets() {
+  public Checkpoint.Entry offsets() {
     ReplicaView current = view;
     if (hasLog && current.role() != ReplicaRole.OFFLINE) {
       return offsetsOf(current.log(), current.highWatermark());
     }
-    Offsets last = lastOffsets;
+    Checkpoint.Entry last = lastOffsets;
     return last == null ? atStart.get() : last;
   }
 
-  private Offsets offsetsOf(LogView log, long highWatermark) {
-    return new Offsets(
-        recoveryPoint.getAsLong(),
-        log.logStartOffset(),
+  private Checkpoint.Entry offsetsOf(LogView log, long highWatermark) {
+    PartitionLog owned = requireNonNull(openedLog);
+    return new Checkpoint.Entry(
+        owned.recoveryPoint(),
+        owned.manifestNumber(),
         highWatermark,
         LogSummary.Position.of(log, highWatermark).epoch());
   }
@@ -243,11 +238,9 @@ public final class ReplicaHandle implements Replica {
     leaderEpoch = epoch;
   }
 
-  /** Returns {@link OpenState#maxLeaderEpoch}. A mirror has the epochs of its source. */
-  public int maxLeaderEpoch() {
-    ReplicaConfig current = config;
-    Mirror mirror = current == null ? null : current.mirror();
-    return mirror != null && mirror.state().followsSource() ? OpenState.ANY_EPOCH : leaderEpoch;
+  /** Returns {@link OpenState#maxUnrecordedEpoch}. */
+  public int maxUnrecordedEpoch() {
+    return hasOthers ? -1 : leaderEpoch;
   }
 
   /** Repairs the corruption that readers of a replica find. */
@@ -624,7 +617,7 @@ public final class ReplicaHandle implements Replica {
    * before the actor is spawned, which may publish its first view only after {@link #opened}.
    */
   public void onLogOpened(PartitionLog log, long highWatermark) {
-    recoveryPoint = log::recoveryPoint;
+    openedLog = log;
     lastOffsets = offsetsOf(log.view(), highWatermark);
   }
 

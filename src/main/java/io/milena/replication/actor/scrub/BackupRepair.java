@@ -25,17 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupRepair(PartitionLog log, TierPointer.Seed records, boolean isInPlace) {
 
-  /**
-   * Returns the repair of a log, or null if its backup has nothing that it has lost.
-   *
-   * @param deletedTo the checkpointed log start offset
-   */
-  public static @Nullable BackupRepair of(
-      PartitionLog.Opened opened, TierPointer backup, long deletedTo) {
+  /** Returns the repair of a log, or null if its backup has nothing that it has lost. */
+  public static @Nullable BackupRepair of(PartitionLog.Opened opened, TierPointer backup) {
     LogView log = opened.log().view();
-    long start = Math.max(backup.startOffset(), deletedTo);
+
     long firstLost =
         Math.min(log.logEndOffset(), opened.report().firstMissingOffset().orElse(Long.MAX_VALUE));
+    // The records below both the log start offset and the loss were deleted on purpose.
+    long start = Math.max(backup.startOffset(), Math.min(log.logStartOffset(), firstLost));
     boolean hasSameHistory =
         log.logEndOffset() < backup.endOffset()
             ? log.latestLeaderEpoch() <= backup.lastEpoch()

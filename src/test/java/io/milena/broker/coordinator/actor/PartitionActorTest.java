@@ -31,10 +31,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -344,7 +344,7 @@ class PartitionActorTest {
   private PartitionLog open(Path directory, OpenState state) {
     LogConfig config = LogConfig.of(Map.of());
     return PartitionLog.open(
-            directory, replica.partition(), Optional.empty(), config, Clock.system(), state)
+            directory, replica.partition(), Uuid.ONE_UUID, config, Clock.system(), state)
         .log();
   }
 

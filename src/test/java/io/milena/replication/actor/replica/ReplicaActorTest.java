@@ -14,6 +14,7 @@ import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import io.milena.replication.ReplicaRole;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -69,10 +70,6 @@ class ReplicaActorTest {
   /** Flushes wait here until the test runs them. */
   private final Queue<Runnable> io = new ConcurrentLinkedQueue<>();
 
-  private final AtomicInteger recordsDeleted = new AtomicInteger();
-
-  private volatile CompletableFuture<Boolean> checkpoint = new CompletableFuture<>();
-
   private int minInSyncReplicas;
 
   @BeforeEach
@@ -80,7 +77,7 @@ class ReplicaActorTest {
     testKit = ActorTestKit.create();
     handle =
         new ReplicaHandle(
-            PARTITION, Uuid.randomUuid(), 0, () -> ReplicaHandle.Offsets.NONE, Clock.system());
+            PARTITION, Uuid.randomUuid(), 0, () -> Checkpoint.Entry.NONE, Clock.system());
   }
 
   @AfterEach
@@ -100,7 +97,7 @@ class ReplicaActorTest {
         PartitionLog.open(
                 directory.resolve("t-0"),
                 PARTITION,
-                Optional.of(handle.topicId()),
+                handle.topicId(),
                 logConfig,
                 Clock.system(),
                 OpenState.UNKNOWN)
@@ -118,10 +115,7 @@ class ReplicaActorTest {
                     Clock.system(),
                     io::add,
                     () -> io::add,
-                    () -> {
-                      recordsDeleted.incrementAndGet();
-                      return checkpoint;
-                    },
+                    () -> {},
                     new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
                     _ -> {},
                     (_, _) -> {},
@@ -207,7 +201,7 @@ class ReplicaActorTest {
     TopicPartition partition = new TopicPartition("rejecting", 0);
     handle =
         new ReplicaHandle(
-            partition, Uuid.randomUuid(), 0, () -> ReplicaHandle.Offsets.NONE, Clock.system());
+            partition, Uuid.randomUuid(), 0, () -> Checkpoint.Entry.NONE, Clock.system());
     open(Map.of(), 1);
     handle.tell(new ReplicaCommand.Follow(3, 2, ReplicaCore.LOSS_UNKNOWN, -1));
     MemoryRecords corrupt = batch("a");
@@ -465,28 +459,20 @@ class ReplicaActorTest {
         .hasCauseInstanceOf(OffsetOutOfRangeException.class);
     assertThat(await(handle.deleteRecords(-1))).isEqualTo(2);
     assertThat(handle.view().log().logStartOffset()).isEqualTo(2);
-    assertThat(recordsDeleted).as("each is noted on disk soon").hasValue(2);
   }
 
   @Test
-  void inFsyncModeADeletionIsAcknowledgedOnlyAfterItsCheckpoint() {
+  void inFsyncModeADeletionIsAcknowledgedOnlyAfterTheManifestIsSynced() {
     open(Map.of("durability", "fsync"), 1);
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     CompletionStage<AppendOutcome> appended = append(ACKS_ALL, "a", "b");
     awaitIo().run();
     await(appended);
+    long synced = handle.offsets().manifestNumber();
 
-    CompletionStage<Long> deleted = handle.deleteRecords(1);
-    // The actor handles commands in order, so it has handled the deletion when it rejects this one.
-    assertThatThrownBy(() -> await(handle.deleteRecords(3)))
-        .hasCauseInstanceOf(OffsetOutOfRangeException.class);
-    assertThat(deleted.toCompletableFuture()).isNotDone();
-    checkpoint.complete(true);
-    assertThat(await(deleted)).isEqualTo(1);
+    assertThat(await(handle.deleteRecords(1))).isEqualTo(1);
 
-    checkpoint = CompletableFuture.completedFuture(false);
-    assertThatThrownBy(() -> await(handle.deleteRecords(2)))
-        .hasCauseInstanceOf(Errors.KAFKA_STORAGE_ERROR.exception().getClass());
+    assertThat(handle.offsets().manifestNumber()).isGreaterThan(synced);
   }
 
   @Test
@@ -519,7 +505,7 @@ class ReplicaActorTest {
     await(handle.deleteRecords(1));
     handle.tell(new ReplicaCommand.FlushFailed(new IllegalStateException("fsync failed")));
     assertRejected(await(append(ACKS_LEADER, "c")), Errors.KAFKA_STORAGE_ERROR);
-    assertThat(handle.offsets()).isEqualTo(new ReplicaHandle.Offsets(0, 1, 2, 0));
+    assertThat(handle.offsets()).isEqualTo(new Checkpoint.Entry(0, 0, 2, 0));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.segment.CompactionState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,7 @@ class ReplicaHandleTest {
           new TopicPartition("t", 0),
           Uuid.randomUuid(),
           0,
-          () -> ReplicaHandle.Offsets.NONE,
+          () -> Checkpoint.Entry.NONE,
           Clock.system());
   private final TestInbox<ReplicaCommand> actor = TestInbox.create();
 
