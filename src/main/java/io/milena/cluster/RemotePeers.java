@@ -56,7 +56,6 @@ public final class RemotePeers implements Peers {
   private record Connection(
       ActorSystem<?> system,
       ActorRef<MetadataQuorum.Command> relay,
-      ActorRef<MetadataQuorum.LeaderStatus> pollRelay,
       Map<Integer, Member> members) {}
 
   /** The actor references of a node's member at one address. */
@@ -69,9 +68,6 @@ public final class RemotePeers implements Peers {
   private final Supplier<MetadataImage> image;
   private final Map<Integer, ClusterInfo.Member> known = new ConcurrentHashMap<>();
   private volatile @Nullable Connection connection;
-
-  /** The local actor that receives the responses of nodes of release 0.2.0 to Raft's polls. */
-  private volatile @Nullable ActorRef<MetadataQuorum.LeaderStatus> pollReceiver;
 
   /**
    * Creates the transport, which drops all messages until it is {@linkplain #connect connected}.
@@ -103,16 +99,10 @@ public final class RemotePeers implements Peers {
           context.spawn(forward, BULK, RELAY_DISPATCHER);
           return forward;
         });
-    Behavior<MetadataQuorum.LeaderStatus> pollRelay =
-        Behaviors.receiveMessage(status -> {
-          Optional.ofNullable(pollReceiver).ifPresent(receiver -> receiver.tell(status));
-          return Behaviors.same();
-        });
     connection =
         new Connection(
             system,
             system.systemActorOf(relay, MetadataMember.name(self), RELAY_DISPATCHER),
-            system.systemActorOf(pollRelay, "polls-" + self, RELAY_DISPATCHER),
             new ConcurrentHashMap<>());
     // Akka sends nothing to the address of a removed member until it receives a message from a new
     // system there. A learner requests no votes, so the leader would otherwise never reach it.
@@ -166,21 +156,13 @@ public final class RemotePeers implements Peers {
   }
 
   /** Other nodes cannot respond to an actor of the local system. */
-  private MetadataQuorum.Remote withRelayAsSender(MetadataQuorum.Remote message, Connection via) {
-    return switch (message) {
-      case MetadataQuorum.Forward forward when forward.from().path().address().hasLocalScope() ->
-          new MetadataQuorum.Forward(
-              via.relay(),
-              forward.requestId(),
-              forward.command(),
-              forward.hops(),
-              forward.origin());
-      case MetadataQuorum.GetLeaderStatus request when request.poll() != null -> {
-        pollReceiver = request.replyTo();
-        yield new MetadataQuorum.GetLeaderStatus(via.pollRelay(), request.hops(), request.poll());
-      }
-      default -> message;
-    };
+  private static MetadataQuorum.Remote withRelayAsSender(
+      MetadataQuorum.Remote message, Connection via) {
+    return message instanceof MetadataQuorum.Forward forward
+            && forward.from().path().address().hasLocalScope()
+        ? new MetadataQuorum.Forward(
+            via.relay(), forward.requestId(), forward.command(), forward.hops(), forward.origin())
+        : message;
   }
 
   @Override

@@ -18,7 +18,6 @@ public final class BytesReader {
 
   private final ByteBuffer bytes;
   private final String description;
-  private int version;
 
   /**
    * @param description a description of the input for error messages
@@ -26,15 +25,6 @@ public final class BytesReader {
   public BytesReader(byte[] bytes, String description) {
     this.bytes = ByteBuffer.wrap(bytes);
     this.description = description;
-  }
-
-  /** Returns the format version, once it has been read and set. */
-  public int version() {
-    return version;
-  }
-
-  public void version(int newVersion) {
-    version = newVersion;
   }
 
   /** Runs a reader that must consume exactly the remaining bytes, and returns its result. */

@@ -11,12 +11,10 @@ import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.ItemResults;
 import io.milena.metadata.image.BalanceImage;
 import io.milena.metadata.image.BalanceRecord;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
-import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.PlacementMark;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -156,9 +154,7 @@ final class BalanceRules {
 
   private static void requestAutomaticRebalance(Draft draft, Map<String, String> nodeConfig) {
     MetadataImage image = draft.image();
-    if (ClusterFeatures.supportsBalancing(image)
-        && !image.topicsById().isEmpty()
-        && BalancePolicy.of(image, nodeConfig).isAutomatic()) {
+    if (!image.topicsById().isEmpty() && BalancePolicy.of(image, nodeConfig).isAutomatic()) {
       requestRebalance(draft);
     }
   }
@@ -245,28 +241,12 @@ final class BalanceRules {
         PlacementMark.MANUAL);
   }
 
-  /**
-   * Marks the reassignments in progress as manual when the cluster adopts the format that records
-   * the marks. The balancer cannot have started them, so it must not throttle or cancel them.
-   */
-  static void markRunningReassignments(Draft draft) {
-    MetadataImage image = draft.image();
-    for (TopicImage topic : new TreeMap<>(image.topicsById()).values()) {
-      List<Integer> reassigning =
-          topic.partitions().stream()
-              .filter(each -> image.replicaSetOf(each).isReassigning())
-              .map(PartitionImage::partition)
-              .toList();
-      mark(draft, topic.id(), reassigning, PlacementMark.MANUAL);
-    }
-  }
-
   private static void mark(
       Draft draft, Uuid topicId, List<Integer> partitions, PlacementMark mark) {
     BalanceImage balance = draft.image().balance();
     List<Integer> changed =
         partitions.stream().filter(each -> balance.mark(topicId, each) != mark).sorted().toList();
-    if (!changed.isEmpty() && ClusterFeatures.supportsBalancing(draft.image())) {
+    if (!changed.isEmpty()) {
       add(draft, new BalanceRecord.PlacementMarked(topicId, changed, mark));
     }
   }

@@ -1,7 +1,6 @@
 package io.milena.metadata;
 
 import io.milena.metadata.command.TopicPartitions;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.PartitionImage;
@@ -84,11 +83,7 @@ final class DetachedSets {
       }
       if (set.isReassigning()) {
         ReplicaSetImage done =
-            Leadership.completed(
-                    set,
-                    canLead(draft.image()),
-                    draft.image().nodes()::containsKey,
-                    ClusterFeatures.comparesLogs(draft.image()))
+            Leadership.completed(set, canLead(draft.image()), draft.image().nodes()::containsKey)
                 .orElse(null);
         if (done == null) {
           continue;

@@ -4,7 +4,6 @@ import io.milena.metadata.command.MetadataCommand.ElectLeaders;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.ItemResults;
 import io.milena.metadata.config.EffectiveConfigs;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.PartitionImage;
@@ -183,8 +182,7 @@ final class ElectionRules {
       MetadataImage image, ReplicaSetImage set, Map<Uuid, List<Integer>> members) {
     List<Integer> original =
         set.replicas().stream().filter(node -> !set.addingReplicas().contains(node)).toList();
-    return ClusterFeatures.supportsBalancing(image)
-        && original.stream().noneMatch(canLead(image, set)::test)
+    return original.stream().noneMatch(canLead(image, set)::test)
         && original.stream().anyMatch(image.nodes()::containsKey)
         && members.entrySet().stream()
             .anyMatch(topic ->
@@ -216,10 +214,7 @@ final class ElectionRules {
         DetachedSets.isWhole(draft.image(), set, members)
             ? set
             : DetachedSets.split(draft, set, members);
-    ReplicaSetImage next =
-        ClusterFeatures.comparesLogs(draft.image())
-            ? Leadership.withLossAccepted(affected)
-            : affected;
+    ReplicaSetImage next = Leadership.withLossAccepted(affected);
     boolean hasChoice =
         next.replicas().stream().filter(draft.image()::canLead).count() > 1
             || next.replicas().stream().noneMatch(canLead(draft.image(), next)::test);

@@ -35,10 +35,6 @@ final class FeatureRules {
         results.add(new ItemResult<>(update.name(), e.error(), e.reason()));
       }
     }
-    if (!ClusterFeatures.supportsBalancing(image)
-        && ClusterFeatures.supportsBalancing(draft.image())) {
-      BalanceRules.markRunningReassignments(draft);
-    }
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     Draft outcome = rejected || command.validateOnly() ? new Draft(image) : draft;
     return outcome.decided(new ItemResults<>(results));

@@ -5,7 +5,6 @@ import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LeaderPlacement;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -131,16 +130,11 @@ public final class Leadership {
   }
 
   /**
-   * Elects the first live replica in assignment order, even though it may lack committed records.
-   * Replicas that a reassignment is adding come last, because they have the least data. Apart from
-   * that, replicas that may have been reset come after the others. Returns empty if no replica is
-   * live.
+   * Elects the first live replica, even though it may lack committed records. Returns empty if no
+   * replica is live. A choice between several logs needs {@link #electCompared} instead.
    */
   static Optional<ReplicaSetImage> electUnclean(ReplicaSetImage set, IntPredicate canLead) {
     return set.replicas().stream()
-        .sorted(
-            Comparator.<Integer, Boolean>comparing(set.addingReplicas()::contains)
-                .thenComparing(set.resetReplicas()::contains))
         .filter(canLead::test)
         .filter(node -> !set.offline().contains(node))
         .findFirst()
@@ -177,13 +171,13 @@ public final class Leadership {
    * Completes a reassignment by dropping the replicas that are being removed (KIP-455). Returns
    * empty while an added replica is not yet in sync, or no in-sync target replica can lead. If a
    * copy would be deleted, every target replica must be in sync, unless each deleted copy is on a
-   * node that is down and has been replaced by a new one.
+   * node that is down and has been replaced by a new one. The required replicas must also have
+   * verified their logs.
    *
-   * @param needsVerification whether those replicas must also have verified their logs
    * @param hasCopy tests whether a node still exists
    */
   static Optional<ReplicaSetImage> completed(
-      ReplicaSetImage set, IntPredicate canLead, IntPredicate hasCopy, boolean needsVerification) {
+      ReplicaSetImage set, IntPredicate canLead, IntPredicate hasCopy) {
     List<Integer> target = set.targetReplicas();
     boolean deletesCopy = set.removingReplicas().stream().anyMatch(hasCopy::test);
     // Otherwise the moves away from two dead nodes would wait for each other.
@@ -201,7 +195,7 @@ public final class Leadership {
                 .filter(node -> set.isr().contains(node) || set.addingReplicas().contains(node))
                 .toList();
     if (!set.isr().containsAll(required)
-        || (deletesCopy && needsVerification && !set.verifiedReplicas().containsAll(required))
+        || (deletesCopy && !set.verifiedReplicas().containsAll(required))
         || target.stream().filter(set.isr()::contains).noneMatch(canLead::test)) {
       return Optional.empty();
     }
@@ -282,15 +276,11 @@ public final class Leadership {
   /**
    * Marks a replica as offline and also removes it from the ELR, because its logs have lost
    * records.
-   *
-   * @param comparesLogs see {@link #withUnverifiedLog}
    */
   static ReplicaSetImage withCorruptReplica(
-      ReplicaSetImage set, int node, int minIsr, IntPredicate canLead, boolean comparesLogs) {
-    ReplicaSetImage offline =
-        withUnverifiedLog(withOffline(set, node, minIsr, canLead), node, comparesLogs);
-    return asOneChange(
-        set, comparesLogs ? withResetReplica(withoutVerification(offline, node), node) : offline);
+      ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
+    ReplicaSetImage offline = withUnverifiedLog(withOffline(set, node, minIsr, canLead), node);
+    return asOneChange(set, withResetReplica(withoutVerification(offline, node), node));
   }
 
   /**
@@ -317,21 +307,14 @@ public final class Leadership {
         : withIsr(set, set.isr(), minIsr);
   }
 
-  /**
-   * Moves a replica whose files may have changed from the ELR to the last known ELR.
-   *
-   * @param comparesLogs false below format level 9, where a member of the last known ELR is elected
-   *     without a comparison. The replica then joins it only if no other replica is eligible.
-   */
-  static ReplicaSetImage withUnverifiedLog(ReplicaSetImage set, int node, boolean comparesLogs) {
+  /** Moves a replica whose files may have changed from the ELR to the last known ELR. */
+  static ReplicaSetImage withUnverifiedLog(ReplicaSetImage set, int node) {
     if (!set.elr().contains(node)) {
       return set;
     }
-    List<Integer> elr = without(set.elr(), node);
-    boolean remainsKnown = comparesLogs || (set.isr().isEmpty() && elr.isEmpty());
     return set.next()
-        .elr(elr)
-        .lastKnownElr(remainsKnown ? with(set.lastKnownElr(), node) : set.lastKnownElr())
+        .elr(without(set.elr(), node))
+        .lastKnownElr(with(set.lastKnownElr(), node))
         .build();
   }
 

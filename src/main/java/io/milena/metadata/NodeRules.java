@@ -7,7 +7,6 @@ import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -17,7 +16,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -37,14 +35,11 @@ final class NodeRules {
       MetadataImage image, MetadataCommand.RegisterNode command, DecisionContext context) {
     Draft draft = new Draft(image);
     try {
+      checkFeatures(image, command);
       checkRegistration(command);
       checkIdentity(image, command);
       SupersededIncarnations.check(image, command);
       checkRole(image, command);
-      // The first registration raises the levels, which a controller-only node depends on.
-      if (image.clusterId().isPresent() || role(command) != NodeRole.CONTROLLER) {
-        checkFeatures(image, command);
-      }
     } catch (Rejection e) {
       return draft.decided(new MetadataReply.NodeRegistered(e.error(), e.reason(), -1));
     }
@@ -62,7 +57,7 @@ final class NodeRules {
     }
     boolean isBroker = role(command) != NodeRole.CONTROLLER;
     if (isBroker) {
-      DecisionContext defaults = context.withDefaultsOf(settings(command));
+      DecisionContext defaults = context.withDefaultsOf(command.settings());
       DefaultMinIsr.initialize(draft, defaults);
       DefaultReplicationFactor.initialize(draft, defaults);
     }
@@ -74,7 +69,7 @@ final class NodeRules {
     RegisteredSettings.replace(
             image,
             command.nodeId(),
-            SupersededIncarnations.addTo(settings(command), image, command))
+            SupersededIncarnations.addTo(command.settings(), image, command))
         .ifPresent(draft::add);
     if (known == null && isBroker) {
       BalanceRules.onNewNode(draft, command.nodeId(), context.nodeConfig());
@@ -93,12 +88,9 @@ final class NodeRules {
                 true,
                 false,
                 command.fsyncByDefault(),
-                features(command),
-                // Decisions must not depend on a field that the current format does not persist.
-                ClusterFeatures.formats(draft.image()) < MetadataRecordCodec.WITH_HEAPS
-                    ? 0
-                    : command.heapBytes(),
-                hasRoles(draft.image()) ? role(command) : NodeRole.COMBINED)));
+                command.features(),
+                command.heapBytes(),
+                role(command))));
     return draft.decided(new MetadataReply.NodeRegistered(Errors.NONE, "", nodeEpoch));
   }
 
@@ -112,37 +104,17 @@ final class NodeRules {
         && known.rack().equals(command.rack())
         && known.logDirs().equals(command.logDirs())
         && known.fsyncByDefault() == command.fsyncByDefault()
-        && known.features().equals(features(command));
-  }
-
-  private static Map<String, ClusterFeatures.Levels> features(
-      MetadataCommand.RegisterNode command) {
-    // An older release does not send its features.
-    return Objects.requireNonNullElse(command.features(), Map.of());
-  }
-
-  private static Map<String, String> settings(MetadataCommand.RegisterNode command) {
-    return Objects.requireNonNullElse(command.settings(), Map.of());
+        && known.features().equals(command.features());
   }
 
   private static NodeRole role(MetadataCommand.RegisterNode command) {
-    return NodeRole.of(settings(command));
-  }
-
-  private static boolean hasRoles(MetadataImage image) {
-    return ClusterFeatures.formats(image) >= MetadataRecordCodec.RELEASE_0_3;
+    return NodeRole.of(command.settings());
   }
 
   /** Ensures that no partition ever has a replica on a controller-only node. */
   private static void checkRole(MetadataImage image, MetadataCommand.RegisterNode command) {
     int id = command.nodeId();
     boolean isController = role(command) == NodeRole.CONTROLLER;
-    if (isController && image.clusterId().isPresent() && !hasRoles(image)) {
-      throw new Rejection(
-          Errors.UNSUPPORTED_VERSION,
-          "process.roles=controller requires a newer format version. Upgrade every node, then run 'bin/milena features --upgrade %s'"
-              .formatted(ClusterFeatures.FORMATS));
-    }
     NodeImage known = image.members().get(id);
     if (known != null
         ? known.isControllerOnly() != isController
@@ -156,7 +128,7 @@ final class NodeRules {
 
   /** Rejects a node that does not support the cluster's current feature levels. */
   private static void checkFeatures(MetadataImage image, MetadataCommand.RegisterNode command) {
-    List<String> unknown = ClusterFeatures.unsupportedLevels(image, features(command));
+    List<String> unknown = ClusterFeatures.unsupportedLevels(image, command.features());
     if (!unknown.isEmpty()) {
       throw new Rejection(
           Errors.UNSUPPORTED_VERSION,

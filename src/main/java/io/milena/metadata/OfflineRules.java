@@ -5,7 +5,6 @@ import io.milena.metadata.command.MetadataCommand.ReportOffline;
 import io.milena.metadata.command.MetadataCommand.ReportUsable;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.TopicPartitions;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
@@ -39,11 +38,7 @@ final class OfflineRules {
         command.nodeEpoch(),
         affectedPartitions(image, command.nodeId(), command.partitions(), false),
         context,
-        command.recordsLost()
-            ? (set, node, minIsr, canLead) ->
-                Leadership.withCorruptReplica(
-                    set, node, minIsr, canLead, ClusterFeatures.comparesLogs(image))
-            : Leadership::withOffline);
+        command.recordsLost() ? Leadership::withCorruptReplica : Leadership::withOffline);
   }
 
   static Decision<MetadataReply.Done> reportUsable(

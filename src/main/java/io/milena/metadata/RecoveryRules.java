@@ -4,9 +4,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.DisputeLeader;
 import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders;
 import io.milena.metadata.command.MetadataReply;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.List;
@@ -35,11 +33,8 @@ final class RecoveryRules {
   static void onRegistration(
       Draft draft, MetadataCommand.RegisterNode command, @Nullable NodeImage before) {
     int nodeId = command.nodeId();
-    boolean comparesLogs = ClusterFeatures.comparesLogs(draft.image());
     boolean isOldCopy =
-        before != null
-            && command.history() != null
-            && command.history().predates(before, comparesLogs);
+        before != null && command.history() != null && command.history().predates(before);
     boolean isReset = before == null || command.hasLostDirectory();
     // The records of fsync topics were flushed before they were acknowledged.
     Set<Integer> durable =
@@ -50,15 +45,13 @@ final class RecoveryRules {
       boolean hasCrashed = command.recordsMayBeLost() && !durable.contains(set.id());
       boolean isAlone = set.replicas().size() == 1;
       ReplicaSetImage next = set;
-      if (before == null || (!comparesLogs && (isOldCopy || isReset) && !isAlone)) {
+      if (before == null) {
         next = Leadership.withoutEligibility(next, nodeId);
-      } else if (hasCrashed || isOldCopy || isReset || (comparesLogs && !isAlone)) {
-        next = Leadership.withUnverifiedLog(next, nodeId, comparesLogs);
+      } else if (hasCrashed || isOldCopy || isReset || !isAlone) {
+        next = Leadership.withUnverifiedLog(next, nodeId);
       }
       // The metadata does not record which replicas were on a lost disk, so all are marked.
-      if ((isReset && ClusterFeatures.formats(draft.image()) >= MetadataRecordCodec.RELEASE_0_2)
-          || (comparesLogs
-              && (isOldCopy || (hasCrashed && next.lastKnownElr().contains(nodeId))))) {
+      if (isReset || isOldCopy || (hasCrashed && next.lastKnownElr().contains(nodeId))) {
         next = Leadership.withResetReplica(next, nodeId);
       }
       draft.change(
@@ -66,10 +59,7 @@ final class RecoveryRules {
     }
   }
 
-  /**
-   * Elects a member of the last known ELR where there is nothing to compare its logs with, or where
-   * the cluster's format level does not allow a comparison yet.
-   */
+  /** Elects a member of the last known ELR where there is nothing to compare its logs with. */
   static void electWithoutComparison(Draft draft, Map<String, String> nodeConfig) {
     MetadataImage image = draft.image();
     for (ReplicaSetImage set : new TreeMap<>(image.replicaSets()).values()) {
@@ -87,7 +77,7 @@ final class RecoveryRules {
 
   /** Returns whether a set without a leader needs a comparison of logs to get one. */
   static boolean isCompared(MetadataImage image, ReplicaSetImage set) {
-    return ClusterFeatures.comparesLogs(image) && set.replicas().size() > 1 && !image.isEmpty(set);
+    return set.replicas().size() > 1 && !image.isEmpty(set);
   }
 
   static Decision<MetadataReply.Done> elect(

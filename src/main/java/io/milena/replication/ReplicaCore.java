@@ -26,12 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaCore {
 
-  /**
-   * The value for {@link #onLossAccepted} in a cluster whose format level does not record it. A
-   * follower then believes its leader, because it does not know how the leader was elected.
-   */
-  public static final int LOSS_UNKNOWN = Integer.MAX_VALUE;
-
   private final int nodeId;
   private final TopicPartition partition;
   private final ReplicatedLog log;
@@ -49,7 +43,7 @@ public final class ReplicaCore {
 
   private @Nullable LeaderProgress progress;
   private long highWatermark;
-  private int lossAcceptedEpoch = LOSS_UNKNOWN;
+  private int lossAcceptedEpoch = -1;
   private int unconfirmedEpoch = -1;
 
   /**
@@ -675,8 +669,7 @@ public final class ReplicaCore {
    */
   private boolean predatesPossibleLoss() {
     int epoch = log.view().latestLeaderEpoch();
-    return (lossAcceptedEpoch > epoch && lossAcceptedEpoch != LOSS_UNKNOWN)
-        || unconfirmedEpoch > epoch;
+    return lossAcceptedEpoch > epoch || unconfirmedEpoch > epoch;
   }
 
   /**

@@ -80,7 +80,7 @@ class ClusterChangeHandlersTest {
         .isEqualTo(
             "transaction.version 0-2 2, group.version 0-1 1, eligible.leader.replicas.version 0-1"
                 + " 1, share.version 0-2 2, streams.version 0-1 1,"
-                + " kraft.version 1-1 1, milena.formats.version 5-9 9");
+                + " kraft.version 1-1 1, milena.formats.version 10-10 10");
   }
 
   @Test

@@ -82,8 +82,9 @@ public final class DirectMetadata implements MetadataService {
                 false,
                 ClusterFeatures.ofThisRelease(),
                 0,
+                Map.of(),
                 null,
-                null))
+                false))
             .nodeEpoch();
     now(new MetadataCommand.UnfenceNode(id, nodeEpoch));
   }

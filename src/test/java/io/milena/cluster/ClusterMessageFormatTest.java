@@ -95,7 +95,7 @@ class ClusterMessageFormatTest {
   @Test
   void loadReportRoundTrips() {
     verify(new LoadBalancer.LoadReport(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L), Set.of(7)));
-    verify(new LoadBalancer.LoadReport(3, 9, Map.of(), null));
+    verify(new LoadBalancer.LoadReport(3, 9, Map.of(), Set.of()));
   }
 
   /** A node of a newer release may send more fields, and a node of an older release fewer. */
@@ -107,7 +107,7 @@ class ClusterMessageFormatTest {
     var command = (MetadataCommand.RegisterNode) samples.of(MetadataCommand.RegisterNode.class);
     ObjectNode message = cbor.valueToTree(command);
     message.put("newer", 7).putObject("clusterAddress").put("host", "h").put("newer", 7);
-    message.remove("features");
+    message.remove("history");
 
     MetadataCommand<?> read =
         cbor.readValue(cbor.writeValueAsBytes(message), MetadataCommand.class);
@@ -118,7 +118,7 @@ class ClusterMessageFormatTest {
             node -> {
               assertThat(node.incarnation()).isEqualTo(command.incarnation());
               assertThat(node.clusterAddress()).isEqualTo(new NodeImage.ClusterAddress("h", 0));
-              assertThat(node.features()).isNull();
+              assertThat(node.history()).isNull();
             });
   }
 

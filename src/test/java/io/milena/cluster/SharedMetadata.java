@@ -80,8 +80,9 @@ public final class SharedMetadata implements MetadataService {
             false,
             ClusterFeatures.ofThisRelease(),
             0,
+            Map.of(),
             null,
-            null));
+            false));
   }
 
   public void start(MemberIdentity member) {

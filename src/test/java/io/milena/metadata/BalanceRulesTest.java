@@ -7,10 +7,6 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
 import io.milena.metadata.command.MetadataCommand.ReplicaMove;
 import io.milena.metadata.command.MetadataReply;
-import io.milena.metadata.image.ClusterFeatures;
-import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecord;
-import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.membership.MembershipPlan;
 import io.milena.metadata.placement.LeaderPlacement;
@@ -195,56 +191,6 @@ class BalanceRulesTest {
     assertThat(group.image().balance().isRebalancing()).isTrue();
     group.submit(new MetadataCommand.EndRebalance(2));
     assertThat(group.image().balance().isRebalancing()).isFalse();
-  }
-
-  @Test
-  void theFormatOfThePreviousReleaseGetsNoBalanceRecords() {
-    MetadataImage image = imageInPreviousFormat();
-    DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
-    for (MetadataCommand<?> command :
-        List.of(
-            new MetadataCommand.CreateTopics(
-                List.of(topic("orders", Map.of(0, List.of(0)))), false),
-            new MetadataCommand.AlterReassignments(
-                List.of(new Reassignment(FIRST, Optional.of(List.of(1)))), true),
-            MetadataFixture.registration(4, new Uuid(8, 8), Optional.empty()))) {
-      Decision<?> decision = MetadataCore.decide(image, command, context);
-      assertThat(decision.records())
-          .isNotEmpty()
-          .noneMatch(MetadataRecord.BalanceChanged.class::isInstance);
-      image = decision.image();
-    }
-  }
-
-  @Test
-  void aReassignmentThatIsRunningWhenTheFormatIsRaisedCountsAsManual() {
-    group.create(topic("orders", 2, 1));
-    Uuid topicId = group.image().topic("orders").id();
-    MetadataImage image = imageInPreviousFormat();
-    DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
-    for (MetadataCommand<?> command :
-        List.of(
-            new MetadataCommand.AlterReassignments(
-                List.of(new Reassignment(FIRST, Optional.of(List.of(3)))), true),
-            new MetadataCommand.UpdateFeatures(
-                List.of(
-                    new MetadataCommand.FeatureUpdate(ClusterFeatures.FORMATS, (short) 8, false)),
-                false),
-            new MetadataCommand.MoveReplicas(
-                List.of(new ReplicaMove(FIRST, List.of(3, 0), List.of()))))) {
-      image = MetadataCore.decide(image, command, context).image();
-    }
-
-    assertThat(image.replicaSetOf(image.topic(topicId).partitions().getFirst()).addingReplicas())
-        .as("the planner cannot cancel the reassignment")
-        .containsExactly(3);
-    assertThat(image.balance().manualPartitions(topicId)).containsExactly(0);
-  }
-
-  /** Returns the current metadata with the format level of release 0.1.0. */
-  private MetadataImage imageInPreviousFormat() {
-    return MetadataReplay.replay(
-        group.image(), new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) 7));
   }
 
   /** Applies the planned membership changes, and returns the voters after each. */

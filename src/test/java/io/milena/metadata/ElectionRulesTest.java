@@ -148,25 +148,6 @@ class ElectionRulesTest {
   }
 
   @Test
-  void uncleanElectionWithoutComparisonPrefersReplicasThatWereNotReset() {
-    MetadataFixture group = twoTopics().inPreviousFormat();
-    loseLeader(group);
-    group.registerWithEmptyDisk(0);
-    group.start(0, Optional.empty()); // Another restart does not bring the records back.
-
-    assertThat(electOne(group, true, LOSSY)).isEqualTo(Errors.NONE);
-    assertThat(group.setOf("lossy", 0).leader()).isEqualTo(1);
-
-    group.fence(1);
-    group.fence(2);
-    assertThat(electOne(group, true, SAFE)).isEqualTo(Errors.NONE);
-    assertThat(group.setOf("safe", 0))
-        .as("no other replica is live")
-        .returns(0, ReplicaSetImage::leader)
-        .returns(List.of(), ReplicaSetImage::resetReplicas);
-  }
-
-  @Test
   void uncleanElectionNeedsALiveReplica() {
     MetadataFixture group = twoTopics();
     loseLeader(group);

@@ -8,6 +8,7 @@ import io.milena.metadata.command.MetadataCommand.UpdateFeatures;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.HashMap;
 import java.util.List;
@@ -93,6 +94,20 @@ class FeatureRulesTest {
     assertThat(update(group, upgrade(ELR, 1)).getFirst().error()).isEqualTo(Errors.NONE);
   }
 
+  @Test
+  void formatLevelIsRaisedButNeverLowered() {
+    int newest = MetadataRecordCodec.NEWEST;
+    MetadataFixture group = MetadataFixture.withNodes(2).atFormatLevel(newest - 1);
+    assertThat(MetadataRecordCodec.encodeImage(group.image())).startsWith(newest - 1);
+
+    update(group, upgrade(ClusterFeatures.FORMATS, newest));
+    assertThat(MetadataRecordCodec.encodeImage(group.image())).startsWith(newest);
+
+    group.atFormatLevel(newest + 1);
+    assertThat(update(group, downgrade(ClusterFeatures.FORMATS, newest)).getFirst().message())
+        .contains("cannot be downgraded");
+  }
+
   /**
    * Returns the registration of a node that supports the eligible replicas feature up to the given
    * level.
@@ -114,13 +129,14 @@ class FeatureRulesTest {
         newest.fsyncByDefault(),
         features,
         0,
+        Map.of(),
         null,
-        null);
+        false);
   }
 
   /** Such a node could not read the records that the other nodes write. */
   @Test
-  void rejectsNodeThatReportsNoSupportedFeatures() {
+  void rejectsNodeOfAReleaseWithOlderFormats() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     MetadataCommand.RegisterNode newest = ofRelease(1, 1);
     MetadataReply.NodeRegistered rejected =
@@ -135,13 +151,17 @@ class FeatureRulesTest {
                 newest.logDirs(),
                 false,
                 false,
-                null,
+                Map.of(ClusterFeatures.FORMATS, new ClusterFeatures.Levels((short) 5, (short) 9)),
                 0,
+                Map.of(),
                 null,
-                null));
+                false));
     assertThat(rejected.error()).isEqualTo(Errors.UNSUPPORTED_VERSION);
     assertThat(rejected.message())
-        .contains("node 1", ClusterFeatures.FORMATS, "the same release as the other nodes");
+        .contains(
+            "node 1",
+            ClusterFeatures.FORMATS + " 10 (the node supports 5-9)",
+            "the same release as the other nodes");
     assertThat(group.image().nodes()).doesNotContainKey(1);
   }
 

@@ -1,7 +1,6 @@
 package io.milena.metadata;
 
 import io.milena.metadata.command.MetadataCommand;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -25,9 +24,7 @@ public final class HealthyNodes {
    * or after comparing logs for an election that has waited long enough.
    */
   public static Optional<MetadataCommand<?>> nextCommand(MetadataImage image) {
-    if (!ClusterFeatures.comparesLogs(image)) {
-      return Optional.empty();
-    }
+
     for (ReplicaSetImage set : image.replicaSets().values()) {
       if (set.leader() != ReplicaSetImage.NO_LEADER && set.removingReplicas().isEmpty()) {
         continue;

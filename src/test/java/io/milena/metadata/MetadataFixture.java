@@ -12,7 +12,6 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.ArrayList;
@@ -48,13 +47,11 @@ public final class MetadataFixture {
     return this;
   }
 
-  /** Sets the format level of release 0.2.0, at which elections do not compare logs. */
-  MetadataFixture inPreviousFormat() {
+  /** Finalizes a format level without any check, as another release could. */
+  MetadataFixture atFormatLevel(int level) {
     image =
         MetadataReplay.replay(
-            image,
-            new MetadataRecord.FeatureChanged(
-                ClusterFeatures.FORMATS, MetadataRecordCodec.RELEASE_0_2));
+            image, new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) level));
     return this;
   }
 
@@ -177,10 +174,11 @@ public final class MetadataFixture {
         List.of(new Uuid(3, id)),
         recordsMayBeLost,
         "fsync".equals(staticConfig.get("log.durability")),
-        ClusterFeatures.ofThisRelease(NodeRole.of(staticConfig)),
+        ClusterFeatures.ofThisRelease(),
         0,
         RegisteredSettings.select(staticConfig),
-        null);
+        null,
+        false);
   }
 
   static NodeImage.ClusterAddress clusterAddress(int id) {
@@ -220,7 +218,7 @@ public final class MetadataFixture {
             true,
             usual.features(),
             0,
-            null,
+            Map.of(),
             null,
             true));
   }
@@ -261,8 +259,9 @@ public final class MetadataFixture {
         command.fsyncByDefault(),
         command.features(),
         heapBytes,
+        Map.of(),
         null,
-        null);
+        false);
   }
 
   public MetadataReply.Done fence(int id) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.BalanceImage;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeRole;
@@ -119,18 +118,6 @@ class NodeRolesTest {
     assertThat(cluster.submit(new MetadataCommand.UnregisterNode(3, true)).error())
         .isEqualTo(Errors.NONE);
     assertThat(cluster.startWith(3, CONTROLLER).message()).contains("belongs to a broker");
-  }
-
-  @Test
-  void aControllerRequiresTheFormatWithRoles() {
-    MetadataFixture cluster = MetadataFixture.withNodes(1).inPreviousFormat();
-    assertThat(cluster.startWith(1, CONTROLLER).message()).contains("features --upgrade");
-    assertThat(
-            ClusterFeatures.unsupportedLevels(
-                cluster.image(), ClusterFeatures.ofThisRelease(NodeRole.CONTROLLER)))
-        .as("the check of an older leader")
-        .isNotEmpty();
-    assertThat(cluster.startWith(1, BROKER).error()).isEqualTo(Errors.NONE);
   }
 
   @Test

@@ -52,8 +52,9 @@ class NodeRulesTest {
         false,
         usual.features(),
         0,
-        null,
-        new MetadataCommand.RegistrationHistory(nodeEpoch, List.of(attempts)));
+        Map.of(),
+        new MetadataCommand.RegistrationHistory(nodeEpoch, List.of(attempts)),
+        false);
   }
 
   @Test
@@ -159,8 +160,9 @@ class NodeRulesTest {
         false,
         ClusterFeatures.ofThisRelease(),
         0,
+        Map.of(),
         null,
-        null);
+        false);
   }
 
   @Test
@@ -203,8 +205,9 @@ class NodeRulesTest {
             false,
             ClusterFeatures.ofThisRelease(),
             0,
+            Map.of(),
             null,
-            null);
+            false);
     assertThat(group.submit(noListener).error()).isEqualTo(Errors.INVALID_REGISTRATION);
     var negative = MetadataFixture.registration(-1, new Uuid(1, 1), Optional.empty());
     assertThat(group.submit(negative).message()).contains("-1");
@@ -417,23 +420,26 @@ class NodeRulesTest {
     assertThat(group.setOf("t", 0).isr()).containsExactly(0);
   }
 
-  /**
-   * Returns a cluster that is being upgraded. {@link RecoveryRulesTest} covers the current level.
-   */
+  /** Returns the restarted replicas that are not known to have lost records. */
+  private static List<Integer> witnesses(MetadataFixture group) {
+    ReplicaSetImage set = group.setOf("t", 0);
+    return set.lastKnownElr().stream().filter(node -> !set.resetReplicas().contains(node)).toList();
+  }
+
   private static MetadataFixture twoReplicas(Map<String, String> nodeConfig) {
-    MetadataFixture group = MetadataFixture.withNodes(2, nodeConfig).inPreviousFormat();
+    MetadataFixture group = MetadataFixture.withNodes(2, nodeConfig);
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));
     return group;
   }
 
   @Test
-  void replicaStaysEligibleAfterProcessKillButNotAfterMachineCrash() {
+  void replicaIsAWitnessAfterProcessKillButNotAfterMachineCrash() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(1);
     group.register(1, Optional.empty());
-    assertThat(group.setOf("t", 0).elr()).containsExactly(1);
+    assertThat(witnesses(group)).containsExactly(1);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).isEmpty();
+    assertThat(witnesses(group)).isEmpty();
     group.unfence(1);
     group.fence(0);
     assertThat(group.setOf("t", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
@@ -451,7 +457,7 @@ class NodeRulesTest {
   }
 
   @Test
-  void lastCompleteReplicaLeadsAfterAllMachinesCrash() {
+  void electionWaitsForAllEligibleReplicasAfterAllMachinesCrash() {
     MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "2"));
     group.fence(0);
     group.fence(1);
@@ -462,11 +468,11 @@ class NodeRulesTest {
     assertThat(group.setOf("t", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
     group.registerAfterCrash(1);
     assertThat(group.setOf("t", 0).elr()).isEmpty();
-    assertThat(group.setOf("t", 0).lastKnownElr()).containsExactly(1);
+    assertThat(group.setOf("t", 0).lastKnownElr()).containsExactly(0, 1);
     group.unfence(1);
     ReplicaSetImage set = group.setOf("t", 0);
-    assertThat(set.leader()).isEqualTo(1);
-    assertThat(set.isr()).containsExactly(1);
+    assertThat(set.isr()).containsExactly(set.leader());
+    assertThat(set.lossAcceptedEpoch()).isEqualTo(set.leaderEpoch());
     assertThat(set.lastKnownElr()).isEmpty();
   }
 
@@ -477,12 +483,12 @@ class NodeRulesTest {
     group.fence(1);
     assertThat(group.setOf("t", 0).elr()).containsExactly(1);
     group.registerWithEmptyDisk(1);
-    assertThat(group.setOf("t", 0).elr()).isEmpty();
+    assertThat(witnesses(group)).isEmpty();
   }
 
   @Test
-  void nodeWithReplacedDiskLeadsOnlyPartitionsWithoutOtherReplicas() {
-    MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "1"));
+  void nodeWithReplacedDiskNeedsAComparisonUnlessItIsTheOnlyReplica() {
+    MetadataFixture group = twoReplicas(Map.of("min.insync.replicas", "1")).withPassiveNodes();
     group.create(MetadataFixture.topic("single", Map.of(0, List.of(0))));
     group.fence(1);
     group.fence(0);
@@ -500,13 +506,13 @@ class NodeRulesTest {
         twoReplicas(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
     group.fence(1);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).containsExactly(1);
+    assertThat(witnesses(group)).containsExactly(1);
     group.create(
         new MetadataCommand.NewTopic(
             "u", -1, -1, Map.of(0, List.of(0, 1)), Map.of("durability", "replicated"), false));
     assertThat(group.setOf("u", 0).id()).isEqualTo(group.setOf("t", 0).id());
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).as("it may lack records of u").isEmpty();
+    assertThat(witnesses(group)).as("it may lack records of u").isEmpty();
   }
 
   /**
@@ -518,7 +524,7 @@ class NodeRulesTest {
     group.withNodeConfig(Map.of("min.insync.replicas", "2", "log.durability", "fsync"));
     group.fence(1);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr())
+    assertThat(witnesses(group))
         .as("its previous incarnation used replicated durability")
         .isEmpty();
   }
@@ -529,19 +535,19 @@ class NodeRulesTest {
     group.withNodeConfig(Map.of("min.insync.replicas", "2", "log.flush.interval.messages", "1"));
     group.fence(1);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).as("its previous incarnation did not flush").isEmpty();
+    assertThat(witnesses(group)).as("its previous incarnation did not flush").isEmpty();
 
     group.unfence(1);
     group.catchUp(group.setOf("t", 0), 1);
     group.fence(1);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).containsExactly(1);
+    assertThat(witnesses(group)).containsExactly(1);
 
     group.create(
         new MetadataCommand.NewTopic(
             "u", -1, -1, Map.of(0, List.of(0, 1)), Map.of("flush.messages", "2"), false));
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).as("it may lack a record of u").isEmpty();
+    assertThat(witnesses(group)).as("it may lack a record of u").isEmpty();
   }
 
   @Test
@@ -554,7 +560,7 @@ class NodeRulesTest {
     assertThat(group.alter(topicResource("t"), set("durability", "fsync")).error())
         .isEqualTo(Errors.INVALID_CONFIG);
     group.registerAfterCrash(1);
-    assertThat(group.setOf("t", 0).elr()).isEmpty();
+    assertThat(witnesses(group)).isEmpty();
     assertThat(group.alter(topicResource("t"), set("durability", "fsync")).error())
         .isEqualTo(Errors.NONE);
   }

@@ -8,16 +8,11 @@ import io.milena.metadata.command.MetadataCommand.MorePartitions;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
 import io.milena.metadata.command.MetadataReply;
-import io.milena.metadata.image.ClusterFeatures;
-import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecord;
-import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
@@ -101,23 +96,5 @@ class ReplicaCapacityTest {
                 .getFirst()
                 .error())
         .isEqualTo(Errors.POLICY_VIOLATION);
-  }
-
-  /**
-   * Otherwise the quorum leader would decide based on state that it cannot replicate to the other
-   * nodes.
-   */
-  @Test
-  void heapSizesApplyOnlyOnceMetadataVersionStoresThem() {
-    MetadataImage before =
-        MetadataReplay.replay(
-            MetadataFixture.withNodes(1).image(),
-            new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, (short) 5));
-    MetadataCommand.RegisterNode command =
-        MetadataFixture.withHeap(
-            MetadataFixture.registration(1, new Uuid(1, 1), Optional.empty()), SMALL_HEAP);
-    DecisionContext context = new DecisionContext(Map.of(), Uuid::randomUuid);
-    assertThat(MetadataCore.decide(before, command, context).image().nodes().get(1).heapBytes())
-        .isZero();
   }
 }

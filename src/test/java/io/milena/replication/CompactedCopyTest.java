@@ -91,7 +91,7 @@ class CompactedCopyTest {
       if (this == leader) {
         lead();
       } else {
-        core.follow(epoch, leader.id);
+        follow();
       }
     }
 
@@ -99,7 +99,13 @@ class CompactedCopyTest {
     void lead() {
       leader = this;
       core.lead(++epoch, REPLICAS, List.of(id), 1, nowNanos);
-      nodes.stream().filter(node -> node != this).forEach(node -> node.core.follow(epoch, id));
+      nodes.stream().filter(node -> node != this).forEach(Node::follow);
+    }
+
+    /** Every election in this test may be unclean. */
+    private void follow() {
+      core.onLossAccepted(epoch);
+      core.follow(epoch, leader.id);
     }
 
     void append(MemoryRecords batch) {

@@ -204,7 +204,6 @@ class ReplicaCoreTest {
     assertThat(log.logEndOffset()).isEqualTo(5);
   }
 
-  /** Release 0.1.0 responds like this if its leader epoch checkpoint has been deleted. */
   @Test
   void followerKeepsItsLogIfTheLeaderHasRecordsButNoEpochs() {
     append(log, 1, 4);

@@ -290,8 +290,9 @@ final class SimulatedReplication {
         fsync,
         ClusterFeatures.ofThisRelease(),
         0,
+        Map.of(),
         null,
-        null);
+        false);
   }
 
   ReplicaConfig config(MetadataImage image) {

@@ -176,7 +176,7 @@ final class SimulatedBroker {
               cluster.settings.isFsync(),
               ClusterFeatures.ofThisRelease(),
               0,
-              cluster.tier == null ? null : Map.of(TierConfigs.URL, SimulatedTier.URL),
+              cluster.tier == null ? Map.of() : Map.of(TierConfigs.URL, SimulatedTier.URL),
               data.beginRegistration(incarnation, directories),
               directories.hasLostDirectory()),
           reply -> {

@@ -10,7 +10,6 @@ import io.milena.metadata.balance.ClusterUsage;
 import io.milena.metadata.balance.ReplicationFactorChange;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeMode;
 import io.milena.network.handler.Caller;
@@ -159,13 +158,7 @@ public final class BalanceOperations {
   }
 
   private MetadataImage image() {
-    MetadataImage image = node.metadata().image();
-    if (!ClusterFeatures.supportsBalancing(image)) {
-      throw Errors.UNSUPPORTED_VERSION.exception(
-          "Replica balancing requires a newer format version. Upgrade every node, then run 'bin/milena features --upgrade %s'"
-              .formatted(ClusterFeatures.FORMATS));
-    }
-    return image;
+    return node.metadata().image();
   }
 
   /** Returns the image that a command would lead to, without submitting it. */

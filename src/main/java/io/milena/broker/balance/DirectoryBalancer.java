@@ -8,7 +8,6 @@ import io.milena.common.TaskFailures;
 import io.milena.metadata.balance.BalancePolicy;
 import io.milena.metadata.balance.DirectoryRelief;
 import io.milena.metadata.balance.Volume;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -97,9 +96,7 @@ public final class DirectoryBalancer {
     if (running != null) {
       endMoves(running);
     }
-    if (node.nowMs() >= settledMs
-        && policy.isAutomatic()
-        && ClusterFeatures.supportsBalancing(image)) {
+    if (node.nowMs() >= settledMs && policy.isAutomatic()) {
       DirectoryRelief.plan(describe(image, policy), policy.diskMaxPercent())
           .ifPresent(relief -> startMoves(relief, policy));
     }

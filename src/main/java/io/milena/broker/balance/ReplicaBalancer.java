@@ -13,7 +13,6 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.BalanceImage;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -176,11 +175,10 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   }
 
   private boolean isPlanner(MetadataImage image) {
-    return ClusterFeatures.supportsBalancing(image)
-        && image.nodes().keySet().stream()
-            .filter(image::canLead)
-            .min(Integer::compare)
-            .equals(Optional.of(node.nodeId()));
+    return image.nodes().keySet().stream()
+        .filter(image::canLead)
+        .min(Integer::compare)
+        .equals(Optional.of(node.nodeId()));
   }
 
   private static boolean hasWork(MetadataImage image, BalancePlanner.Goals goals) {

@@ -1,9 +1,7 @@
 package io.milena.broker.monitor;
 
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -44,12 +42,7 @@ public record ReplicaSetEvents(long isrShrinks, long isrExpands, long uncleanEle
           if (previous != null) {
             events =
                 events.plus(
-                    of(
-                        before.replicaSetOf(previous),
-                        after.replicaSetOf(partition),
-                        1,
-                        after,
-                        nodeId));
+                    of(before.replicaSetOf(previous), after.replicaSetOf(partition), 1, nodeId));
           }
         }
       }
@@ -61,38 +54,25 @@ public record ReplicaSetEvents(long isrShrinks, long isrExpands, long uncleanEle
         int stayed =
             after.topics().partitionsBySet().getOrDefault(setId, 0)
                 - arrivals.getOrDefault(setId, 0);
-        events = events.plus(of(old, set, stayed, after, nodeId));
+        events = events.plus(of(old, set, stayed, nodeId));
       }
     }
     return events;
   }
 
   private static ReplicaSetEvents of(
-      ReplicaSetImage old, ReplicaSetImage set, int partitions, MetadataImage image, int nodeId) {
+      ReplicaSetImage old, ReplicaSetImage set, int partitions, int nodeId) {
     boolean leads = set.leader() == nodeId;
     return new ReplicaSetEvents(
         leads && !set.isr().containsAll(old.isr()) ? partitions : 0,
         leads && !old.isr().containsAll(set.isr()) ? partitions : 0,
-        isUnclean(old, set, image) ? partitions : 0);
+        isUnclean(old, set) ? partitions : 0);
   }
 
-  /**
-   * A replica can also join the ISR and take over within one delta, which happens at the end of a
-   * reassignment. In that case the previous leader is still alive.
-   */
-  private static boolean isUnclean(ReplicaSetImage old, ReplicaSetImage set, MetadataImage image) {
-    if (ClusterFeatures.comparesLogs(image)) {
-      return set.leader() != ReplicaSetImage.NO_LEADER
-          && set.lossAcceptedEpoch() > old.leaderEpoch()
-          && set.lossAcceptedEpoch() == set.leaderEpoch();
-    }
-    NodeImage previous = image.nodes().get(old.leader());
-    boolean isPreviousLeaderLost =
-        previous == null || previous.fenced() || set.offline().contains(old.leader());
+  private static boolean isUnclean(ReplicaSetImage old, ReplicaSetImage set) {
     return set.leader() != ReplicaSetImage.NO_LEADER
-        && !old.isr().contains(set.leader())
-        && !old.elr().contains(set.leader())
-        && isPreviousLeaderLost;
+        && set.lossAcceptedEpoch() > old.leaderEpoch()
+        && set.lossAcceptedEpoch() == set.leaderEpoch();
   }
 
   public ReplicaSetEvents plus(ReplicaSetEvents other) {

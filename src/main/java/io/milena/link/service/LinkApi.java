@@ -10,8 +10,6 @@ import io.milena.link.api.LinkStatus;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.control.LinkController;
 import io.milena.link.control.LinkSynchronizer;
-import io.milena.metadata.image.ClusterFeatures;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApi;
@@ -29,7 +27,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
@@ -94,11 +91,6 @@ final class LinkApi extends RpcHandler<LinkRequest, LinkResponse> {
     }
     discardedTopics(request)
         .forEach(topic -> caller.require(AclOperation.DELETE, ResourceType.TOPIC, topic));
-    if (ClusterFeatures.formats(local.image()) < MetadataRecordCodec.RELEASE_0_3) {
-      throw new UnsupportedVersionException(
-          "cluster links need format level %d: upgrade all nodes, and run 'bin/milena features --upgrade %s'"
-              .formatted(MetadataRecordCodec.RELEASE_0_3, ClusterFeatures.FORMATS));
-    }
     if (!Set.of(Action.STATUS, Action.VERIFY, Action.ASSESS).contains(request.action())) {
       AuditLog.changed(
           caller,

@@ -1,15 +1,8 @@
 package io.milena.metadata.actor;
 
 import akka.actor.typed.ActorRef;
-import io.milena.common.BytesReader;
-import io.milena.common.BytesWriter;
 import io.milena.metadata.actor.MetadataQuorum.Forward;
-import io.milena.metadata.actor.MetadataQuorum.GetLeaderStatus;
-import io.milena.metadata.actor.MetadataQuorum.LeaderStatus;
 import io.milena.metadata.actor.MetadataQuorum.Receive;
-import io.milena.metadata.raft.MemberReport;
-import io.milena.metadata.raft.Message;
-import io.milena.metadata.raft.RaftCodec;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.metadata.raft.core.RaftCore;
 import java.util.HashSet;
@@ -22,9 +15,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a member apart from nodes that have another metadata history, and reports a member that
  * cannot take part in the quorum. Only {@link MetadataQuorum} may use this class.
- *
- * <p>It also sends each {@link Message.Poll} inside a {@link GetLeaderStatus}. A node of release
- * 0.2.0 ignores the poll and responds with its status, which contains what the poll needs.
  */
 final class GuardedPeers implements Peers {
 
@@ -32,40 +22,26 @@ final class GuardedPeers implements Peers {
 
   private final Peers peers;
   private final Supplier<RaftCore> core;
-  private final ActorRef<LeaderStatus> statusReceiver;
   private final Set<Integer> reportedForeign = new HashSet<>();
   private RaftStatus.Condition reported = RaftStatus.Condition.NORMAL;
-  private long pollId;
 
-  /**
-   * @param statusReceiver receives the responses of nodes of release 0.2.0 to polls
-   */
-  GuardedPeers(Peers peers, Supplier<RaftCore> core, ActorRef<LeaderStatus> statusReceiver) {
+  GuardedPeers(Peers peers, Supplier<RaftCore> core) {
     this.peers = peers;
     this.core = core;
-    this.statusReceiver = statusReceiver;
   }
 
   @Override
   public void send(int nodeId, MetadataQuorum.Remote message) {
     peers.send(
         nodeId,
-        switch (message) {
-          case Receive received when received.message() instanceof Message.Poll poll -> {
-            pollId = poll.pollId();
-            BytesWriter out = new BytesWriter();
-            RaftCodec.write(out, received.toInput());
-            yield new GetLeaderStatus(statusReceiver, 0, out.toByteArray());
-          }
-          case Forward forward when forward.origin() == null ->
-              new Forward(
-                  forward.from(),
-                  forward.requestId(),
-                  forward.command(),
-                  forward.hops(),
-                  new MetadataQuorum.Origin(core.get().historyId(), core.get().committed()));
-          default -> message;
-        });
+        message instanceof Forward forward
+            ? new Forward(
+                forward.from(),
+                forward.requestId(),
+                forward.command(),
+                forward.hops(),
+                new MetadataQuorum.Origin(core.get().historyId(), core.get().committed()))
+            : message);
   }
 
   @Override
@@ -82,17 +58,6 @@ final class GuardedPeers implements Peers {
   @Override
   public List<Integer> contacts() {
     return peers.contacts();
-  }
-
-  /** Returns the poll that {@link #send} has put into a {@link GetLeaderStatus}. */
-  static Receive decodePoll(byte[] bytes) {
-    BytesReader in = new BytesReader(bytes, "Raft poll");
-    return in.readFully(() -> new Receive(RaftCodec.readReceive(in)));
-  }
-
-  /** Returns the status of a node of release 0.2.0 as a response to the current poll. */
-  Receive asPollResponse(RaftStatus status) {
-    return new Receive(status.nodeId(), new Message.PollResponse(pollId, MemberReport.of(status)));
   }
 
   /** Returns whether a message belongs to this member's history. */

@@ -117,12 +117,8 @@ final class MarkerFile {
     byte[] bytes = new byte[slot.getInt(Integer.BYTES)];
     slot.get(2 * Integer.BYTES, bytes);
     BytesReader in = new BytesReader(bytes, file.toString());
-    return in.readFully(() ->
-        new Content(
-            in.number(),
-            in.number(),
-            RaftCodec.readMarker(in),
-            in.remaining() > 0 ? in.number() : NO_FINGERPRINT));
+    return in.readFully(
+        () -> new Content(in.number(), in.number(), RaftCodec.readMarker(in), in.number()));
   }
 
   private static int checksum(ByteBuffer slot) {

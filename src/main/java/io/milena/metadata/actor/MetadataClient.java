@@ -7,7 +7,6 @@ import io.milena.common.budget.SharedBudget;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +14,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
  * Implements {@link MetadataService} on top of this node's {@link MetadataQuorum}. This class is
@@ -58,12 +56,6 @@ public final class MetadataClient implements MetadataService {
 
   @Override
   public <R extends MetadataReply> CompletionStage<R> submit(MetadataCommand<R> command) {
-    if (command.sinceFormats() > ClusterFeatures.formats(image())) {
-      return CompletableFuture.failedStage(
-          new UnsupportedVersionException(
-              "The cluster's format version does not support this operation. Upgrade every node, then run 'bin/milena features --upgrade %s' to reach level %d"
-                  .formatted(ClusterFeatures.FORMATS, command.sinceFormats())));
-    }
     CompletionStage<MetadataQuorum.Outcome> outcome =
         AskPattern.ask(
             group,

@@ -101,8 +101,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * @param from the originating member, which receives {@link ForwardResponse}
    * @param requestId the ID to return in the response
    * @param hops how many more times the command may be forwarded toward the leader
-   * @param origin the state of the originating member; null until the command is sent, and from
-   *     release 0.2.0
+   * @param origin the state of the originating member; null until the command is sent
    */
   public record Forward(
       ActorRef<Command> from,
@@ -146,18 +145,8 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * Requests the leader's view of the quorum.
    *
    * @param hops how many more times the request may be forwarded
-   * @param poll a message to handle instead of the request; see {@link GuardedPeers}
    */
-  @SuppressWarnings("ArrayRecordComponent") // The bytes are never modified or compared.
-  public record GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops, byte @Nullable [] poll)
-      implements Remote {
-    public GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops) {
-      this(replyTo, hops, null);
-    }
-  }
-
-  /** The response of a node of release 0.2.0 to a poll. */
-  record PolledStatus(LeaderStatus response) implements Command {}
+  public record GetLeaderStatus(ActorRef<LeaderStatus> replyTo, int hops) implements Remote {}
 
   /**
    * The leader's view of the quorum, or that of a member that knows no leader.
@@ -300,9 +289,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     this.early = early;
     this.settings = settings;
     this.seed = seed;
-    this.peers =
-        new GuardedPeers(
-            peers, this::core, context.messageAdapter(LeaderStatus.class, PolledStatus::new));
+    this.peers = new GuardedPeers(peers, this::core);
     this.leadership =
         new MetadataLeadership(
             new DecisionContext(settings.nodeConfig(), Uuid::randomUuid, settings.loadBySet()));
@@ -432,8 +419,6 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
         }
       }
       case Receive received -> onReceived(received);
-      case PolledStatus(LeaderStatus response) ->
-          onReceived(peers.asPollResponse(response.status()));
       case ForwardResponse response ->
           commands.onResponse(response, application.image().appliedIndex());
       case PeerExited(int nodeId, long nodeEpoch) -> onPeerExited(nodeId, nodeEpoch);
@@ -503,10 +488,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
 
   private void onGetLeaderStatus(GetLeaderStatus request) {
     int leader = core().leaderId();
-    byte[] poll = request.poll();
-    if (poll != null) {
-      onReceived(GuardedPeers.decodePoll(poll));
-    } else if (leader == core().nodeId() || leader == HardState.NO_NODE || request.hops() == 0) {
+    if (leader == core().nodeId() || leader == HardState.NO_NODE || request.hops() == 0) {
       request.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceProgress()));
     } else {
       peers.send(leader, new GetLeaderStatus(request.replyTo(), request.hops() - 1));

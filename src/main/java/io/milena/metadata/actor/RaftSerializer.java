@@ -11,15 +11,16 @@ import java.io.NotSerializableException;
 /**
  * Serializes the durable state of metadata quorum members and their Raft messages. These few types
  * are the most frequent ones, and the only ones that a single node needs; Jackson serializes all
- * others. Akka creates this class (see reference.conf), and each manifest names a binary layout.
+ * others. Akka creates this class (see reference.conf), and each manifest names a binary layout,
+ * with the format level that introduced it.
  */
 public final class RaftSerializer extends SerializerWithStringManifest {
 
   private static final int IDENTIFIER = 90_961;
 
-  private static final String MESSAGE = "message";
-  private static final String PERSIST = "persist";
-  private static final String STATE = "state";
+  private static final String MESSAGE = "message-10";
+  static final String PERSIST = "persist-10";
+  static final String STATE = "state-10";
 
   @Override
   public int identifier() {
@@ -64,7 +65,11 @@ public final class RaftSerializer extends SerializerWithStringManifest {
                   RaftCodec.readHardState(in),
                   RaftCodec.readSnapshot(in),
                   RaftCodec.readEntries(in)));
-      default -> throw new NotSerializableException("Unknown manifest " + manifest);
+      default ->
+          throw new NotSerializableException(
+              "The Raft format '"
+                  + manifest
+                  + "' belongs to an incompatible release: see docs/operations/upgrade.md");
     };
   }
 }

@@ -3,7 +3,6 @@ package io.milena.metadata.command;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.Link;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
@@ -38,30 +37,6 @@ import org.jspecify.annotations.Nullable;
 public sealed interface MetadataCommand<R extends MetadataReply> {
 
   /**
-   * Returns the lowest level of {@link ClusterFeatures#FORMATS} at which this command is allowed.
-   * At lower levels, some nodes may not support it.
-   */
-  default short sinceFormats() {
-    return switch (this) {
-      case CreateAcls _,
-          DeleteAcls _,
-          AlterScramCredentials _,
-          AlterClientQuotas _,
-          CreateDelegationToken _,
-          ChangeDelegationToken _ ->
-          MetadataRecordCodec.WITH_SECURITY;
-      case ChangeTier _ -> MetadataRecordCodec.RELEASE_0_3;
-      case PutLink _, DeleteLink _, CreateMirror _, ChangeMirrors _, RaiseLeaderEpoch _ ->
-          MetadataRecordCodec.RELEASE_0_3;
-      case ChangeNodeMode _, StartRebalance _, PauseRebalance _, EndRebalance _, MoveReplicas _ ->
-          MetadataRecordCodec.RELEASE_0_2;
-      case ElectComparedLeaders _, DisputeLeader _, DetachPartitions _, ReportVerified _ ->
-          MetadataRecordCodec.RELEASE_0_3;
-      default -> MetadataRecordCodec.OLDEST_WRITTEN;
-    };
-  }
-
-  /**
    * Registers a node in the fenced state. This is the first command of every incarnation.
    *
    * @param clusterId the ID of the cluster that the node's data directory belongs to; it becomes
@@ -71,13 +46,12 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    * @param recordsMayBeLost true if unflushed records may have been lost because the machine, and
    *     not only the process, went down (unclean shutdown, KIP-966)
    * @param fsyncByDefault whether the node's static configuration has {@code log.durability=fsync}
-   * @param features the feature levels that the node's release supports, by name (KIP-584); null if
-   *     not reported
+   * @param features the feature levels that the node's release supports, by name (KIP-584)
    * @param heapBytes the maximum heap size; 0 if not reported
-   * @param settings the static settings that other nodes need to know; null from an older release
+   * @param settings the static settings that other nodes need to know
    * @param history what the data directory knows of its earlier registrations; null if nothing
    * @param hasLostDirectory true if a log directory was replaced or removed, so that even flushed
-   *     records may have been lost; false from an older release
+   *     records may have been lost
    */
   record RegisterNode(
       int nodeId,
@@ -89,45 +63,12 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       List<Uuid> logDirs,
       boolean recordsMayBeLost,
       boolean fsyncByDefault,
-      @Nullable Map<String, ClusterFeatures.Levels> features,
+      Map<String, ClusterFeatures.Levels> features,
       long heapBytes,
-      @Nullable Map<String, String> settings,
+      Map<String, String> settings,
       @Nullable RegistrationHistory history,
       boolean hasLostDirectory)
-      implements MetadataCommand<MetadataReply.NodeRegistered> {
-
-    /** Creates the registration of a node that has all of its log directories. */
-    public RegisterNode(
-        int nodeId,
-        Uuid incarnation,
-        Uuid clusterId,
-        List<NodeImage.Endpoint> endpoints,
-        NodeImage.ClusterAddress clusterAddress,
-        Optional<String> rack,
-        List<Uuid> logDirs,
-        boolean recordsMayBeLost,
-        boolean fsyncByDefault,
-        @Nullable Map<String, ClusterFeatures.Levels> features,
-        long heapBytes,
-        @Nullable Map<String, String> settings,
-        @Nullable RegistrationHistory history) {
-      this(
-          nodeId,
-          incarnation,
-          clusterId,
-          endpoints,
-          clusterAddress,
-          rack,
-          logDirs,
-          recordsMayBeLost,
-          fsyncByDefault,
-          features,
-          heapBytes,
-          settings,
-          history,
-          false);
-    }
-  }
+      implements MetadataCommand<MetadataReply.NodeRegistered> {}
 
   /**
    * The registrations that a directory knows of. If the quorum has a later one, the directory is an
@@ -148,15 +89,13 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
     }
 
     /**
-     * Returns whether the node has registered since the directory was copied.
-     *
-     * @param includesLogs whether to check {@link #ofLogs} too. Release 0.2.0 does not update the
-     *     history of log directories, so it is valid only once no node can return to that release.
+     * Returns whether the node has registered since the directory, or one of its log directories,
+     * was copied.
      */
-    public boolean predates(NodeImage registration, boolean includesLogs) {
+    public boolean predates(NodeImage registration) {
       return (registration.nodeEpoch() > nodeEpoch
               && !attempts.contains(registration.incarnation()))
-          || (includesLogs && ofLogs != null && ofLogs.predates(registration, false));
+          || (ofLogs != null && ofLogs.predates(registration));
     }
   }
 

@@ -2,9 +2,7 @@ package io.milena.metadata.config;
 
 import io.milena.metadata.config.EffectiveConfig.Synonym;
 import io.milena.metadata.config.TopicConfigDefinitions.NodeSynonym;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,14 +94,8 @@ public final class EffectiveConfigs {
         effectiveTopicValue(image, nodeConfig, topic, ConfigDefinitions.DURABILITY))) {
       return true;
     }
-    // Release 0.2.0 acknowledges an append before the flush that flush.messages starts.
     return isOne(
-            effectiveTopicValue(
-                image, nodeConfig, topic, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG))
-        && ClusterFeatures.supports(
-            node.features(),
-            ClusterFeatures.FORMATS,
-            (short) (MetadataRecordCodec.RELEASE_0_2 + 1));
+        effectiveTopicValue(image, nodeConfig, topic, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG));
   }
 
   private static boolean isOne(@Nullable String number) {

@@ -1,8 +1,6 @@
 package io.milena.metadata.config;
 
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.storage.batch.LogConfig;
 import java.net.URL;
@@ -45,13 +43,6 @@ public final class TierConfigs {
    * Returns why the cluster cannot use a bucket, or empty if all of its nodes have the same one.
    */
   public static Optional<String> obstacle(MetadataImage image) {
-    if (ClusterFeatures.formats(image) < MetadataRecordCodec.RELEASE_0_3) {
-      return Optional.of(
-          "tiered storage needs newer formats: upgrade every node, then run 'bin/milena features"
-              + " --upgrade "
-              + ClusterFeatures.FORMATS
-              + "'");
-    }
     Map<String, Set<Integer>> nodesByUrl = new TreeMap<>();
     for (int node : image.nodes().keySet()) {
       nodesByUrl

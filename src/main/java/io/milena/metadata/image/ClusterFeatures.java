@@ -1,6 +1,5 @@
 package io.milena.metadata.image;
 
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -60,9 +59,9 @@ public final class ClusterFeatures {
           new Feature(DYNAMIC_QUORUM, (short) 1, (short) 1, (short) 1),
           new Feature(
               FORMATS,
-              MetadataRecordCodec.OLDEST_WRITTEN,
+              MetadataRecordCodec.OLDEST,
               MetadataRecordCodec.NEWEST,
-              MetadataRecordCodec.OLDEST_WRITTEN));
+              MetadataRecordCodec.OLDEST));
 
   private ClusterFeatures() {}
 
@@ -99,19 +98,6 @@ public final class ClusterFeatures {
                 Feature::name, feature -> new Levels(feature.minLevel(), feature.maxLevel())));
   }
 
-  /**
-   * Returns the feature ranges for a role. A controller-only node excludes the formats without
-   * roles, so that a metadata leader of an older release cannot register it as a broker.
-   */
-  public static Map<String, Levels> ofThisRelease(NodeRole role) {
-    Map<String, Levels> features = new HashMap<>(ofThisRelease());
-    if (role == NodeRole.CONTROLLER) {
-      features.put(
-          FORMATS, new Levels(MetadataRecordCodec.RELEASE_0_3, MetadataRecordCodec.NEWEST));
-    }
-    return Map.copyOf(features);
-  }
-
   /** Describes each finalized feature level that a node with the given ranges does not support. */
   public static List<String> unsupportedLevels(MetadataImage image, Map<String, Levels> features) {
     return SUPPORTED.stream()
@@ -137,12 +123,7 @@ public final class ClusterFeatures {
   /** Returns the format version in which the cluster writes metadata. */
   public static short formats(MetadataImage image) {
     Short level = image.features().get(FORMATS);
-    return level == null ? MetadataRecordCodec.OLDEST_WRITTEN : level;
-  }
-
-  /** Returns whether the cluster's formats include the {@link BalanceImage}. */
-  public static boolean supportsBalancing(MetadataImage image) {
-    return formats(image) >= MetadataRecordCodec.RELEASE_0_2;
+    return level == null ? MetadataRecordCodec.OLDEST : level;
   }
 
   /** Returns all features that this release supports. */
@@ -174,13 +155,5 @@ public final class ClusterFeatures {
 
   public static boolean isElrEnabled(MetadataImage image) {
     return isEnabled(image, ELIGIBLE_LEADER_REPLICAS);
-  }
-
-  /**
-   * Returns whether elections after a restart compare logs, followers dispute a leader that lacks
-   * committed records, and reassignments verify the remaining replicas.
-   */
-  public static boolean comparesLogs(MetadataImage image) {
-    return formats(image) >= MetadataRecordCodec.RELEASE_0_3;
   }
 }

@@ -8,7 +8,7 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * The cluster links and their topics. Both maps are empty below format level 9.
+ * The cluster links and their topics.
  *
  * @param mirrors the mirror states by topic ID
  */

@@ -23,8 +23,8 @@ import org.apache.kafka.common.config.ConfigResource;
  * entry     version u8 · count varint · record...
  * snapshot  version u8 · appliedIndex, nextProducerId, nextReplicaSetId, nextNodeEpoch varlong
  *           · count varint · record...: those that build the image from an empty one
- *           · count varint · deleted topic ID...                            (since version 7)
- *           · count varint · (topic ID, partition, node, leader epoch)...   (since version 7)
+ *           · count varint · deleted topic ID...
+ *           · count varint · (topic ID, partition, node, leader epoch)...
  * record    type u8 · the record's fields in their order
  * </pre>
  *
@@ -32,36 +32,15 @@ import org.apache.kafka.common.config.ConfigResource;
  *
  * <p>A new record type or field requires a new version. That version is written only after the
  * cluster has finalized it ({@link ClusterFeatures#FORMATS}), so that nodes of the previous release
- * can remain in the cluster until then. A reader rejects versions newer than its own.
- *
- * <p>Version 1 supported a single node. Version 2 added reassignments, version 3 offline replicas,
- * version 4 leaders placed by load, version 5 the features and default durability of nodes, and
- * version 6 security metadata and heap sizes. Version 7 added {@link RemovedReplicas} to snapshots.
- * Version 8 covers all formats that release 0.2.0 added, such as {@link BalanceRecord}. Version 9
- * added accepted losses and verified replicas to replica sets, and the roles of nodes.
+ * can remain in the cluster until then. A reader rejects all versions that it does not support.
  */
 public final class MetadataRecordCodec {
 
   /** The newest version that this release supports. */
-  public static final short NEWEST = 9;
+  public static final short NEWEST = 10;
 
-  /** The first version with the formats of release 0.3.0, which release 0.2.0 cannot read. */
-  public static final short RELEASE_0_3 = 9;
-
-  /** The first version with the formats of release 0.2.0, which release 0.1.0 cannot read. */
-  public static final short RELEASE_0_2 = 8;
-
-  /** The first version whose snapshots include recent topic deletions and replica moves. */
-  private static final short WITH_REMOVED_REPLICAS = 7;
-
-  /** The first version that includes the heap size of each node. */
-  public static final short WITH_HEAPS = 6;
-
-  /** The oldest version that this release can write, for clusters with nodes of older releases. */
-  public static final short OLDEST_WRITTEN = 5;
-
-  /** The first version that includes SCRAM credentials, ACLs, quotas and delegation tokens. */
-  public static final short WITH_SECURITY = 6;
+  /** The oldest version that this release supports. */
+  public static final short OLDEST = 10;
 
   private static final int CLUSTER_CREATED = 1;
   private static final int NODE_REGISTERED = 2;
@@ -92,14 +71,14 @@ public final class MetadataRecordCodec {
   public static byte[] encode(List<MetadataRecord> records, short version) {
     BytesWriter out = new BytesWriter();
     out.u8(version);
-    writeAll(out, records, version);
+    writeAll(out, records);
     return out.toByteArray();
   }
 
   /**
    * Deserializes the output of {@link #encode}.
    *
-   * @throws UnreadableBytesException if the bytes are corrupt or have a newer version
+   * @throws UnreadableBytesException if the bytes are corrupt or have an unsupported version
    */
   public static List<MetadataRecord> decode(byte[] bytes) {
     BytesReader in = open(bytes, "metadata entry");
@@ -109,23 +88,20 @@ public final class MetadataRecordCodec {
   /** Serializes an image as a snapshot. */
   public static byte[] encodeImage(MetadataImage image) {
     BytesWriter out = new BytesWriter();
-    short version = ClusterFeatures.formats(image);
-    out.u8(version);
+    out.u8(ClusterFeatures.formats(image));
     out.number(image.appliedIndex());
     out.number(image.next().producerId());
     out.number(image.next().replicaSetId());
     out.number(image.next().nodeEpoch());
-    writeAll(out, recordsOf(image), version);
-    if (version >= WITH_REMOVED_REPLICAS) {
-      image.topics().removed().write(out);
-    }
+    writeAll(out, recordsOf(image));
+    image.topics().removed().write(out);
     return out.toByteArray();
   }
 
   /**
    * Deserializes the output of {@link #encodeImage}.
    *
-   * @throws UnreadableBytesException if the bytes are corrupt or have a newer version
+   * @throws UnreadableBytesException if the bytes are corrupt or have an unsupported version
    */
   public static MetadataImage decodeImage(byte[] bytes) {
     BytesReader in = open(bytes, "metadata snapshot");
@@ -136,9 +112,7 @@ public final class MetadataRecordCodec {
       for (MetadataRecord record : readAll(in)) {
         image = MetadataReplay.replay(image, record);
       }
-      if (in.version() >= WITH_REMOVED_REPLICAS) {
-        image = image.withTopics(image.topics().withRemoved(RemovedReplicas.read(in)));
-      }
+      image = image.withTopics(image.topics().withRemoved(RemovedReplicas.read(in)));
       return image.withIndex(appliedIndex).withNext(next);
     });
   }
@@ -201,20 +175,16 @@ public final class MetadataRecordCodec {
       throw new UnreadableBytesException("empty " + description);
     }
     int version = in.u8();
-    if (version == 0) {
-      throw new UnreadableBytesException(description + " has the invalid version 0");
-    }
-    if (version > NEWEST) {
+    if (version < OLDEST || version > NEWEST) {
       throw new UnsupportedFormatException(version);
     }
-    in.version(version);
     return in;
   }
 
-  private static void writeAll(BytesWriter out, List<MetadataRecord> records, short version) {
+  private static void writeAll(BytesWriter out, List<MetadataRecord> records) {
     out.number(records.size());
     for (MetadataRecord record : records) {
-      write(out, record, version);
+      write(out, record);
     }
   }
 
@@ -222,7 +192,7 @@ public final class MetadataRecordCodec {
     return in.list(() -> read(in));
   }
 
-  private static void write(BytesWriter out, MetadataRecord record, short version) {
+  private static void write(BytesWriter out, MetadataRecord record) {
     switch (record) {
       case MetadataRecord.ClusterCreated(Uuid clusterId) -> {
         out.u8(CLUSTER_CREATED);
@@ -230,7 +200,7 @@ public final class MetadataRecordCodec {
       }
       case MetadataRecord.NodeRegistered(NodeImage node) -> {
         out.u8(NODE_REGISTERED);
-        writeNode(out, node, version);
+        writeNode(out, node);
       }
       case MetadataRecord.NodeChanged changed -> {
         out.u8(NODE_CHANGED);
@@ -249,7 +219,7 @@ public final class MetadataRecordCodec {
       }
       case MetadataRecord.ReplicaSetChanged(ReplicaSetImage set) -> {
         out.u8(REPLICA_SET_CHANGED);
-        writeSet(out, set, version);
+        writeSet(out, set);
       }
       case MetadataRecord.ReplicaSetRemoved(int id) -> {
         out.u8(REPLICA_SET_REMOVED);
@@ -348,7 +318,7 @@ public final class MetadataRecordCodec {
     };
   }
 
-  private static void writeNode(BytesWriter out, NodeImage node, short version) {
+  private static void writeNode(BytesWriter out, NodeImage node) {
     out.number(node.id());
     out.uuid(node.incarnation());
     out.number(node.nodeEpoch());
@@ -374,12 +344,8 @@ public final class MetadataRecordCodec {
           out.number(levels.min());
           out.number(levels.max());
         });
-    if (version >= WITH_HEAPS) {
-      out.number(node.heapBytes());
-    }
-    if (version >= RELEASE_0_3) {
-      out.u8(node.role().code());
-    }
+    out.number(node.heapBytes());
+    out.u8(node.role().code());
   }
 
   private static NodeImage readNode(BytesReader in) {
@@ -393,10 +359,10 @@ public final class MetadataRecordCodec {
         in.list(in::uuid),
         in.bool(),
         in.bool(),
-        in.version() >= 5 && in.bool(),
-        in.version() >= 5 ? readFeatures(in) : Map.of(),
-        in.version() >= WITH_HEAPS ? in.number() : 0,
-        in.version() >= RELEASE_0_3 ? readRole(in) : NodeRole.COMBINED);
+        in.bool(),
+        readFeatures(in),
+        in.number(),
+        readRole(in));
   }
 
   private static NodeRole readRole(BytesReader in) {
@@ -418,7 +384,7 @@ public final class MetadataRecordCodec {
     return features;
   }
 
-  private static void writeSet(BytesWriter out, ReplicaSetImage set, short version) {
+  private static void writeSet(BytesWriter out, ReplicaSetImage set) {
     out.number(set.id());
     out.ints(set.replicas());
     out.number(set.leader());
@@ -432,14 +398,10 @@ public final class MetadataRecordCodec {
     out.ints(set.removingReplicas());
     out.ints(set.offline());
     out.number(set.placedLeader());
-    if (version >= RELEASE_0_2) {
-      out.ints(set.resetReplicas());
-    }
-    if (version >= RELEASE_0_3) {
-      out.number(set.lossAcceptedEpoch());
-      out.ints(set.verifiedReplicas());
-      out.number(set.unconfirmedEpoch());
-    }
+    out.ints(set.resetReplicas());
+    out.number(set.lossAcceptedEpoch());
+    out.ints(set.verifiedReplicas());
+    out.number(set.unconfirmedEpoch());
   }
 
   private static ReplicaSetImage readSet(BytesReader in) {
@@ -452,12 +414,12 @@ public final class MetadataRecordCodec {
     List<Integer> lastKnownElr = in.ints();
     int partitionEpoch = in.int32();
     boolean detached = in.bool();
-    boolean hasReassignment = in.version() >= 2;
+
     return new ReplicaSetImage(
         id,
         replicas,
-        hasReassignment ? in.ints() : List.of(),
-        hasReassignment ? in.ints() : List.of(),
+        in.ints(),
+        in.ints(),
         leader,
         leaderEpoch,
         isr,
@@ -465,12 +427,12 @@ public final class MetadataRecordCodec {
         lastKnownElr,
         partitionEpoch,
         detached,
-        in.version() >= 3 ? in.ints() : List.of(),
-        in.version() >= 4 ? in.int32() : ReplicaSetImage.NO_LEADER,
-        in.version() >= RELEASE_0_2 ? in.ints() : List.of(),
-        in.version() >= RELEASE_0_3 ? in.int32() : ReplicaSetImage.NO_EPOCH,
-        in.version() >= RELEASE_0_3 ? in.ints() : List.of(),
-        in.version() >= RELEASE_0_3 ? in.int32() : ReplicaSetImage.NO_EPOCH);
+        in.ints(),
+        in.int32(),
+        in.ints(),
+        in.int32(),
+        in.ints(),
+        in.int32());
   }
 
   private static MetadataRecord readMoves(BytesReader in) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     determines the topics whose acknowledged records survive a machine crash in this incarnation
  * @param features the feature levels that its release supports, by name (KIP-584)
  * @param heapBytes the maximum heap size, used by {@code ReplicaCapacity}; 0 if unknown
- * @param role its {@code process.roles}; always combined if it registered before format version 9
+ * @param role its {@code process.roles}
  */
 public record NodeImage(
     int id,

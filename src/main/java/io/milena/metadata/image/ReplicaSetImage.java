@@ -31,15 +31,15 @@ import java.util.stream.Stream;
  * @param placedLeader the replica that should lead instead of the preferred one to balance the load
  *     (see {@code LoadBalance}), or {@link #NO_LEADER}; never the first replica
  * @param resetReplicas the replicas that may have lost records, for example because their disk was
- *     replaced, and that have not been in the ISR since; always empty below format level 8
+ *     replaced, and that have not been in the ISR since
  * @param lossAcceptedEpoch the latest leader epoch whose leader was allowed to lack committed
  *     records, or {@link #NO_EPOCH}. Followers discard committed records only of earlier epochs. It
- *     exceeds {@code leaderEpoch} while an unclean election is pending. Format level 9 added it.
+ *     exceeds {@code leaderEpoch} while an unclean election is pending.
  * @param verifiedReplicas the replicas that have verified their logs for a reassignment that
- *     removes others; always empty below format level 9
+ *     removes others
  * @param unconfirmedEpoch the latest leader epoch that began with an {@linkplain
  *     Completeness#UNCONFIRMED unconfirmed} election, or {@link #NO_EPOCH}. Followers quarantine
- *     the records of earlier epochs that they truncate. Format level 9 added it.
+ *     the records of earlier epochs that they truncate.
  */
 public record ReplicaSetImage(
     int id,

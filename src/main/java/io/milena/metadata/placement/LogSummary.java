@@ -103,9 +103,4 @@ public record LogSummary(
     int epoch = new LeaderEpochHistory(epochs).epochAt(position.offset() - 1);
     return epoch == position.epoch() || epoch == UNKNOWN_EPOCH || position.epoch() == UNKNOWN_EPOCH;
   }
-
-  /** Returns whether the log is known to lack committed records where readers would not notice. */
-  public boolean lacksCommittedRecords() {
-    return condition == Condition.INCOMPLETE || !contains(committed);
-  }
 }

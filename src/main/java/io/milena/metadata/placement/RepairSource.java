@@ -1,7 +1,5 @@
 package io.milena.metadata.placement;
 
-import io.milena.metadata.image.ClusterFeatures;
-import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 
 /** The source from which a replica that is offline because it lost records can recover them. */
@@ -20,18 +18,11 @@ public enum RepairSource {
    *
    * @param set a set in which the replica is marked offline, so that nothing relies on its records
    * @param nodeId the node that hosts the replica
-   * @param mayLeadUncompared whether the replica may lead in a cluster whose format level does not
-   *     let elections compare logs
    */
-  public static RepairSource of(
-      MetadataImage image, ReplicaSetImage set, int nodeId, boolean mayLeadUncompared) {
+  public static RepairSource of(ReplicaSetImage set, int nodeId) {
     if (set.leader() != ReplicaSetImage.NO_LEADER) {
       return LEADER;
     }
-    boolean isChosen =
-        ClusterFeatures.comparesLogs(image)
-            ? set.elr().contains(nodeId)
-            : mayLeadUncompared && set.elr().stream().allMatch(node -> node == nodeId);
-    return isChosen || set.replicas().size() == 1 ? NONE : AWAITED;
+    return set.elr().contains(nodeId) || set.replicas().size() == 1 ? NONE : AWAITED;
   }
 }

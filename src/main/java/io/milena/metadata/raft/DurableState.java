@@ -67,10 +67,7 @@ public final class DurableState {
    * @throws MismatchException if its entries do not follow those of this state
    */
   public void replay(Persist persist) {
-    if (isNew) {
-      isNew = false;
-      inferInitialMembership(persist);
-    }
+    isNew = false;
     persist.marker().ifPresent(newMarker -> marker = newMarker);
     persist.hardState().ifPresent(newHardState -> hardState = newHardState);
     persist.truncateFrom().ifPresent(from -> entries.removeIf(entry -> entry.index() >= from));
@@ -88,17 +85,6 @@ public final class DurableState {
             "Cannot append entry " + entry.index() + ": the next index is " + expected);
       }
       entries.add(entry);
-    }
-  }
-
-  /**
-   * Release 0.2.0 did not store the initial membership. Its first change shows it nevertheless,
-   * because only a sole voter votes and appends an entry in the same step.
-   */
-  private void inferInitialMembership(Persist first) {
-    int votedFor = first.hardState().orElse(HardState.INITIAL).votedFor();
-    if (votedFor != HardState.NO_NODE && !first.entries().isEmpty()) {
-      snapshot = Snapshot.bootstrap(Membership.ofVoters(votedFor));
     }
   }
 

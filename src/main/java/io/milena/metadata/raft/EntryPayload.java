@@ -1,16 +1,8 @@
 package io.milena.metadata.raft;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Arrays;
 
 /** The content of a log entry. */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
-@JsonSubTypes({
-  @JsonSubTypes.Type(value = EntryPayload.EpochStart.class, name = "epochStart"),
-  @JsonSubTypes.Type(value = EntryPayload.Command.class, name = "command"),
-  @JsonSubTypes.Type(value = EntryPayload.MembershipChanged.class, name = "membership")
-})
 public sealed interface EntryPayload {
 
   /** The fixed part of an entry's size, which makes empty payloads count against limits too. */

@@ -13,10 +13,7 @@ public record HardState(int epoch, int votedFor, long historyId) {
   /** The sentinel for "no node". */
   public static final int NO_NODE = -1;
 
-  /**
-   * The history ID of a quorum that was bootstrapped before format level 9, and of a server that
-   * has not heard from its quorum yet.
-   */
+  /** The history ID of a server that has not heard from its quorum yet. */
   public static final long NO_HISTORY_ID = 0;
 
   /** The state of a server that has not seen any epoch yet. */

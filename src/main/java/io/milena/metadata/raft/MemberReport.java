@@ -1,7 +1,5 @@
 package io.milena.metadata.raft;
 
-import java.util.Set;
-
 /**
  * A server's description of its durable state, which it exchanges with a restarted server (see
  * {@link Message.Poll}).
@@ -27,20 +25,4 @@ public record MemberReport(
     Membership electorate,
     long run,
     long seenRun,
-    boolean isPolling) {
-
-  /** Returns the report of a server of release 0.2.0, which can only describe its status. */
-  public static MemberReport of(RaftStatus status) {
-    return new MemberReport(
-        status.epoch(),
-        status.last(),
-        LogPosition.START,
-        status.role() == RaftStatus.RoleName.LEADER,
-        status.membership().voters().contains(status.nodeId()),
-        false,
-        new Membership(status.membership().voters(), Set.of()),
-        Marker.UNKNOWN_RUN,
-        0,
-        false);
-  }
-}
+    boolean isPolling) {}

@@ -1,6 +1,5 @@
 package io.milena.metadata.raft;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -53,7 +52,6 @@ public record Persist(
   }
 
   /** Returns whether there is nothing to persist, and therefore nothing to acknowledge. */
-  @JsonIgnore
   public boolean isEmpty() {
     return sequence == 0;
   }

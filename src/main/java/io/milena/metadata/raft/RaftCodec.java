@@ -37,13 +37,6 @@ public final class RaftCodec {
   private static final int POLL = 15;
   private static final int POLL_RESPONSE = 16;
 
-  /**
-   * Precedes a history ID, in the place of an epoch or a node ID, which are never negative. Only a
-   * quorum that was bootstrapped at format level 9 or later has a history ID, so release 0.2.0
-   * never reads this.
-   */
-  private static final int HISTORY_ID_FOLLOWS = -1;
-
   private RaftCodec() {}
 
   public static void write(BytesWriter out, Persist persist) {
@@ -67,41 +60,25 @@ public final class RaftCodec {
   }
 
   public static void write(BytesWriter out, HardState hardState) {
-    writeHistoryId(out, hardState.historyId());
+
     out.number(hardState.epoch());
     out.number(hardState.votedFor());
+    out.number(hardState.historyId());
   }
 
   public static HardState readHardState(BytesReader in) {
-    int first = in.int32();
-    if (first != HISTORY_ID_FOLLOWS) {
-      return new HardState(first, in.int32());
-    }
-    long historyId = in.number();
-    return new HardState(in.int32(), in.int32(), historyId);
+    return new HardState(in.int32(), in.int32(), in.number());
   }
 
   /** Writes a message with its sender. */
   public static void write(BytesWriter out, Input.Receive received) {
-    writeHistoryId(out, received.historyId());
     out.number(received.from());
+    out.number(received.historyId());
     write(out, received.message());
   }
 
   public static Input.Receive readReceive(BytesReader in) {
-    int first = in.int32();
-    if (first != HISTORY_ID_FOLLOWS) {
-      return new Input.Receive(first, readMessage(in));
-    }
-    long historyId = in.number();
-    return new Input.Receive(in.int32(), historyId, readMessage(in));
-  }
-
-  private static void writeHistoryId(BytesWriter out, long historyId) {
-    if (historyId != HardState.NO_HISTORY_ID) {
-      out.number(HISTORY_ID_FOLLOWS);
-      out.number(historyId);
-    }
+    return new Input.Receive(in.int32(), in.number(), readMessage(in));
   }
 
   public static void write(BytesWriter out, Marker marker) {

@@ -1,7 +1,6 @@
 package io.milena.metadata.raft;
 
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * A server's view of itself and its quorum, for diagnostics and for {@code DescribeQuorum}.
@@ -29,8 +28,6 @@ public record RaftStatus(
 
   public RaftStatus {
     peers = Map.copyOf(peers);
-    // Release 0.2.0 does not send this field.
-    condition = Objects.requireNonNullElse(condition, Condition.NORMAL);
   }
 
   /** Whether a server takes part in the quorum, and why not. */

@@ -13,7 +13,6 @@ import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
-import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.node.certificates.RotationState;
 import io.milena.node.disks.DataDirectory;
@@ -120,7 +119,7 @@ public final class Registration {
             directories.mayHaveLostRecords(),
             ConfigDefinitions.DURABILITY_FSYNC.equals(
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
-            ClusterFeatures.ofThisRelease(NodeRole.of(staticConfig)),
+            ClusterFeatures.ofThisRelease(),
             Runtime.getRuntime().maxMemory(),
             RegisteredSettings.select(settings),
             data.beginRegistration(self.incarnation(), directories),

@@ -10,7 +10,6 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.command.TopicPartitions;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
@@ -191,12 +190,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     MetadataService metadata = proposals.metadata();
     images = metadata::image;
     LogReports reports = LogReports.create(nodeId, proposals, clock, io);
-    Consumer<ReplicaHandle> detach =
-        handle -> {
-          if (ClusterFeatures.comparesLogs(metadata.image())) {
-            reports.uncopied().add(handle);
-          }
-        };
+    Consumer<ReplicaHandle> detach = reports.uncopied()::add;
     CorruptionRepairs corruptionRepairs =
         new CorruptionRepairs(
             nodeId,
@@ -471,7 +465,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       assigned.add(handle);
       handle.config(config);
       roles.assign(handle, set, image);
-      lost.onAssigned(handle, set, image);
+      lost.onAssigned(handle, set);
       opener.open(handle, config);
     }
   }

@@ -1,7 +1,5 @@
 package io.milena.replication.actor;
 
-import io.milena.metadata.image.ClusterFeatures;
-import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -41,11 +39,10 @@ final class LostLogs {
   }
 
   /** Must be called for every new replica before its log is opened. */
-  void onAssigned(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
+  void onAssigned(ReplicaHandle handle, ReplicaSetImage set) {
     if (directories.isStarting()
         && !directories.lost().isEmpty()
-        && electable(set).contains(nodeId)
-        && (isOnlyElectable(set) || ClusterFeatures.comparesLogs(image))) {
+        && electable(set).contains(nodeId)) {
       required.put(handle, isOnlyElectable(set));
     }
   }

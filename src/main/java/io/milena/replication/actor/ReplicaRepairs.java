@@ -1,12 +1,10 @@
 package io.milena.replication.actor;
 
-import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.metadata.placement.LogSummary.Position;
 import io.milena.metadata.placement.RepairSource;
-import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.actor.comparison.LogSummaries;
@@ -132,25 +130,12 @@ final class ReplicaRepairs {
    * @param set the replica set, which lists the replica as offline
    * @return true if the caller must reopen the log, which happens once per failure
    */
-  boolean begin(
-      ReplicaHandle handle, MetadataImage image, ReplicaSetImage set, ReplicaConfig config) {
+  boolean begin(ReplicaHandle handle, ReplicaSetImage set) {
     Repair repair = repairs.get(handle);
     if (repair == null || repair.source() != null) {
       return false;
     }
-    RepairSource source =
-        RepairSource.of(
-            image,
-            set,
-            nodeId,
-            !repair.summary().lacksCommittedRecords() || config.allowsUncleanElection());
-    if (source == RepairSource.AWAITED && source != RepairSource.of(image, set, nodeId, true)) {
-      LOG.error(
-          "Replica {} stays offline, because it has lost records that nodes {} may still have."
-              + " Raise milena.formats.version, so that an election can compare their logs",
-          handle.partition(),
-          set.replicas().stream().filter(node -> node != nodeId).toList());
-    }
+    RepairSource source = RepairSource.of(set, nodeId);
     return source != RepairSource.AWAITED
         && repairs.replace(
             handle,

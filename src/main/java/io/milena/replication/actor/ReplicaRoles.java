@@ -1,6 +1,5 @@
 package io.milena.replication.actor;
 
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -8,7 +7,6 @@ import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.ReplicaConfig;
-import io.milena.replication.ReplicaCore;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.List;
@@ -30,9 +28,6 @@ final class ReplicaRoles {
   private final LostLogs lost;
   private final LogFailures failures;
   private final LogOpener opener;
-
-  /** Followers must learn of accepted losses as soon as the format level records them. */
-  private boolean comparesLogs;
 
   /** The image of the last assignment. Guarded by this. */
   private MetadataImage latest = MetadataImage.EMPTY;
@@ -80,8 +75,7 @@ final class ReplicaRoles {
       if (config != null && lost.release(handle, set, config)) {
         repairs.onLogLost(handle);
       }
-      if (config != null
-          && (repairs.begin(handle, image, set, config) || failures.beginRestart(handle))) {
+      if (config != null && (repairs.begin(handle, set) || failures.beginRestart(handle))) {
         handle.reopen();
         opener.open(handle, config);
       }
@@ -105,12 +99,7 @@ final class ReplicaRoles {
     } else {
       role =
           new ReplicaCommand.Follow(
-              set.leaderEpoch(),
-              set.leader(),
-              ClusterFeatures.comparesLogs(image)
-                  ? set.lossAcceptedEpoch()
-                  : ReplicaCore.LOSS_UNKNOWN,
-              set.unconfirmedEpoch());
+              set.leaderEpoch(), set.leader(), set.lossAcceptedEpoch(), set.unconfirmedEpoch());
     }
     handle.assign(role);
   }
@@ -153,8 +142,7 @@ final class ReplicaRoles {
         default -> {}
       }
     }
-    if (everyTopic || comparesLogs != ClusterFeatures.comparesLogs(image)) {
-      comparesLogs = ClusterFeatures.comparesLogs(image);
+    if (everyTopic) {
       image.topicsByName().values().forEach(topic -> reconfigure(image, topic));
     }
   }

@@ -1,7 +1,6 @@
 package io.milena.replication.session;
 
 import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -96,11 +95,8 @@ public final class ReplicationThrottle implements MetadataService.MetadataListen
   @Override
   public void onImage(MetadataDelta delta, MetadataImage newest) {
     image = newest;
-    // Older formats do not record which reassignments are manual.
     isAnyReplicaAdded =
-        ClusterFeatures.supportsBalancing(newest)
-            && newest.replicaSets().values().stream()
-                .anyMatch(set -> !set.addingReplicas().isEmpty());
+        newest.replicaSets().values().stream().anyMatch(set -> !set.addingReplicas().isEmpty());
     for (ConfigResource resource : delta.configs()) {
       if (resource.type() == ConfigResource.Type.TOPIC) {
         Map<String, String> overrides = newest.overrides(resource);

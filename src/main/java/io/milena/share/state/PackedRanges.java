@@ -34,7 +34,7 @@ public final class PackedRanges extends AbstractList<StateRange> {
     return new PackedRanges(in.list(() -> RangeBlock.of(in.bytes())));
   }
 
-  /** Serializes the ranges. Only nodes that support format level 9 can read them. */
+  /** Serializes the ranges. */
   public byte[] toBytes() {
     BytesWriter out = new BytesWriter();
     out.list(blocks, block -> out.bytes(block.bytes));

@@ -119,7 +119,7 @@ public final class Restores {
       byte[] entry =
           MetadataRecordCodec.encode(
               records.subList(from, Math.min(records.size(), from + SETTINGS_PER_COMMAND)),
-              MetadataRecordCodec.RELEASE_0_3);
+              MetadataRecordCodec.OLDEST);
       done =
           done.thenCompose(_ ->
               new TierCommand.RestoreSettings(Base64.getEncoder().encodeToString(entry))

@@ -123,7 +123,7 @@ final class SavedSettings {
               .doFinal(
                   MetadataRecordCodec.encode(
                       security(image, SecurityRecord.ScramCredentialSet.class::isInstance),
-                      MetadataRecordCodec.RELEASE_0_3));
+                      MetadataRecordCodec.OLDEST));
       return Base64.getEncoder()
           .encodeToString(
               ByteBuffer.allocate(NONCE_BYTES + encrypted.length)

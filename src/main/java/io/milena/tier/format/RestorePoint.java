@@ -95,7 +95,7 @@ public record RestorePoint(
     out.number(nextProducerId);
     out.number(leaderEpoch);
     out.list(topics, topic -> topic.write(out));
-    out.bytes(MetadataRecordCodec.encode(settings, MetadataRecordCodec.RELEASE_0_3));
+    out.bytes(MetadataRecordCodec.encode(settings, MetadataRecordCodec.OLDEST));
     out.number(userCount);
     out.optional(encryptedUsers);
   }

@@ -26,6 +26,7 @@ import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.LogPosition;
+import io.milena.metadata.raft.MemberReport;
 import io.milena.metadata.raft.Membership;
 import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftConfig;
@@ -70,23 +71,6 @@ class MetadataQuorumTest {
                   akka.actor.provider = local
                   akka.jvm-exit-on-fatal-error = off
                   """));
-
-  /** The response of node 1 to a poll, if it runs release 0.2.0. */
-  private static final MetadataQuorum.LeaderStatus STATUS_OF_OLDER_RELEASE =
-      new MetadataQuorum.LeaderStatus(
-          new RaftStatus(
-              1,
-              RaftStatus.RoleName.LEADER,
-              1,
-              1,
-              0,
-              0,
-              LogPosition.START,
-              0,
-              Membership.ofVoters(0, 1),
-              Map.of(),
-              RaftStatus.Condition.NORMAL),
-          Map.of());
 
   private final List<ActorTestKit> testKits = new ArrayList<>();
 
@@ -165,25 +149,15 @@ class MetadataQuorumTest {
         false,
         ClusterFeatures.ofThisRelease(),
         0,
+        Map.of(),
         null,
-        null);
+        false);
   }
 
   private static MetadataCommand.CreateTopics creation(String topic, int partitions) {
     return new MetadataCommand.CreateTopics(
         List.of(new NewTopic(topic, partitions, 1, Map.of(), Map.of("retention.ms", "7"), false)),
         false);
-  }
-
-  @Test
-  void doesNotUseFeaturesUnsupportedByOlderCluster() {
-    Node node = new Node(1);
-    node.startAlone(); // No node is registered yet, so no feature level is finalized.
-    assertThat(node.metadata.submit(new MetadataCommand.CreateAcls(List.of())))
-        .isCompletedExceptionally()
-        .failsWithin(DEADLINE)
-        .withThrowableThat()
-        .withMessageContainingAll("features --upgrade milena.formats.version", "level 6");
   }
 
   @Test
@@ -649,8 +623,21 @@ class MetadataQuorumTest {
           public void send(int to, MetadataQuorum.Remote message) {
             if (message instanceof MetadataQuorum.Forward forward) {
               requestIds.add(forward.requestId());
-            } else if (message instanceof MetadataQuorum.GetLeaderStatus poll) {
-              poll.replyTo().tell(STATUS_OF_OLDER_RELEASE);
+            } else if (message instanceof MetadataQuorum.Receive(_, _, Message.Poll poll)) {
+              var report =
+                  new MemberReport(
+                      0,
+                      LogPosition.START,
+                      LogPosition.START,
+                      false,
+                      true,
+                      false,
+                      Membership.ofVoters(0, 1),
+                      0,
+                      0,
+                      false);
+              node.group.tell(
+                  new MetadataQuorum.Receive(1, new Message.PollResponse(poll.pollId(), report)));
             }
           }
 

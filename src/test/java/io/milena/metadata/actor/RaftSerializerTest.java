@@ -1,14 +1,13 @@
 package io.milena.metadata.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.ActorSystem;
-import akka.actor.ExtendedActorSystem;
 import akka.serialization.Serialization;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
-import akka.serialization.jackson.JacksonCborSerializer;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
 import io.milena.metadata.raft.Entry;
@@ -24,13 +23,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Tests that the persisted state of a metadata quorum member is readable regardless of which build
- * wrote it.
- */
+/** Tests that the persisted state of a metadata quorum member survives serialization. */
 class RaftSerializerTest {
 
   private static ActorSystem system;
@@ -76,12 +73,10 @@ class RaftSerializerTest {
     assertThat(read(serializer, object)).isEqualTo(object);
   }
 
-  @ParameterizedTest
-  @MethodSource("persisted")
-  void readsDataWrittenByJackson(Object object) {
-    Serializer before = new JacksonCborSerializer((ExtendedActorSystem) system, "jackson-cbor");
-
-    assertThat(read(before, object)).isEqualTo(object);
+  @Test
+  void rejectsTheFormatOfAnIncompatibleRelease() {
+    assertThatThrownBy(() -> new RaftSerializer().fromBinary(new byte[] {2, 12, 2}, "message"))
+        .hasMessageContaining("incompatible release");
   }
 
   private static Object read(Serializer writer, Object object) {

@@ -157,28 +157,6 @@ class RaftStorageTest {
     return disk;
   }
 
-  /** Release 0.2.0 wrote no marker and did not store the initial membership. */
-  @Test
-  void journalOfTheOlderReleaseShowsItsInitialMembership() throws IOException {
-    MemoryDisk disk = new MemoryDisk();
-    new SimulatedStorage(disk.root(), new RaftStorage.Past.None(Membership.EMPTY, 0))
-        .persist(
-            new Persist(
-                1,
-                Optional.of(new HardState(1, 4)),
-                OptionalLong.empty(),
-                Optional.empty(),
-                List.of(new Entry(1, 1, new EntryPayload.EpochStart())),
-                Optional.of(Marker.INITIAL)));
-    disk.killProcess();
-    Files.delete(disk.root().resolve(RaftStorage.MARKER_FILE));
-
-    DurableState state =
-        new SimulatedStorage(disk.root(), new RaftStorage.Past.Alone()).startingState();
-
-    assertThat(state.snapshot().membership()).isEqualTo(Membership.ofVoters(4));
-  }
-
   private static MemoryDisk bootstrap(Membership membership) {
     MemoryDisk disk = new MemoryDisk();
     var storage = new SimulatedStorage(disk.root(), new RaftStorage.Past.None(membership, 7));

@@ -45,8 +45,8 @@ public final class SimulatedStorage {
     storage = RaftStorage.open(root, past);
     journal = new DirectJournal(root.resolve("metadata"), RaftJournal.PERSISTENCE_ID);
     journal.recover(
-        bytes -> state = StoredRaftState.adapter().fromJournal(decode(bytes, "state")),
-        bytes -> state.replay((Persist) decode(bytes, "persist")));
+        bytes -> state = StoredRaftState.adapter().fromJournal(decode(bytes, RaftSerializer.STATE)),
+        bytes -> state.replay((Persist) decode(bytes, RaftSerializer.PERSIST)));
     var _ = startingState();
   }
 

@@ -112,8 +112,9 @@ final class SimulatedBalancing {
                 false,
                 ClusterFeatures.ofThisRelease(),
                 heapBytes,
+                Map.of(),
                 null,
-                null));
+                false));
     submit(new MetadataCommand.UnfenceNode(id, registered.nodeEpoch()));
   }
 

@@ -12,7 +12,6 @@ import io.milena.metadata.image.security.SecurityImage;
 import io.milena.metadata.image.security.SecurityRecord;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,11 +26,10 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
-import org.pcollections.HashTreePMap;
 
 class MetadataRecordCodecTest {
 
-  private static final List<MetadataRecord> VERSION_1 =
+  private static final List<MetadataRecord> BASIC =
       List.of(
           new MetadataRecord.ClusterCreated(new Uuid(1, 2)),
           new MetadataRecord.NodeRegistered(
@@ -72,8 +70,7 @@ class MetadataRecordCodecTest {
               Map.of("a", Optional.of("1"), "b", Optional.empty())),
           new MetadataRecord.ProducerIdsAllocated(Long.MAX_VALUE));
 
-  /** Records that version 1 cannot represent. */
-  private static final List<MetadataRecord> SINCE_VERSION_2 =
+  private static final List<MetadataRecord> REASSIGNMENT =
       List.of(
           new MetadataRecord.ReplicaSetChanged(
               new ReplicaSetImage(
@@ -92,8 +89,7 @@ class MetadataRecordCodecTest {
           new MetadataRecord.NodeUnregistered(300),
           new MetadataRecord.FeatureChanged("f", (short) 7));
 
-  /** A record that version 2 cannot represent. */
-  private static final MetadataRecord SINCE_VERSION_3 =
+  private static final MetadataRecord OFFLINE =
       new MetadataRecord.ReplicaSetChanged(
           new ReplicaSetImage(
               5,
@@ -109,8 +105,7 @@ class MetadataRecordCodecTest {
               true,
               List.of(200)));
 
-  /** A record that version 3 cannot represent. */
-  private static final MetadataRecord SINCE_VERSION_4 =
+  private static final MetadataRecord PLACED =
       new MetadataRecord.ReplicaSetChanged(
           new ReplicaSetImage(
               6,
@@ -131,7 +126,6 @@ class MetadataRecordCodecTest {
               List.of(),
               -1));
 
-  /** A record with a reset replica, which version 7 cannot represent. */
   private static final MetadataRecord RESET =
       new MetadataRecord.ReplicaSetChanged(
           new ReplicaSetImage(
@@ -153,8 +147,7 @@ class MetadataRecordCodecTest {
               List.of(),
               -1));
 
-  /** A record that version 4 cannot represent. */
-  private static final MetadataRecord SINCE_VERSION_5 =
+  private static final MetadataRecord FEATURES =
       new MetadataRecord.NodeRegistered(
           new NodeImage(
               9,
@@ -171,7 +164,6 @@ class MetadataRecordCodecTest {
               0,
               NodeRole.COMBINED));
 
-  /** A record with a heap size, which older versions cannot represent either. */
   private static final MetadataRecord HEAP =
       new MetadataRecord.NodeRegistered(
           new NodeImage(
@@ -189,8 +181,7 @@ class MetadataRecordCodecTest {
               512L << 20,
               NodeRole.COMBINED));
 
-  /** Records that version 5 cannot represent. */
-  private static final List<MetadataRecord> SINCE_VERSION_6 =
+  private static final List<MetadataRecord> SECURITY =
       Stream.of(
               new SecurityRecord.AclAdded(
                   new Acl(
@@ -250,21 +241,13 @@ class MetadataRecordCodecTest {
 
   private static final List<MetadataRecord> ONE_OF_EACH =
       Stream.of(
-              VERSION_1,
-              SINCE_VERSION_2,
-              List.of(SINCE_VERSION_3, SINCE_VERSION_4, SINCE_VERSION_5, HEAP, RESET),
-              SINCE_VERSION_6,
+              BASIC,
+              REASSIGNMENT,
+              List.of(OFFLINE, PLACED, FEATURES, HEAP, RESET),
+              SECURITY,
               BALANCE.stream().<MetadataRecord>map(MetadataRecord.BalanceChanged::new).toList())
           .flatMap(List::stream)
           .toList();
-
-  /** Bytes written by release 1, which must always remain readable. */
-  private static final String GOLDEN_1 =
-      "011401000000000000000100000000000000020206000000000000000400000000000000050c0202"
-          + "4c0268888e010653534c0263a8aa0201027202fffffffffffffffffffffffffffffffe01000306000104020406"
-          + "9003018c01000206029003d804010504060674c3b800000000000000070000000000000008010600"
-          + "02000700000000000000070000000000000008020208000000000000000700000000000000080902"
-          + "02740402610102310262000afeffffffffffffffff01";
 
   private static byte[] encode(List<MetadataRecord> records) {
     return MetadataRecordCodec.encode(records, MetadataRecordCodec.NEWEST);
@@ -289,59 +272,22 @@ class MetadataRecordCodecTest {
   }
 
   @Test
-  void readsVersion1() {
-    assertThat(MetadataRecordCodec.decode(HexFormat.of().parseHex(GOLDEN_1))).isEqualTo(VERSION_1);
-  }
-
-  @Test
-  void setsOfVersion2HaveNoOfflineReplicas() {
-    List<MetadataRecord> set = List.of(SINCE_VERSION_2.getFirst());
-    byte[] bytes = MetadataRecordCodec.encode(set, (short) 7);
-    byte[] asBefore = Arrays.copyOf(bytes, bytes.length - 2);
-    asBefore[0] = 2;
-    assertThat(MetadataRecordCodec.decode(asBefore)).isEqualTo(set);
-  }
-
-  @Test
-  void setsOfVersion3HaveNoPlacedLeader() {
-    List<MetadataRecord> set = List.of(SINCE_VERSION_3);
-    byte[] bytes = MetadataRecordCodec.encode(set, (short) 7);
-    byte[] asBefore = Arrays.copyOf(bytes, bytes.length - 1);
-    asBefore[0] = 3;
-    assertThat(MetadataRecordCodec.decode(asBefore)).isEqualTo(set);
-  }
-
-  @Test
-  void nodesOfVersion4HaveNoFeatures() {
-    List<MetadataRecord> node = List.of(VERSION_1.get(1));
-    byte[] bytes = MetadataRecordCodec.encode(node, MetadataRecordCodec.WITH_HEAPS);
-    byte[] asBefore = Arrays.copyOf(bytes, bytes.length - 3);
-    asBefore[0] = 4;
-    assertThat(MetadataRecordCodec.decode(asBefore)).isEqualTo(node);
-  }
-
-  @Test
   void securityImageIsRebuiltFromItsRecords() {
     SecurityImage image = SecurityImage.EMPTY;
-    for (MetadataRecord record : SINCE_VERSION_6) {
+    for (MetadataRecord record : SECURITY) {
       image = image.with(((MetadataRecord.SecurityChanged) record).change());
     }
     assertThat(image.acls()).hasSize(1);
     assertThat(image.delegationTokens()).isEmpty();
-    MetadataImage whole =
-        MetadataImage.EMPTY
-            .withFeatures(
-                HashTreePMap.singleton(ClusterFeatures.FORMATS, MetadataRecordCodec.NEWEST))
-            .withSecurity(image);
+    MetadataImage whole = MetadataImage.EMPTY.withSecurity(image);
+
     assertThat(MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(whole)))
         .isEqualTo(whole);
   }
 
   @Test
   void balanceImageIsRebuiltFromItsRecords() {
-    MetadataImage image =
-        MetadataImage.EMPTY.withFeatures(
-            HashTreePMap.singleton(ClusterFeatures.FORMATS, MetadataRecordCodec.NEWEST));
+    MetadataImage image = MetadataImage.EMPTY;
     for (BalanceRecord record : BALANCE) {
       image = image.withBalance(image.balance().with(record));
     }
@@ -349,13 +295,6 @@ class MetadataRecordCodecTest {
         .isEqualTo(Map.of(1, PlacementMark.ADJUSTED, 200, PlacementMark.MANUAL));
     assertThat(MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(image)))
         .isEqualTo(image);
-  }
-
-  @Test
-  void omitsHeapSizesAndRolesForOlderReleases() {
-    byte[] bytes = MetadataRecordCodec.encode(List.of(SINCE_VERSION_5), (short) 5);
-    assertThat(bytes).hasSize(encode(List.of(SINCE_VERSION_5)).length - 2);
-    assertThat(MetadataRecordCodec.decode(bytes)).containsExactly(SINCE_VERSION_5);
   }
 
   @Test
@@ -378,11 +317,18 @@ class MetadataRecordCodecTest {
     bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
         .isInstanceOf(UnsupportedFormatException.class)
-        .hasMessageContaining("milena.formats.version 10 (this release supports up to 9)");
+        .hasMessageContaining("milena.formats.version 11 (this release supports up to 10)");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
     image[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))
         .isInstanceOf(UnsupportedFormatException.class);
+  }
+
+  @Test
+  void rejectsOlderVersionWithRemedy() {
+    assertThatThrownBy(() -> MetadataRecordCodec.decode(new byte[] {9, 0}))
+        .isInstanceOf(UnsupportedFormatException.class)
+        .hasMessageContainingAll("milena.formats.version 9", "cluster link");
   }
 
   @Test

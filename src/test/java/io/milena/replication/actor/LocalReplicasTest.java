@@ -34,6 +34,7 @@ import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.actor.comparison.ElectionContext;
+import io.milena.replication.actor.comparison.LogSummaries;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.PeerReader;
 import io.milena.replication.actor.scrub.ScrubContext;
@@ -59,6 +60,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -69,6 +71,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -110,6 +113,7 @@ class LocalReplicasTest {
   private List<LogDirectory> moreLogs = List.of();
   private LocalReplicas replicas;
   private final TaskFailures failures = new TaskFailures(Clock.system());
+  private final AtomicInteger comparisons = new AtomicInteger();
   private int incarnation;
   private volatile MetadataImage image = MetadataImage.EMPTY;
   private final Queue<MetadataCommand.ChangeInSyncReplicas> proposals =
@@ -181,11 +185,21 @@ class LocalReplicasTest {
             (node, topicId, partition, offset, withBytes) ->
                 peer.read(node, topicId, partition, offset, withBytes)),
         new ElectionContext(
-            (_, _, _) -> {
-              throw new IOException("no other node runs");
-            },
-            Duration.ofHours(1)));
+            (_, _, partitions) -> summarizeEmptyLogs(partitions), Duration.ofHours(1)));
     image = MetadataImage.EMPTY;
+  }
+
+  /** Responds to an election for the other nodes, unless one of them had all committed records. */
+  private List<LogSummaries.Response> summarizeEmptyLogs(List<TopicPartitions> partitions)
+      throws IOException {
+    if (!setOfPartition().eligibleReplicas().equals(List.of(NODE))) {
+      throw new IOException("no other node runs");
+    }
+    comparisons.incrementAndGet();
+    var empty =
+        new LogSummary(0, 0, List.of(), LogSummary.Position.NONE, LogSummary.Condition.VALID);
+    return Collections.nCopies(
+        partitions.getFirst().partitions().size(), new LogSummaries.Response(empty));
   }
 
   private <T> Behavior<T> delayingStarts(ActorRef<T> supervisor) {
@@ -1037,8 +1051,8 @@ class LocalReplicasTest {
         0, List.of(1, 2), List.of(), List.of(), 1, 4, List.of(1), List.of(), List.of(), 4, false);
   }
 
-  private void awaitOfflineWithoutLeader(LogCapture logged) {
-    awaitTrue(() -> logged.contains("t-0 stays offline, because it has lost records"));
+  private void awaitOfflineWithoutLeader() {
+    awaitTrue(() -> comparisons.get() > 2);
     assertThat(setOfPartition().leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
     assertThat(setOfPartition().offline()).containsExactly(NODE);
   }
@@ -1080,10 +1094,9 @@ class LocalReplicasTest {
 
   @Test
   void lastInSyncReplicaStaysOfflineIfNoMachineCrashExplainsItsLoss() throws Exception {
-    try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
-      restartWithoutUnflushedRecords(false);
-      awaitOfflineWithoutLeader(logged);
-    }
+
+    restartWithoutUnflushedRecords(false);
+    awaitOfflineWithoutLeader();
   }
 
   @Test
@@ -1093,11 +1106,10 @@ class LocalReplicasTest {
     deciding = true;
     apply(new MetadataRecord.ReplicaSetChanged(withOnlyThisNodeInSync()));
     replicas.reportOffline();
-    try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
-      Files.delete(directory.resolve(LOG_FILE));
-      replicas.maintenance().maintain();
-      awaitOfflineWithoutLeader(logged);
-    }
+
+    Files.delete(directory.resolve(LOG_FILE));
+    replicas.maintenance().maintain();
+    awaitOfflineWithoutLeader();
   }
 
   /** The leader lacks the same segment, so only the third replica could have it. */

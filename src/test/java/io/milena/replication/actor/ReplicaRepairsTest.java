@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
-import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.LogFixtures;
@@ -59,8 +57,7 @@ class ReplicaRepairsTest {
     var repairs = new ReplicaRepairs(1);
     repairs.onFailure(
         handle, Optional.of(LogFailedException.lostRecords(log.directory(), "a gap", 1)));
-    assertThat(repairs.begin(handle, MetadataImage.EMPTY, set, new ReplicaConfig(CONFIG, 1)))
-        .isTrue();
+    assertThat(repairs.begin(handle, set)).isTrue();
 
     repairs.settle(handle, opened, StartCheckpoints.NONE);
 

@@ -2,7 +2,6 @@ package io.milena.replication.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
@@ -33,7 +32,7 @@ class StrayLogsTest {
 
   @BeforeEach
   void createTopic() throws IOException {
-    apply(new MetadataRecord.FeatureChanged(ClusterFeatures.FORMATS, MetadataRecordCodec.NEWEST));
+
     apply(set(0, 1, 2));
     apply(set(1, 2, 3));
     apply(new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0)));

@@ -5,7 +5,6 @@ import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders;
 import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders.Winner;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TopicPartitions;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
@@ -101,7 +100,6 @@ public final class LogElections {
   /** The sets for which an attempt is running, and whether they have changed since it began. */
   private final Map<Integer, Boolean> running = new HashMap<>();
 
-  private boolean comparesLogs;
   private boolean isStopped;
 
   /**
@@ -127,9 +125,7 @@ public final class LogElections {
 
   /** Starts the elections that an image requires of this node, and ends the others. */
   public synchronized void onImage(MetadataDelta delta, MetadataImage image) {
-    boolean affectsAll =
-        !delta.nodes().isEmpty() || comparesLogs != ClusterFeatures.comparesLogs(image);
-    comparesLogs = ClusterFeatures.comparesLogs(image);
+    boolean affectsAll = !delta.nodes().isEmpty();
     if (!affectsAll && delta.replicaSets().isEmpty()) {
       return;
     }
@@ -149,7 +145,6 @@ public final class LogElections {
   private boolean isNeeded(MetadataImage image, @Nullable ReplicaSetImage set) {
     return set != null
         && set.leader() == ReplicaSetImage.NO_LEADER
-        && ClusterFeatures.comparesLogs(image)
         && set.replicas().size() > 1
         && !image.isEmpty(set)
         && set.replicas().stream().filter(image::canLead).findFirst().equals(Optional.of(nodeId));

@@ -216,7 +216,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       if (outcome == RepairOutcome.POSTPONED) {
         LOG.warn(
             "Replica {} stays offline until its corruption can be repaired: an in-sync replica is"
-                + " unavailable or runs a release before 0.2.0",
+                + " unavailable",
             replica.partition());
       } else {
         LOG.error(
@@ -415,7 +415,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
           corruption.firstOffset(),
           corruption.nextOffset() - 1,
           outcome == RepairOutcome.POSTPONED
-              ? "an in-sync replica is unavailable or runs a release before 0.2.0"
+              ? "an in-sync replica is unavailable"
               : "no other replica can provide the records",
           corruption.description());
     }

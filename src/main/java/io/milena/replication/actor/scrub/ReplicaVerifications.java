@@ -3,7 +3,6 @@ package io.milena.replication.actor.scrub;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.replication.ReplicaConfig;
@@ -103,7 +102,6 @@ public final class ReplicaVerifications {
     return !isStopped
         && set != null
         && !set.removingReplicas().isEmpty()
-        && ClusterFeatures.comparesLogs(image)
         && set.targetReplicas().contains(nodeId)
         && !set.verifiedReplicas().contains(nodeId)
         && !set.offline().contains(nodeId);

@@ -12,7 +12,6 @@ import io.milena.node.Await;
 import io.milena.replication.IsrListener;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
-import io.milena.replication.ReplicaCore;
 import io.milena.replication.ReplicaRole;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
@@ -203,7 +202,7 @@ class ReplicaActorTest {
         new ReplicaHandle(
             partition, Uuid.randomUuid(), 0, () -> Checkpoint.Entry.NONE, Clock.system());
     open(Map.of(), 1);
-    handle.tell(new ReplicaCommand.Follow(3, 2, ReplicaCore.LOSS_UNKNOWN, -1));
+    handle.tell(new ReplicaCommand.Follow(3, 2, -1, -1));
     MemoryRecords corrupt = batch("a");
     corrupt.buffer().put(corrupt.sizeInBytes() - 2, (byte) 'b');
     LeaderResponse response =
@@ -259,7 +258,7 @@ class ReplicaActorTest {
   @Test
   void batchesThatArriveBeforeLeadershipWaitBriefly() {
     open(Map.of(), 1);
-    handle.tell(new ReplicaCommand.Follow(0, 2, ReplicaCore.LOSS_UNKNOWN, -1));
+    handle.tell(new ReplicaCommand.Follow(0, 2, -1, -1));
     List<CompletionStage<AppendOutcome>> early = new ArrayList<>();
     for (int sequence = 0; sequence < 5; sequence++) {
       early.add(inSequence(sequence));
@@ -269,9 +268,9 @@ class ReplicaActorTest {
       assertThat(await(early.get(i))).isEqualTo(new AppendOutcome.Appended(i, i, -1));
     }
 
-    handle.tell(new ReplicaCommand.Follow(2, 2, ReplicaCore.LOSS_UNKNOWN, -1));
+    handle.tell(new ReplicaCommand.Follow(2, 2, -1, -1));
     assertRejected(await(inSequence(5)), Errors.NOT_LEADER_OR_FOLLOWER);
-    handle.tell(new ReplicaCommand.Follow(3, 3, ReplicaCore.LOSS_UNKNOWN, -1));
+    handle.tell(new ReplicaCommand.Follow(3, 3, -1, -1));
     assertRejected(await(inSequence(5)), Errors.NOT_LEADER_OR_FOLLOWER);
   }
 
