@@ -61,7 +61,16 @@ class ClusterFuzzIT {
           fuzzer.fuzzHttp(TENANT_PREFIX, ROUNDS / 2);
           fuzzer.fuzzHttp(NOBODY, ROUNDS / 10);
           fuzzer.fuzzHttp(null, ROUNDS / 10);
-          assertThat(fuzzer.finish()).as("seed %d, logs in %s", seed, directory).isEmpty();
+          List<String> findings =
+              fuzzer.finish(
+                  "Produce",
+                  "Fetch",
+                  "JoinGroup",
+                  "CreateTopics",
+                  "POST /jobs:take",
+                  "POST /ksql",
+                  "POST /query");
+          assertThat(findings).as("seed %d, logs in %s", seed, directory).isEmpty();
         }
       } finally {
         Scripts.killWorker(worker.path());
@@ -89,5 +98,7 @@ class ClusterFuzzIT {
     sql.client()
         .execute(
             "CREATE STREAM mine (v STRING) WITH (KAFKA_TOPIC = 'mine', VALUE_FORMAT = 'KAFKA')");
+    // The first query loads most of Flink.
+    SqlServerProcess.rows(sql.client(), "SELECT * FROM mine");
   }
 }

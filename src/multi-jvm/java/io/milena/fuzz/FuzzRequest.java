@@ -17,10 +17,10 @@ record FuzzRequest(String api, String details, int sizeBytes, Callable<Response>
   /**
    * The size of a response, and what is wrong with it.
    *
-   * @param isSuccess whether it has no error, which shows that the request was fully processed
+   * @param error the first error, or an empty string if the request was fully processed
    */
-  record Response(long sizeBytes, boolean isSuccess, List<String> problems) {
-    static final Response NONE = new Response(0, false, List.of());
+  record Response(long sizeBytes, String error, List<String> problems) {
+    static final Response NONE = new Response(0, "no response", List.of());
   }
 
   /** The size at which generated lists end. */

@@ -18,10 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalTime;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -44,7 +48,8 @@ final class Fuzzer implements AutoCloseable {
   private record Budget(String resource, long fixed, long perByte) {
 
     List<String> check(long spent, FuzzRequest request) {
-      return spent <= fixed + perByte * request.sizeBytes()
+      int factor = perByte > 0 && request.api().startsWith("POST /query") ? QUERY_FACTOR : 1;
+      return spent <= fixed * factor + perByte * request.sizeBytes()
           ? List.of()
           : List.of("%s: %,d for %,d bytes".formatted(resource, spent, request.sizeBytes()));
     }
@@ -62,6 +67,14 @@ final class Fuzzer implements AutoCloseable {
    * includes class loading, and work such as creating a topic that is done only once.
    */
   private static final int ATTEMPTS = 3;
+
+  /** How long a valid request may wait, because later requests need the state that it creates. */
+  private static final int PLAIN_WAIT_MS = 10_000;
+
+  /** A SQL query is planned, compiled and run as a Flink job, so its fixed cost is higher. */
+  private static final int QUERY_FACTOR = 25;
+
+  private static final int IDLE_POLLS_MAX = 50;
 
   private static final int SIGTERM_EXIT_CODE = 143;
   private static final int ROUNDS_PER_PLAIN_ROUND = 8;
@@ -84,9 +97,13 @@ final class Fuzzer implements AutoCloseable {
   /** The first request with each kind of problem, by API. */
   private final Map<String, String> findings = new TreeMap<>();
 
-  /** Whether any request of an API had a response without an error. */
-  private final Map<String, Boolean> succeeded = new TreeMap<>();
+  /** The APIs of which a request had a response without an error. */
+  private final Set<String> succeeded = new HashSet<>();
 
+  /** The error of the last valid request of each API. */
+  private final Map<String, String> errors = new TreeMap<>();
+
+  private String lastError = "";
   private int requestCount;
   private final List<String> sinceBystanderTurn = new ArrayList<>();
 
@@ -130,7 +147,12 @@ final class Fuzzer implements AutoCloseable {
     for (NodeProcess node : cluster.nodes()) {
       connections.add(new KafkaConnection(http.sslContext(), FuzzCluster.kafkaPort(node), user));
     }
-    List<ApiVersion> advertised = List.copyOf(apiVersions(probes.getFirst()).apiKeys());
+    List<ApiVersion> advertised = new ArrayList<>(apiVersions(probes.getFirst()).apiKeys());
+    // A member must synchronize before it leaves its group.
+    List<Short> keys = advertised.stream().map(ApiVersion::apiKey).toList();
+    Collections.swap(
+        advertised, keys.indexOf(ApiKeys.LEAVE_GROUP.id), keys.indexOf(ApiKeys.SYNC_GROUP.id));
+    Map<ApiKeys, KafkaConnection> responsible = new EnumMap<>(ApiKeys.class);
     int firstVersion = random.nextInt(1000);
     for (int round = 0; round < rounds; round++) {
       for (ApiVersion range : advertised) {
@@ -138,8 +160,13 @@ final class Fuzzer implements AutoCloseable {
         int min = Math.max(range.minVersion(), api.oldestVersion());
         short version = (short) (min + (firstVersion + round) % (range.maxVersion() - min + 1));
         if (APIS.matcher(api.name).matches()) {
-          KafkaConnection connection = Mutations.pick(connections, random);
-          run(user, requests.next(api, version, connection, user != null, isPlain(user, round)));
+          if (isPlain(user, round)) {
+            responsible.put(api, runPlain(requests, api, version, connections));
+          } else {
+            KafkaConnection any = Mutations.pick(connections, random);
+            KafkaConnection target = round % 3 == 0 ? any : responsible.getOrDefault(api, any);
+            run(user, requests.next(api, version, target, user != null, false), false);
+          }
         }
       }
     }
@@ -148,13 +175,33 @@ final class Fuzzer implements AutoCloseable {
     }
   }
 
+  /** Retries a valid request as a client does, and returns the connection that has handled it. */
+  private KafkaConnection runPlain(
+      KafkaRequests requests, ApiKeys api, short version, List<KafkaConnection> connections)
+      throws Exception {
+    int node = random.nextInt(connections.size());
+    for (int attempt = 0; attempt < connections.size() + 2; attempt++) {
+      run(
+          FuzzCluster.TENANT_PREFIX,
+          requests.next(api, version, connections.get(node), true, true),
+          true);
+      if (lastError.matches("NOT_COORDINATOR|NOT_LEADER_OR_FOLLOWER")) {
+        node = (node + 1) % connections.size();
+      } else if (!lastError.contains("MEMBER_ID")) {
+        break;
+      }
+    }
+    return connections.get(node);
+  }
+
   /** Sends requests to every endpoint of the OpenAPI document. See {@link #fuzzKafka}. */
   void fuzzHttp(String user, int rounds) throws Exception {
     HttpRequests requests = new HttpRequests(new Random(random.nextLong()), cluster.clusterId());
     ClientAccess access = cluster.administrator().as(user, FuzzCluster.PASSWORD);
     for (int round = 0; round < rounds; round++) {
+      // A REST consumer exists only on the node that has created it.
+      String address = Mutations.pick(cluster.nodes(), random).http();
       for (HttpRequests.Operation operation : requests.operations()) {
-        String address = Mutations.pick(cluster.nodes(), random).http();
         if (APIS.matcher(operation.method() + " " + operation.path()).matches()) {
           run(
               user,
@@ -165,7 +212,8 @@ final class Fuzzer implements AutoCloseable {
                       user == null
                           ? HttpRequest.newBuilder(URI.create("https://" + address + target))
                           : access.request(address + target),
-                  isPlain(user, round) && !operation.method().equals("DELETE")));
+                  isPlain(user, round) && !operation.method().equals("DELETE")),
+              isPlain(user, round));
         }
       }
     }
@@ -175,13 +223,15 @@ final class Fuzzer implements AutoCloseable {
     return FuzzCluster.TENANT_PREFIX.equals(user) && round % ROUNDS_PER_PLAIN_ROUND == 0;
   }
 
-  private void run(String user, FuzzRequest request) throws Exception {
+  private void run(String user, FuzzRequest request, boolean isPlain) throws Exception {
     String description = "%s %s as %s".formatted(request.api(), request.details(), user);
     List<String> problems = new ArrayList<>();
     try {
-      List<String> excesses = measure(request, problems);
+      List<String> excesses = measure(request, isPlain, problems);
       for (int attempt = 1; attempt < ATTEMPTS && !excesses.isEmpty(); attempt++) {
-        excesses = measure(request, problems);
+        System.out.println("Measuring again: " + request.api() + " " + excesses);
+        awaitIdle();
+        excesses = measure(request, isPlain, problems);
       }
       problems.addAll(excesses);
     } catch (TimeoutException | ExecutionException | UndeclaredThrowableException failure) {
@@ -197,16 +247,19 @@ final class Fuzzer implements AutoCloseable {
   }
 
   /** Sends a request. Adds its problems to a list, and returns the budgets that it has exceeded. */
-  private List<String> measure(FuzzRequest request, List<String> problems) throws Exception {
+  private List<String> measure(FuzzRequest request, boolean isPlain, List<String> problems)
+      throws Exception {
     FutureTask<Response> call = new FutureTask<>(request.send());
     Thread caller = Thread.startVirtualThread(call);
     Response response = Response.NONE;
     Cost cost = Cost.ZERO;
     try {
+      // A GET request may be an endless stream.
+      long waitMs = isPlain && !request.api().startsWith("GET ") ? PLAIN_WAIT_MS : POLL_MS;
       long deadline = System.nanoTime() + SECONDS.toNanos(STALL_SECONDS);
-      for (boolean isBusy = true; isBusy; ) {
+      for (boolean isBusy = true; isBusy; waitMs = POLL_MS) {
         try {
-          response = call.get(POLL_MS, MILLISECONDS);
+          response = call.get(waitMs, MILLISECONDS);
           cost = cost.plus(takeCost());
           isBusy = false;
         } catch (TimeoutException noResponse) {
@@ -214,7 +267,7 @@ final class Fuzzer implements AutoCloseable {
           awaitProbes();
           Cost recent = takeCost();
           cost = cost.plus(recent);
-          isBusy = recent.cpuNanos() > MILLISECONDS.toNanos(POLL_MS) / 5 * meters.size();
+          isBusy = isBusy(recent);
           if (System.nanoTime() - deadline > 0) {
             throw noResponse;
           }
@@ -226,13 +279,32 @@ final class Fuzzer implements AutoCloseable {
     }
     String log = takeLog();
     problems.addAll(response.problems());
-    succeeded.merge(request.api(), response.isSuccess(), Boolean::logicalOr);
+    lastError = response.error();
+    if (response.error().isEmpty()) {
+      succeeded.add(request.api());
+    } else if (isPlain || !errors.containsKey(request.api())) {
+      errors.put(request.api(), response.error());
+    }
     ERROR.matcher(log).results().limit(1).forEach(line -> problems.add("logs: " + line.group()));
     List<String> excesses = new ArrayList<>(HEAP.check(cost.allocatedBytes(), request));
     excesses.addAll(CPU.check(cost.cpuNanos(), request));
     excesses.addAll(RESPONSE.check(response.sizeBytes(), request));
     excesses.addAll(LOG.check(log.length(), request));
+    String threads = "; the busiest threads are " + cost.busiestThreads();
+    excesses.replaceAll(excess -> excess + threads);
     return excesses;
+  }
+
+  private boolean isBusy(Cost ofOnePoll) {
+    return ofOnePoll.cpuNanos() > MILLISECONDS.toNanos(POLL_MS) / 5 * meters.size();
+  }
+
+  /** Lets the work of earlier requests end, so that it is not attributed to the next one. */
+  private void awaitIdle() throws InterruptedException {
+    int polls = 0;
+    do {
+      MILLISECONDS.sleep(POLL_MS);
+    } while (isBusy(takeCost()) && ++polls < IDLE_POLLS_MAX);
   }
 
   private void awaitProbes() throws ExecutionException, InterruptedException, TimeoutException {
@@ -304,13 +376,22 @@ final class Fuzzer implements AutoCloseable {
     }
   }
 
-  /** Restarts the cluster, which must load all that was stored, and returns the findings. */
-  List<String> finish() throws Exception {
+  /**
+   * Restarts the cluster, which must load all that was stored, and returns the findings.
+   *
+   * @param required the APIs of which a request must have succeeded, if any was sent
+   */
+  List<String> finish(String... required) throws Exception {
     checkBystander();
-    List<String> rejected = succeeded.keySet().stream().filter(api -> !succeeded.get(api)).toList();
-    System.out.printf("Of %d APIs, these had no success: %s%n", succeeded.size(), rejected);
+    errors.keySet().removeAll(succeeded);
+    errors.forEach((api, error) -> System.out.printf("No success: %s: %s%n", api, error));
+    for (String api : required) {
+      if (errors.containsKey(api)) {
+        report(api, "never succeeds: " + errors.get(api), "");
+      }
+    }
     // A tenant may use about two thirds of the APIs.
-    if (rejected.size() > succeeded.size() * 2 / 3) {
+    if (errors.size() > succeeded.size() * 2) {
       report("The fuzzer", "fails: most requests are rejected by the first checks", "");
     }
     List<Integer> exitCodes = cluster.restart();

@@ -45,6 +45,7 @@ final class HttpRequests {
   private final String clusterId;
   private Mutations mutations;
   private boolean isPlain;
+  private boolean isQuery;
   private LongList unkeyed;
   private int entryIndex;
 
@@ -108,6 +109,7 @@ final class HttpRequests {
     fields.values().removeIf(List::isEmpty);
     mutations = new Mutations(isPlain ? Map.of() : fields, random);
     this.isPlain = isPlain;
+    isQuery = operation.path().startsWith("/query");
 
     String path = operation.path();
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
@@ -161,7 +163,11 @@ final class HttpRequests {
     } else if (response.statusCode() >= 400 && Mutations.quotesLongText(response.body())) {
       problems.add("quotes a long input in a message");
     }
-    return new Response(response.body().length, response.statusCode() < 400, problems);
+    String error =
+        response.statusCode() < 400
+            ? ""
+            : "%d %.200s".formatted(response.statusCode(), new String(response.body(), ISO_8859_1));
+    return new Response(response.body().length, error, problems);
   }
 
   private String parameterValue(String name, JsonNode schema) {
@@ -308,8 +314,11 @@ final class HttpRequests {
     return switch (name) {
       case "cluster_id" -> clusterId;
       case "schema", "key_schema", "value_schema" -> AVRO;
-      case "ksql" -> pick(List.of("SHOW STREAMS;", "DESCRIBE mine;", "SHOW TOPICS;"), random);
-      case "sql" -> "SELECT * FROM mine;";
+      case "ksql", "sql" ->
+          isQuery
+              ? "SELECT * FROM mine;"
+              : pick(List.of("SHOW STREAMS;", "DESCRIBE mine;", "SHOW TOPICS;"), random);
+      case "mode" -> "READWRITE";
       case "version" -> "latest";
       case "subject" -> TENANT_TOPIC + "-value";
       case "name" -> "retention.ms";

@@ -36,7 +36,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 /**
  * Generates Kafka requests from the schemas of kafka-clients. It knows plausible values by the name
  * of a field, and learns the IDs and epochs that responses assign, so that requests pass the first
- * checks of a handler. It has no knowledge of single APIs.
+ * checks of a handler. It has almost no knowledge of single APIs.
  */
 final class KafkaRequests {
 
@@ -64,7 +64,8 @@ final class KafkaRequests {
   private Mutations mutations;
   private String family;
   private boolean isPlain;
-  private boolean hasError;
+  private boolean createsOrDeletesTopics;
+  private String error;
 
   /** The long list whose current entry has no key yet, and the index of that entry. */
   private LongList unkeyed;
@@ -96,6 +97,7 @@ final class KafkaRequests {
     }
     mutations = new Mutations(isPlain ? Map.of() : fields, random);
     this.isPlain = isPlain;
+    createsOrDeletesTopics = api == ApiKeys.CREATE_TOPICS || api == ApiKeys.DELETE_TOPICS;
     // A group has one type, so each family of APIs gets a group of its own.
     family = api.name.replaceAll("^.*(Share|Streams|ConsumerGroup).*$|^.*$", "$1");
 
@@ -119,7 +121,8 @@ final class KafkaRequests {
           } catch (IOException closed) {
             return mayClose || Thread.currentThread().isInterrupted()
                 ? Response.NONE
-                : new Response(0, false, List.of("closes the connection instead of responding"));
+                : new Response(
+                    0, "no response", List.of("closes the connection instead of responding"));
           }
         });
   }
@@ -284,7 +287,10 @@ final class KafkaRequests {
       case "entity_type" -> "user";
       case "mechanism" -> "PLAIN";
       // The tenant may create and delete the second topic, but not the first.
-      default -> path.contains("topic") && isUnusual() ? TENANT_TOPIC + "-new" : TENANT_TOPIC;
+      default ->
+          path.contains("topic") && isUnusual() != createsOrDeletesTopics
+              ? TENANT_TOPIC + "-new"
+              : TENANT_TOPIC;
     };
   }
 
@@ -293,7 +299,8 @@ final class KafkaRequests {
     if (learned.get(family + learnedName) instanceof Number known && !isUnusual()) {
       return known.longValue();
     }
-    if (name.matches("(session|rebalance|transaction)_timeout_ms")) {
+    if (name.matches("(session|rebalance|transaction)_timeout_ms")
+        || (isPlain && name.equals("timeout_ms"))) {
       return 6_000;
     } else if (name.endsWith("_ms")) {
       return 50;
@@ -302,7 +309,8 @@ final class KafkaRequests {
     } else if (name.matches(
         "replica_id|producer_id|producer_epoch|generation_id.*|.*leader_epoch")) {
       return -1;
-    } else if (name.matches("acks|num_partitions|replication_factor|count|broker_ids|replicas")) {
+    } else if (name.matches(
+        "acks|num_partitions|replication_factor|count|broker_ids|replicas|endpoint_type")) {
       return 1;
     } else if (name.matches("resource_type.*")) {
       return isUnusual() ? pick(List.of(3, 4, 8, 16, 32), random) : 2;
@@ -315,12 +323,12 @@ final class KafkaRequests {
   private Response inspect(ApiKeys api, short version, ByteBuffer body) {
     int sizeBytes = body.remaining();
     Set<String> problems = new TreeSet<>();
-    hasError = false;
+    error = "";
     // ApiVersions responds in version 0 if it rejects the version.
     if (api != ApiKeys.API_VERSIONS) {
       inspect("", api.messageType.responseSchemas()[version].read(body), problems);
     }
-    return new Response(sizeBytes, !hasError, List.copyOf(problems));
+    return new Response(sizeBytes, error, List.copyOf(problems));
   }
 
   private void inspect(String name, Object value, Set<String> problems) {
@@ -338,7 +346,9 @@ final class KafkaRequests {
               && Mutations.quotesLongText(message.getBytes(UTF_8)) ->
           problems.add("quotes a long input in a message");
       case Short code when name.endsWith("error_code") -> {
-        hasError |= code != Errors.NONE.code();
+        if (error.isEmpty() && code != Errors.NONE.code()) {
+          error = Errors.forCode(code).name();
+        }
         if (Errors.forCode(code).name().matches("UNKNOWN_MEMBER_ID|FENCED_.*")) {
           learned.keySet().removeIf(key -> key.matches(family + "(member|generation)_.*"));
         }
@@ -350,7 +360,7 @@ final class KafkaRequests {
       default -> {
         // A failed response has placeholders, except for the member ID that a join must repeat.
         boolean isAssigned =
-            value instanceof String text ? text.matches("[ -~]{1,100}") : !hasError;
+            value instanceof String text ? text.matches("[ -~]{1,100}") : error.isEmpty();
         if (LEARNED.contains(name) && isAssigned) {
           learned.put(family + name, value);
         }
