@@ -102,15 +102,16 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final StrayLogs strays;
   private final LogCleaner cleaner;
   private final LogMoves moves;
-  private final ReplicaRepairs repairs;
+
   private final LostLogs lost;
-  private final LogFailures failures;
+
   private final ReplicaRemoval removal;
   private final LogOpener opener;
   private final ReplicaRoles roles;
   private final ReplicaMaintenance maintenance;
   private @Nullable ActorRef<IsrActor.Command> inSync;
   private volatile @Nullable CorruptionRepairs corruptions;
+  private volatile @Nullable LogReports reports;
   private volatile @Nullable Scrubber scrubber;
   private volatile @Nullable ReplicaVerifications verifications;
   private volatile @Nullable LogElections elections;
@@ -154,27 +155,15 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     this.strays = new StrayLogs(nodeId, directories, assigned);
     this.cleaner = new LogCleaner(assigned::all, cleaning, tasks, clock);
     this.moves = new LogMoves(checkpoints, clock, io, moveBytesPerSecond);
-    this.repairs = new ReplicaRepairs(nodeId);
+
     this.lost = new LostLogs(nodeId, directories);
-    this.failures = new LogFailures(assigned, directories, repairs, tasks, clock, io);
-    this.removal =
-        new ReplicaRemoval(assigned, directories, checkpoints, strays, moves, repairs, clock, io);
+
+    this.removal = new ReplicaRemoval(assigned, directories, checkpoints, strays, moves, clock, io);
     this.opener =
         new LogOpener(
-            assigned,
-            directories,
-            checkpoints,
-            strays,
-            removal,
-            repairs,
-            lost,
-            failures,
-            clock,
-            threads.openers());
-    this.roles =
-        new ReplicaRoles(nodeId, incarnation, assigned, configs, repairs, lost, failures, opener);
+            assigned, directories, checkpoints, strays, removal, lost, clock, threads.openers());
+    this.roles = new ReplicaRoles(nodeId, incarnation, assigned, configs);
     this.maintenance = new ReplicaMaintenance(assigned, directories, checkpoints, tasks);
-    directories.onFailure(failures::onDirectoryFailed);
   }
 
   /**
@@ -235,7 +224,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
                 tasks),
             "in-sync");
     inSync = isrManager;
-    failures.reportBy(reports, roles::review);
+    this.reports = reports;
+    LogFailures failures = new LogFailures(assigned, directories, opener, reports, tasks, io);
+    directories.onFailure(failures::onDirectoryFailed);
     DiskSpace diskSpace =
         new DiskSpace(
             () ->
@@ -252,8 +243,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             threads.flushers(),
             checkpoints::writeSoon,
             diskSpace,
-            failures::onOpened,
-            failures::onOffline,
+            failures,
             handle -> new IsrActor.Reporter(handle, isrManager),
             new LeaderDisputes(nodeId, proposals, detach)::onDisputed);
     opener.start(
@@ -308,7 +298,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
                   + " of topic "
                   + requested.topicId());
         }
-        responses.add(repairs.summarize(handle, leaderEpoch));
+        responses.add(new LogSummaries.Response(handle.summarize(leaderEpoch)));
       }
     }
     return responses;
@@ -466,7 +456,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       handle.config(config);
       roles.assign(handle, set, image);
       lost.onAssigned(handle, set);
-      opener.open(handle, config);
+      opener.open(handle);
     }
   }
 
@@ -615,12 +605,12 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    *     incarnation's epoch has become stale
    */
   public CompletionStage<Void> reportOffline() {
-    return failures.beginReports();
+    return requireNonNull(reports).begin();
   }
 
   /** Returns whether replicas are offline because their only copy was in a lost directory. */
   public boolean hasLostLogs() {
-    return !lost.isEmpty();
+    return assigned.all().stream().anyMatch(LostLogs::isLost);
   }
 
   /** Returns the progress of opening the logs. */
@@ -654,13 +644,14 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   /** Stops the background work after a failed startup, and leaves the logs as a crash would. */
   public void abandon() {
-    assigned.all().forEach(ReplicaHandle::abandon);
+
     stopBackgroundWork();
     checkpoints.stop();
   }
 
   private void stopBackgroundWork() {
-    failures.stop();
+    opener.stop();
+    requireNonNull(reports).stop();
     maintenance.stop();
     removal.leaveFiles();
     requireNonNull(corruptions).stop();

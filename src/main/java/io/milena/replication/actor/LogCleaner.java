@@ -3,7 +3,6 @@ package io.milena.replication.actor;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
 import io.milena.replication.ReplicaConfig;
-import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.CleanableLog;
 import io.milena.storage.SegmentSnapshot.Gap;
@@ -234,7 +233,7 @@ final class LogCleaner {
   }
 
   private synchronized boolean isCandidate(ReplicaHandle handle, ReplicaConfig config) {
-    if (stopped || !handle.isAttached() || handle.view().role() == ReplicaRole.OFFLINE) {
+    if (stopped || !handle.isServing()) {
       return false;
     }
     State state = state(handle);

@@ -38,7 +38,7 @@ record LogLoss(String description, long firstLostOffset, LogSummary summary) {
     OptionalLong missing = opened.report().firstMissingOffset();
     List<RecoveryReport.CorruptRange> ranges = opened.report().corruptRanges();
     Position committed = new Position(known.highWatermark(), known.highWatermarkEpoch());
-    long retained = ReplicaRepairs.highWatermark(log, known);
+    long retained = LossHandling.highWatermark(log, known);
     if (mayHaveLostUnflushed
         && known.recoveryPoint() < committed.offset()
         && retained < committed.offset()) {

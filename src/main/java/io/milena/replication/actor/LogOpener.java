@@ -5,10 +5,13 @@ import static java.util.Objects.requireNonNull;
 import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
 import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.RemoteLogs;
-import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.replica.Damage;
+import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
+import io.milena.replication.actor.replica.ReplicaLifecycle;
 import io.milena.replication.actor.scrub.BackupRepair;
 import io.milena.replication.actor.scrub.CorruptionRepairs;
 import io.milena.storage.LogDirectory;
@@ -18,13 +21,13 @@ import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -39,17 +42,14 @@ final class LogOpener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogOpener.class);
 
-  /** The delay before retrying a log that could not be opened because the disk was full. */
-  private static final long RETRY_MS = 1_000;
-
   private final AssignedReplicas replicas;
   private final LogDirectories directories;
   private final ReplicaCheckpoints checkpointFiles;
   private final StrayLogs strays;
   private final ReplicaRemoval removal;
-  private final ReplicaRepairs repairs;
+
   private final LostLogs lost;
-  private final LogFailures failures;
+
   private final Clock clock;
   private final Executor openers;
 
@@ -59,8 +59,7 @@ final class LogOpener {
   private final Set<Long> unallocatedProducerIds = ConcurrentHashMap.newKeySet();
   private volatile long nextProducerId = Long.MAX_VALUE;
 
-  /** The replicas whose next attempt to open their log follows a {@link BackupRepair}. */
-  private final Set<ReplicaHandle> afterBackupRepair = ConcurrentHashMap.newKeySet();
+  private volatile boolean isStopped;
 
   private final RecoverySummary recovery = new RecoverySummary();
   private @Nullable ActorRef<ReplicaSupervisor.Command> supervisor;
@@ -77,9 +76,7 @@ final class LogOpener {
       ReplicaCheckpoints checkpointFiles,
       StrayLogs strays,
       ReplicaRemoval removal,
-      ReplicaRepairs repairs,
       LostLogs lost,
-      LogFailures failures,
       Clock clock,
       Executor openers) {
     this.replicas = replicas;
@@ -87,9 +84,9 @@ final class LogOpener {
     this.checkpointFiles = checkpointFiles;
     this.strays = strays;
     this.removal = removal;
-    this.repairs = repairs;
+
     this.lost = lost;
-    this.failures = failures;
+
     this.clock = clock;
     this.openers = openers;
   }
@@ -113,184 +110,263 @@ final class LogOpener {
     return unallocatedProducerIds;
   }
 
-  /** Opens or creates a replica's log asynchronously. Must be called on the image thread. */
-  void open(ReplicaHandle handle, ReplicaConfig config) {
+  /**
+   * Opens or creates the log of a new replica, and starts its actor. Call it on the image thread.
+   */
+  void open(ReplicaHandle handle) {
+    Attempt attempt =
+        new Attempt(
+            handle,
+            result -> requireNonNull(supervisor).tell(new ReplicaSupervisor.Start(handle, result)));
     CompletionStage<Void> removed = removal.pendingRemoval(handle.partition());
     if (removed == null) {
-      openers.execute(() -> openNow(handle, config));
+      openers.execute(attempt::run);
     } else {
       // A topic with the same name is being deleted, and its directory must be removed first.
-      var _ = removed.whenCompleteAsync((_, _) -> openNow(handle, config), openers);
+      var _ = removed.whenCompleteAsync((_, _) -> attempt.run(), openers);
     }
   }
 
-  /** Runs on an opener thread, like the following methods through {@link #openLater}. */
-  private void openNow(ReplicaHandle handle, ReplicaConfig config) {
-    try {
-      TopicPartition partition = handle.partition();
-      LogDirectory directory = directories.find(partition, handle.topicId());
-      // If the checkpoint lists this replica, another topic ID is damage, and justifies no
-      // deletion.
-      boolean ofAnother =
-          directory != null
-              && !directories.checkpoints(directory).lists(handle)
-              && !directory.topicId(partition).orElse(handle.topicId()).equals(handle.topicId());
-      if (!replicas.has(handle)) {
-        handle.fail(); // The replica was deleted while queued. The removal deletes its files.
-        return;
+  /** Opens the log of a replica again for its actor, unless the node is stopping. */
+  void reopen(ReplicaHandle handle) {
+    if (!isStopped) {
+      openers.execute(new Attempt(handle, handle::tell)::run);
+    }
+  }
+
+  void stop() {
+    isStopped = true;
+  }
+
+  /** Opens a log, repeatedly if a repair intervenes, and delivers exactly one result. */
+  private final class Attempt {
+    private final ReplicaHandle handle;
+    private final ReplicaLifecycle state;
+    private final Consumer<ReplicaCommand.OpenResult> result;
+    private final LossHandling losses;
+    private boolean hasUsedBackup;
+
+    Attempt(ReplicaHandle handle, Consumer<ReplicaCommand.OpenResult> result) {
+      this.handle = handle;
+      this.state = handle.state();
+      this.result = result;
+      this.losses = new LossHandling(handle, state);
+    }
+
+    void run() {
+      try {
+        LogDirectory directory = chooseDirectory();
+        if (directory != null) {
+          handle.directory(directory);
+          openIn(directory);
+        }
+      } catch (Exception failure) {
+        onFailure(failure);
       }
-      boolean ownDirectory = directory != null && !ofAnother;
-      if (directory != null && ofAnother) {
+    }
+
+    /** Returns null if the attempt has ended. */
+    private @Nullable LogDirectory chooseDirectory() {
+      TopicPartition partition = handle.partition();
+      if (!replicas.has(handle)) {
+        // The replica was deleted while queued. The removal deletes its files.
+        result.accept(new ReplicaCommand.NotOpened(new Damage.Unusable()));
+        return null;
+      }
+      LogDirectory directory = directories.find(partition, handle.topicId());
+      if (directory != null) {
+        // If the checkpoint lists this replica, another topic ID is damage, and justifies no
+        // deletion.
+        if (directories.checkpoints(directory).lists(handle)
+            || directory.topicId(partition).orElse(handle.topicId()).equals(handle.topicId())) {
+          return directory;
+        }
         strays.removeConflictingLog(directory, partition);
       }
-      if ((directory == null || ofAnother) && lost.onMissing(handle)) {
-        stayOffline(handle);
-        return;
+      if (lost.requiresLog(handle)) {
+        result.accept(
+            new ReplicaCommand.NotOpened(new Damage.LostDirectory(directories.hasFailedAtStart())));
+        return null;
       }
-      if (!ownDirectory && !checkpointFiles.removeObsoleteEntries(handle.key())) {
-        openLater(
-            handle,
-            config,
-            new IOException("the checkpoint cannot be written; check the free disk space"));
-        return;
+      if (!checkpointFiles.removeObsoleteEntries(handle.key())) {
+        postpone("the checkpoint cannot be written; check the free disk space");
+        return null;
       }
-      if (directory == null) {
-        directory = directories.place(handle, replicas.all());
-      }
-      if (directory == null) {
-        LOG.debug(
-            "Replica {} stays offline: its log is not in any usable log directory", partition);
+      LogDirectory placed =
+          directory != null ? directory : directories.place(handle, replicas.all());
+      if (placed == null) {
         nowhere.incrementAndGet();
-        stayOffline(handle);
+        result.accept(new ReplicaCommand.NotOpened(new Damage.Unusable()));
+      }
+      return placed;
+    }
+
+    private void openIn(LogDirectory directory) {
+      StartCheckpoints checkpoints = directories.checkpoints(directory);
+      PartitionLog.Opened opened =
+          PartitionLog.open(
+              directory.logPath(handle.partition()),
+              handle.partition(),
+              handle.topicId(),
+              requireNonNull(handle.config()).log(),
+              clock,
+              losses.openState(checkpoints));
+      PartitionLog log = opened.log();
+      recovery.add(opened.report());
+      if (repairFromBackup(directory, opened)) {
         return;
       }
-      handle.directory(directory);
-      openIn(directory, handle, config);
-    } catch (Exception failure) {
-      onFailure(handle, config, failure);
+      if (opened.report().truncatedBytes() > 0 || !opened.report().faults().isEmpty()) {
+        LOG.warn("{}", opened.report().summary());
+      }
+      if (!settle(opened, checkpoints)) {
+        return;
+      }
+      if (directories.isStarting()) {
+        log.activeProducers().stream()
+            .map(ActiveProducer::producerId)
+            .filter(id -> id >= nextProducerId)
+            .forEach(unallocatedProducerIds::add);
+      }
+      TierPointer.Seed seed = handle.tierPointer().seed();
+      if (seed != null && log.logEndOffset() < seed.endOffset()) {
+        restore(log, seed);
+      } else {
+        result.accept(
+            new ReplicaCommand.Opened(
+                log,
+                LossHandling.highWatermark(log.view(), handle.offsets()),
+                LossHandling.rangesBefore(log.logEndOffset(), opened)));
+      }
     }
-  }
 
-  private void stayOffline(ReplicaHandle handle) {
-    handle.fail();
-    failures.onMissing(handle);
-  }
-
-  private void openIn(LogDirectory directory, ReplicaHandle handle, ReplicaConfig config) {
-    StartCheckpoints checkpoints = directories.checkpoints(directory);
-    PartitionLog.Opened opened =
-        PartitionLog.open(
-            directory.logPath(handle.partition()),
+    /** Returns true if the log is being repaired, and will be opened again afterwards. */
+    private boolean repairFromBackup(LogDirectory directory, PartitionLog.Opened opened) {
+      RemoteLogs remote = handle.remote();
+      if (remote == null || hasUsedBackup || handle.hasOthers()) {
+        return false;
+      }
+      BackupRepair repair = BackupRepair.of(opened, handle.tierPointer());
+      if (repair == null) {
+        return false;
+      }
+      if (handle.view().role() != ReplicaRole.OFFLINE) {
+        LOG.warn(
+            "The log of {} has lost records; check the disk. Offsets {} to {} are downloaded from"
+                + " the bucket, but any later ones that are missing are lost",
             handle.partition(),
-            handle.topicId(),
-            config.log(),
-            clock,
-            repairs.openState(handle, checkpoints));
-    recovery.add(opened.report());
-    if (repairFromBackup(directory, handle, config, opened)) {
-      return;
+            repair.records().startOffset(),
+            repair.records().endOffset() - 1);
+      }
+      hasUsedBackup = true;
+      var _ =
+          repair
+              .run(remote, directory, handle.topicId(), clock)
+              .whenCompleteAsync(
+                  (isRepaired, failure) ->
+                      afterBackupRepair(failure == null && isRepaired, failure),
+                  openers);
+      return true;
     }
-    if (opened.report().truncatedBytes() > 0 || !opened.report().faults().isEmpty()) {
-      LOG.warn("{}", opened.report().summary());
-    }
-    if (!settle(handle, config, opened, checkpoints)) {
-      return;
-    }
-    if (directories.isStarting()) {
-      opened.log().activeProducers().stream()
-          .map(ActiveProducer::producerId)
-          .filter(id -> id >= nextProducerId)
-          .forEach(unallocatedProducerIds::add);
-    }
-    TierPointer.Seed seed = handle.tierPointer().seed();
-    if (seed != null && opened.log().logEndOffset() < seed.endOffset()) {
-      restore(handle, config, opened.log(), seed);
-      return;
-    }
-    supervisor()
-        .tell(
-            new ReplicaSupervisor.Start(
-                handle,
-                opened.log(),
-                config,
-                ReplicaRepairs.highWatermark(opened.log().view(), handle.offsets()),
-                ReplicaRepairs.rangesBefore(opened.log().logEndOffset(), opened)));
-  }
 
-  /** Returns true if the log is being repaired, and will be opened again afterwards. */
-  private boolean repairFromBackup(
-      LogDirectory directory,
-      ReplicaHandle handle,
-      ReplicaConfig config,
-      PartitionLog.Opened opened) {
-    RemoteLogs remote = handle.remote();
-    if (remote == null || afterBackupRepair.remove(handle) || handle.hasOthers()) {
-      return false;
+    private void afterBackupRepair(boolean isRepaired, @Nullable Throwable failure) {
+      String reason =
+          failure == null
+              ? "its later records are unreadable"
+              : Errors.maybeUnwrapException(failure).getMessage();
+      if (failure != null && !requireNonNull(handle.config()).allowsUncleanElection()) {
+        postpone(
+            reason
+                + ". To accept the loss of records instead, set"
+                + " unclean.leader.election.enable=true for the topic");
+        return;
+      }
+      if (!isRepaired) {
+        LOG.error(
+            "Cannot repair {} from the bucket: {}. The earlier restore points have its"
+                + " records until they expire: see 'bin/milena topics restore --help'",
+            handle.partition(),
+            reason);
+      }
+      run();
     }
-    BackupRepair repair = BackupRepair.of(opened, handle.tierPointer());
-    if (repair == null) {
-      return false;
-    }
-    if (handle.view().role() != ReplicaRole.OFFLINE) {
-      LOG.warn(
-          "The log of {} has lost records; check the disk. Offsets {} to {} are downloaded from the"
-              + " bucket, but any later ones that are missing are lost",
-          handle.partition(),
-          repair.records().startOffset(),
-          repair.records().endOffset() - 1);
-    }
-    var _ =
-        repair
-            .run(remote, directory, handle.topicId(), clock)
-            .whenCompleteAsync(
-                (isRepaired, failure) -> {
-                  String reason =
-                      failure == null
-                          ? "its later records are unreadable"
-                          : Errors.maybeUnwrapException(failure).getMessage();
-                  if (failure != null && !config.allowsUncleanElection()) {
-                    openLater(
-                        handle,
-                        config,
-                        new IOException(
-                            reason
-                                + ". To accept the loss of records instead, set"
-                                + " unclean.leader.election.enable=true for the topic"));
-                    return;
-                  }
-                  if (failure != null || !isRepaired) {
-                    LOG.error(
-                        "Cannot repair {} from the bucket: {}. The earlier restore points have its"
-                            + " records until they expire: see 'bin/milena topics restore --help'",
-                        handle.partition(),
-                        reason);
-                  }
-                  afterBackupRepair.add(handle);
-                  openNow(handle, config);
-                },
-                openers);
-    return true;
-  }
 
-  /** Fills the log of a restored partition from the bucket, and then starts its actor. */
-  private void restore(
-      ReplicaHandle handle, ReplicaConfig config, PartitionLog log, TierPointer.Seed seed) {
-    RemoteLogs remote = handle.remote();
-    CompletionStage<Void> downloaded =
-        remote == null || seed.manifest() == null
-            ? CompletableFuture.runAsync(() -> startEmpty(log, seed), openers)
-            : remote.download(seed, log);
-    var _ =
-        downloaded
-            .thenRun(() -> log.flush(log.logEndOffset()))
-            .whenComplete((_, failure) -> {
-              if (failure == null) {
-                supervisor().tell(new ReplicaSupervisor.Start(handle, log, config, 0, List.of()));
-              } else {
-                discard(log);
-                openLater(handle, config, Errors.maybeUnwrapException(failure));
-              }
-            });
+    /** Fills the log of a restored partition from the bucket. */
+    private void restore(PartitionLog log, TierPointer.Seed seed) {
+      RemoteLogs remote = handle.remote();
+      CompletionStage<Void> downloaded =
+          remote == null || seed.manifest() == null
+              ? CompletableFuture.runAsync(() -> startEmpty(log, seed), openers)
+              : remote.download(seed, log);
+      var _ =
+          downloaded
+              .thenRun(() -> log.flush(log.logEndOffset()))
+              .whenComplete((_, failure) -> {
+                if (failure == null) {
+                  result.accept(new ReplicaCommand.Opened(log, 0, List.of()));
+                } else {
+                  discard(log);
+                  result.accept(
+                      new ReplicaCommand.OpenPostponed(Errors.maybeUnwrapException(failure)));
+                }
+              });
+    }
+
+    /** Handles any lost records, and returns whether the log can be served now. */
+    private boolean settle(PartitionLog.Opened opened, StartCheckpoints checkpoints) {
+      PartitionLog log = opened.log();
+      try {
+        OfflineRepair repair = losses.offlineRepair(opened);
+        if (repair != null) {
+          repairOffline(log, repair);
+          return false;
+        }
+        LogLoss loss = losses.settle(opened, checkpoints);
+        if (loss != null) {
+          discard(log);
+          result.accept(
+              new ReplicaCommand.OpenFailed(
+                  LogFailedException.lostRecords(
+                      log.directory(), loss.description(), loss.firstLostOffset()),
+                  loss.summary()));
+        }
+        return loss == null;
+      } catch (RuntimeException e) {
+        discard(log);
+        throw e;
+      }
+    }
+
+    private void repairOffline(PartitionLog log, OfflineRepair repair) {
+      var _ =
+          requireNonNull(corruptions)
+              .repairOffline(handle, repair)
+              .whenCompleteAsync(
+                  (hasEnded, failure) -> {
+                    discard(log);
+                    if (failure != null) {
+                      onFailure(Errors.maybeUnwrapException(failure));
+                    } else if (hasEnded) {
+                      losses.onOfflineRepair(repair);
+                      run();
+                    } else {
+                      result.accept(new ReplicaCommand.NotOpened(requireNonNull(state.damage())));
+                    }
+                  },
+                  openers);
+    }
+
+    private void postpone(String reason) {
+      result.accept(new ReplicaCommand.OpenPostponed(new IOException(reason)));
+    }
+
+    private void onFailure(Throwable failure) {
+      result.accept(
+          failure instanceof LogFailedException ofLog
+                  && ofLog.kind() == LogFailedException.Kind.SHORTAGE
+              ? new ReplicaCommand.OpenPostponed(failure)
+              : new ReplicaCommand.OpenFailed(failure, LogSummary.ofLostLog()));
+    }
   }
 
   private static void startEmpty(PartitionLog log, TierPointer.Seed seed) {
@@ -301,107 +377,12 @@ final class LogOpener {
     log.truncateFullyAndStartAt(seed.endOffset());
   }
 
-  /**
-   * Handles any lost records, and closes the log if that throws.
-   *
-   * @return false if the log is being repaired, and will be opened again afterwards
-   */
-  private boolean settle(
-      ReplicaHandle handle,
-      ReplicaConfig config,
-      PartitionLog.Opened opened,
-      StartCheckpoints checkpoints) {
-    try {
-      OfflineRepair repair = repairs.offlineRepair(handle, opened);
-      if (repair == null) {
-        repairs.settle(handle, opened, checkpoints);
-        return true;
-      }
-      var _ =
-          requireNonNull(corruptions)
-              .repairOffline(handle, repair)
-              .whenCompleteAsync(
-                  (hasEnded, failure) ->
-                      reopen(
-                          handle,
-                          config,
-                          opened.log(),
-                          failure == null && hasEnded ? repair : null,
-                          failure),
-                  openers);
-      return false;
-    } catch (RuntimeException e) {
-      discard(opened.log());
-      throw e;
-    }
-  }
-
-  private void reopen(
-      ReplicaHandle handle,
-      ReplicaConfig config,
-      PartitionLog log,
-      @Nullable OfflineRepair ended,
-      @Nullable Throwable failure) {
-    discard(log);
-    if (failure != null) {
-      onFailure(handle, config, failure);
-    } else if (ended != null) {
-      repairs.onOfflineRepair(handle, ended);
-      openNow(handle, config);
-    } else {
-      handle.fail();
-      repairs.onSourceLost(handle);
-      failures.reviewLater(handle);
-    }
-  }
-
   private static void discard(PartitionLog log) {
     try {
       log.discard();
     } catch (LogFailedException failure) {
       LOG.warn("{}", failure.getMessage());
     }
-  }
-
-  private ActorRef<ReplicaSupervisor.Command> supervisor() {
-    ActorRef<ReplicaSupervisor.Command> ref = supervisor;
-    if (ref == null) {
-      throw new IllegalStateException("start() was not called before the first image");
-    }
-    return ref;
-  }
-
-  private void onFailure(ReplicaHandle handle, ReplicaConfig config, Throwable failure) {
-    Optional<LogFailedException> ofLog =
-        failure instanceof LogFailedException log ? Optional.of(log) : Optional.empty();
-    if (ofLog.isPresent() && ofLog.get().kind() == LogFailedException.Kind.SHORTAGE) {
-      openLater(handle, config, ofLog.get());
-      return;
-    }
-    LOG.error(
-        "Failed to open the log of {}, so its replica is offline; other partitions are not"
-            + " affected: {}",
-        handle.partition(),
-        failure.getMessage(),
-        ofLog.isPresent() ? null : failure);
-    handle.fail();
-    failures.onOffline(handle, failure);
-  }
-
-  /** Keeps the replica offline and retries until disk space or the bucket is available. */
-  private void openLater(ReplicaHandle handle, ReplicaConfig config, Throwable failure) {
-    failures.onPostponed(handle, failure);
-    if (handle.view().role() != ReplicaRole.OFFLINE) {
-      LOG.error(
-          "The log of {} cannot be opened yet and stays offline until a retry succeeds: {}",
-          handle.partition(),
-          failure.getMessage());
-      handle.failForNow();
-    }
-    ReplicaConfig newest = handle.config();
-    clock
-        .delayed(RETRY_MS, openers)
-        .execute(() -> openNow(handle, newest == null ? config : newest));
   }
 
   /** Logs a summary of the recovery so far, if there is anything to report. Thread-safe. */

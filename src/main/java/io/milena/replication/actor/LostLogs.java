@@ -1,22 +1,19 @@
 package io.milena.replication.actor;
 
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.replication.ReplicaConfig;
+import io.milena.replication.actor.replica.Damage;
 import io.milena.replication.actor.replica.ReplicaHandle;
-import java.util.HashSet;
+import io.milena.replication.actor.replica.ReplicaLifecycle;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a replica offline if its log is missing after the loss of a log directory, and no other
- * replica can be elected. An empty log would reuse the offsets of the lost records, although the
- * disk may only have failed to mount. The metadata cannot decide this, because it does not record
- * the directory of a replica. If other replicas can be elected, the log is created only when one of
- * them leads, because their disks may not be mounted either. This class is thread-safe.
+ * Recognizes the logs that are missing because a log directory was lost ({@link
+ * Damage.LostDirectory}). The metadata cannot decide this, because it does not record the directory
+ * of a replica. This class is thread-safe.
  */
 final class LostLogs {
 
@@ -31,8 +28,6 @@ final class LostLogs {
   /** The replicas that must have a log at startup, and whether it is the only electable one. */
   private final Map<ReplicaHandle, Boolean> required = new ConcurrentHashMap<>();
 
-  private final Set<ReplicaHandle> lost = ConcurrentHashMap.newKeySet();
-
   LostLogs(int nodeId, LogDirectories directories) {
     this.nodeId = nodeId;
     this.directories = directories;
@@ -42,58 +37,25 @@ final class LostLogs {
   void onAssigned(ReplicaHandle handle, ReplicaSetImage set) {
     if (directories.isStarting()
         && !directories.lost().isEmpty()
-        && electable(set).contains(nodeId)) {
-      required.put(handle, isOnlyElectable(set));
+        && Damage.LostDirectory.electable(set).contains(nodeId)) {
+      required.put(handle, Damage.LostDirectory.isOnlyCopy(set, nodeId));
     }
   }
 
-  private static Set<Integer> electable(ReplicaSetImage set) {
-    Set<Integer> electable = new HashSet<>(set.isr());
-    electable.addAll(set.eligibleReplicas());
-    return electable;
+  /** Returns whether a replica must stay offline if it has no log. */
+  boolean requiresLog(ReplicaHandle handle) {
+    return handle.state() instanceof ReplicaLifecycle.Opening && required.containsKey(handle);
   }
 
-  private boolean isOnlyElectable(ReplicaSetImage set) {
-    return electable(set).equals(Set.of(nodeId));
-  }
-
-  /** Reports that a replica has no log, and returns whether it must therefore stay offline. */
-  boolean onMissing(ReplicaHandle handle) {
-    return required.containsKey(handle) && lost.add(handle);
-  }
-
-  /**
-   * Returns whether a replica that has lost its log may now start with an empty one. The result is
-   * true at most once for each replica.
-   *
-   * @param set the replica set, which lists the replica as offline
-   */
-  boolean release(ReplicaHandle handle, ReplicaSetImage set, ReplicaConfig config) {
-    boolean losesRecords = isOnlyElectable(set);
-    // The log may be intact in the directory that has failed.
-    boolean isLossAccepted = config.allowsUncleanElection() && !directories.hasFailedAtStart();
-    if ((losesRecords && !isLossAccepted) || !lost.remove(handle)) {
-      return false;
-    }
-    required.remove(handle);
-    if (losesRecords) {
-      LOG.warn(
-          "Partition {} has lost its records and starts again with {}, because"
-              + " unclean.leader.election.enable is true",
-          handle.partition(),
-          handle.tierPointer().manifest() == null ? "an empty log" : "those in the bucket");
-    }
-    return true;
-  }
-
-  boolean isEmpty() {
-    return lost.isEmpty();
+  static boolean isLost(ReplicaHandle handle) {
+    return handle.state().damage() instanceof Damage.LostDirectory;
   }
 
   /** Logs the replicas that stay offline. Must be called when all logs have been opened. */
   void summarize() {
     List<String> names =
-        lost.stream()
+        required.keySet().stream()
+            .filter(LostLogs::isLost)
             .filter(each -> required.getOrDefault(each, false))
             .map(each -> each.partition().toString())
             .sorted()

@@ -134,7 +134,7 @@ final class ReplicaMaintenance {
   private void checkMissingLogs(LogDirectory directory) {
     List<TopicPartition> expected =
         replicas.all().stream()
-            .filter(handle -> handle.isAttached() && directory.equals(handle.directory()))
+            .filter(handle -> handle.isServing() && directory.equals(handle.directory()))
             .map(ReplicaHandle::partition)
             .toList();
     for (TopicPartition missing : directory.missingPartitions(expected)) {

@@ -59,7 +59,7 @@ final class ReplicaRemoval {
   private final ReplicaCheckpoints checkpoints;
   private final StrayLogs strays;
   private final LogMoves moves;
-  private final ReplicaRepairs repairs;
+
   private final Clock clock;
   private final Executor io;
 
@@ -96,7 +96,6 @@ final class ReplicaRemoval {
       ReplicaCheckpoints checkpoints,
       StrayLogs strays,
       LogMoves moves,
-      ReplicaRepairs repairs,
       Clock clock,
       Executor io) {
     this.clock = clock;
@@ -105,7 +104,7 @@ final class ReplicaRemoval {
     this.checkpoints = checkpoints;
     this.strays = strays;
     this.moves = moves;
-    this.repairs = repairs;
+
     this.io = io;
   }
 
@@ -128,7 +127,7 @@ final class ReplicaRemoval {
     for (ReplicaHandle handle : handles) {
       replicas.remove(handle);
       moves.cancel(handle.partition());
-      repairs.end(handle);
+
       Removed removed = new Removed(handle);
       pendingRemoval.put(handle.partition(), removed);
       CompletableFuture<Optional<PartitionLog>> released = new CompletableFuture<>();
@@ -138,7 +137,7 @@ final class ReplicaRemoval {
             add(removed);
           });
       if (!handle.tell(new ReplicaCommand.Delete(released))) {
-        released.complete(Optional.empty()); // The log was never opened.
+        released.complete(Optional.empty()); // The node is shutting down.
       }
     }
   }

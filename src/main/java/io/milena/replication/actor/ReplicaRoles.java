@@ -15,8 +15,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Applies the roles and configurations in metadata images to the replicas of this node. Only {@link
- * #review} may be called outside the image thread.
+ * Applies the roles and configurations in metadata images to the replicas of this node. It is
+ * confined to the image thread.
  */
 final class ReplicaRoles {
 
@@ -24,13 +24,6 @@ final class ReplicaRoles {
   private final Uuid incarnation;
   private final AssignedReplicas replicas;
   private final LocalReplicas.Configs configs;
-  private final ReplicaRepairs repairs;
-  private final LostLogs lost;
-  private final LogFailures failures;
-  private final LogOpener opener;
-
-  /** The image of the last assignment. Guarded by this. */
-  private MetadataImage latest = MetadataImage.EMPTY;
 
   /**
    * Creates an instance.
@@ -39,51 +32,26 @@ final class ReplicaRoles {
    *     another incarnation are ignored
    */
   ReplicaRoles(
-      int nodeId,
-      Uuid incarnation,
-      AssignedReplicas replicas,
-      LocalReplicas.Configs configs,
-      ReplicaRepairs repairs,
-      LostLogs lost,
-      LogFailures failures,
-      LogOpener opener) {
+      int nodeId, Uuid incarnation, AssignedReplicas replicas, LocalReplicas.Configs configs) {
     this.nodeId = nodeId;
     this.incarnation = incarnation;
     this.replicas = replicas;
     this.configs = configs;
-    this.repairs = repairs;
-    this.lost = lost;
-    this.failures = failures;
-    this.opener = opener;
   }
 
   /**
-   * Sends a replica its role if that has changed. The log of an offline replica is reopened if it
-   * can be repaired or restarted.
+   * Sends a replica its role if that has changed.
    *
    * @param set the replica set of its partition
    */
-  synchronized void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
-    latest = image;
+  void assign(ReplicaHandle handle, ReplicaSetImage set, MetadataImage image) {
+
     handle.hasOthers(set.replicas().size() > 1);
     handle.leaderEpoch(set.leaderEpoch());
-    if (isOfThisIncarnation(image)) {
-      failures.compare(handle, set.offline().contains(nodeId));
-    }
+    ReplicaCommand.Role role;
     if (set.offline().contains(nodeId) && isOfThisIncarnation(image)) {
-      ReplicaConfig config = handle.config();
-      if (config != null && lost.release(handle, set, config)) {
-        repairs.onLogLost(handle);
-      }
-      if (config != null && (repairs.begin(handle, set) || failures.beginRestart(handle))) {
-        handle.reopen();
-        opener.open(handle, config);
-      }
-      handle.assign(new ReplicaCommand.StepDown(set.leaderEpoch()));
-      return;
-    }
-    ReplicaCommand role;
-    if (set.leader() == nodeId && isOfThisIncarnation(image)) {
+      role = new ReplicaCommand.ListedOffline(set);
+    } else if (set.leader() == nodeId && isOfThisIncarnation(image)) {
       ReplicaConfig config = Objects.requireNonNull(handle.config());
       role =
           new ReplicaCommand.Lead(
@@ -102,17 +70,6 @@ final class ReplicaRoles {
               set.leaderEpoch(), set.leader(), set.lossAcceptedEpoch(), set.unconfirmedEpoch());
     }
     handle.assign(role);
-  }
-
-  /** Applies the latest image to a replica again, so that its repair or restart can begin. */
-  synchronized void review(ReplicaHandle handle) {
-    TopicImage topic = latest.topic(handle.topicId());
-    if (topic != null && replicas.has(handle) && failures.isPending(handle)) {
-      assign(
-          handle,
-          latest.replicaSetOf(topic.partitions().get(handle.partition().partition())),
-          latest);
-    }
   }
 
   /**

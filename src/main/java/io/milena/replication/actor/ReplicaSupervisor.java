@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Props;
@@ -7,14 +8,10 @@ import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
-import io.milena.storage.PartitionLog;
-import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -31,18 +28,8 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
 
   sealed interface Command {}
 
-  /**
-   * Starts the actor for a log that has been opened.
-   *
-   * @param corruptRanges the corruption that recovery has found, and that is still in the log
-   */
-  record Start(
-      ReplicaHandle handle,
-      PartitionLog log,
-      ReplicaConfig config,
-      long highWatermark,
-      List<CorruptRange> corruptRanges)
-      implements Command {}
+  /** Starts the actor of a replica, with the result of the first attempt to open its log. */
+  record Start(ReplicaHandle handle, ReplicaCommand.OpenResult result) implements Command {}
 
   /** A timer message for a maintenance task. */
   enum MaintenanceTask implements Command {
@@ -95,19 +82,16 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
 
   private void onStart(Start start) {
     ReplicaHandle handle = start.handle();
-    // A failed actor stops, which is Akka's default. An explicit strategy would cost 0.2 KiB each.
-    Behavior<ReplicaCommand> actor =
-        ReplicaActor.create(
-            handle, start.log(), start.config(), start.highWatermark(), environment);
     started++;
-    handle.onLogOpened(start.log(), start.highWatermark());
-    handle.attach(getContext().spawn(actor, handle.partition() + "-" + started, ON_DISPATCHER));
-    if (handle.hasOthers()) {
-      for (CorruptRange range : start.corruptRanges()) {
-        // The repair is retried until a replica that has the records is available.
-        var _ = handle.onCorruptRead(range.firstOffset());
-      }
-    }
+    // The actor handles its own failures. A supervision strategy would cost 0.2 KiB each.
+    ActorRef<ReplicaCommand> actor =
+        getContext()
+            .spawn(
+                ReplicaActor.create(handle, environment),
+                handle.partition() + "-" + started,
+                ON_DISPATCHER);
+    actor.tell(start.result());
+    handle.attach(actor);
   }
 
   private void onMaintenanceTask(MaintenanceTask task) {

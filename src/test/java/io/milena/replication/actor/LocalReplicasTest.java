@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
-import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
@@ -123,8 +122,8 @@ class LocalReplicasTest {
   /** Keeps node 2 in the ISR however long a test takes, although that node never fetches. */
   private volatile boolean keepsIsr;
 
-  /** The actors of opened logs are started once this is complete. */
-  private volatile CompletableFuture<Void> mayStartActors = CompletableFuture.completedFuture(null);
+  /** Logs are opened once this is complete. */
+  private volatile CompletableFuture<Void> mayOpen = CompletableFuture.completedFuture(null);
 
   /** By default, the other node has the first two records, and has verified them. */
   private volatile PeerReader peer =
@@ -168,14 +167,19 @@ class LocalReplicasTest {
             new CleanerSettings(false, 1, Duration.ofHours(1), 1 << 20, 1e9),
             1_000_000_000,
             Clock.system(),
-            ReplicaThreads.of(opener, threads, threads, Clock.system()),
+            ReplicaThreads.of(
+                task -> {
+                  var _ = mayOpen.thenRunAsync(task, opener);
+                },
+                threads,
+                threads,
+                Clock.system()),
             failures);
     replicas.start(
         new LocalReplicas.Spawner() {
           @Override
           public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-            ActorRef<T> actor = testKit.spawn(behavior, name + "-" + incarnation);
-            return name.equals("replicas") ? testKit.spawn(delayingStarts(actor)) : actor;
+            return testKit.spawn(behavior, name + "-" + incarnation);
           }
         },
         new IsrProposalContext(new DecidingMetadata(), () -> 1, LAG_MAX),
@@ -200,13 +204,6 @@ class LocalReplicasTest {
         new LogSummary(0, 0, List.of(), LogSummary.Position.NONE, LogSummary.Condition.VALID);
     return Collections.nCopies(
         partitions.getFirst().partitions().size(), new LogSummaries.Response(empty));
-  }
-
-  private <T> Behavior<T> delayingStarts(ActorRef<T> supervisor) {
-    return Behaviors.receiveMessage(start -> {
-      var _ = mayStartActors.thenRun(() -> supervisor.tell(start));
-      return Behaviors.same();
-    });
   }
 
   private void restart() throws IOException {
@@ -650,13 +647,13 @@ class LocalReplicasTest {
     keepsIsr = true;
     deciding = true;
     replicas.reportOffline();
-    mayStartActors = new CompletableFuture<>();
+    mayOpen = new CompletableFuture<>();
     Scrubber scrubber = replicas.scrubber();
 
     scrubber.requestPass();
     scrubber.start();
     awaitTrue(() -> setOfPartition().offline().contains(NODE));
-    mayStartActors.complete(null);
+    mayOpen.complete(null);
 
     awaitTrue(() -> !scrubber.status().running());
     assertThat(scrubber.status())
@@ -668,7 +665,7 @@ class LocalReplicasTest {
   void scrubSkipsAndNamesReplicaThatIsAlreadyOffline() throws Exception {
     loseFirstSegmentWithCorruptLeader(false);
     ReplicaHandle other = (ReplicaHandle) replicas.find(new TopicPartition("t", 1));
-    awaitTrue(other::isAttached);
+    awaitTrue(other::isServing);
     Scrubber scrubber = replicas.scrubber();
     try (LogCapture logged = LogCapture.of(Scrubber.class)) {
       scrubber.requestPass();
@@ -877,7 +874,7 @@ class LocalReplicasTest {
     int setId = setOfPartition().id();
     int epoch = setOfPartition().leaderEpoch() + 1;
     apply(new MetadataRecord.ReplicaSetChanged(set(setId, List.of(2), 2, epoch, true)));
-    awaitTrue(() -> !replica.isAttached());
+    awaitTrue(() -> !replica.isServing());
 
     assertThat(replicas.scrubber().status().unrepaired()).isZero();
   }
@@ -1022,7 +1019,7 @@ class LocalReplicasTest {
 
   @Test
   void onlyReplicaWithoutItsFirstSegmentLogsTheLossAndKeepsTheRest() throws Exception {
-    try (LogCapture logged = LogCapture.of(ReplicaRepairs.class)) {
+    try (LogCapture logged = LogCapture.of(LossHandling.class)) {
       restartWithoutFirstSegment(set(0, List.of(1), 1, 4, false));
       awaitTrue(() -> hasRole(ReplicaRole.LEADER, 4));
       assertThat(logged.contains("records are missing at offset 0")).isTrue();
@@ -1191,21 +1188,20 @@ class LocalReplicasTest {
 
   /** Until then its view is OFFLINE, so a delayed offline report would not be corrected. */
   @Test
-  void reopenedReplicaIsNotReportedAsUsableBeforeItsActorRuns() throws Exception {
+  void reopenedReplicaIsNotReportedAsUsableBeforeItsLogIsOpen() throws Exception {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
     replicas.allOpened().toCompletableFuture().get();
     keepsIsr = true;
     deciding = true;
     replicas.reportOffline();
-    mayStartActors = new CompletableFuture<>();
+    mayOpen = new CompletableFuture<>();
     Utils.delete(directory.resolve("t-0").toFile());
     replicas.maintenance().checkpointHighWatermarks();
-    awaitTrue(() -> mayStartActors.getNumberOfDependents() > 0);
-    opener.submit(() -> {}).get();
+    awaitTrue(() -> mayOpen.getNumberOfDependents() > 0);
 
     assertThat(setOfPartition().offline()).containsExactly(NODE);
 
-    mayStartActors.complete(null);
+    mayOpen.complete(null);
     awaitTrue(() -> hasRole(ReplicaRole.FOLLOWER, setOfPartition().leaderEpoch()));
     assertThat(setOfPartition().offline()).isEmpty();
   }

@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.replication.actor.replica.RecordingSupervisor;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.ForgedLogs;
@@ -46,7 +47,6 @@ class ReplicaRemovalTest {
             checkpoints,
             new StrayLogs(1, directories, replicas),
             new LogMoves(checkpoints, Clock.system(), io::add, 1),
-            new ReplicaRepairs(1),
             Clock.system(),
             io::add);
   }
@@ -110,7 +110,7 @@ class ReplicaRemovalTest {
     for (ReplicaHandle handle : handles) {
       Path log = Files.createDirectory(directory.logPath(handle.partition()));
       ForgedLogs.write(log, handle.topicId(), handle.partition().partition(), List.of());
-      handle.fail();
+      RecordingSupervisor.close(handle);
       replicas.add(handle);
     }
     return handles;

@@ -16,6 +16,10 @@ final class EmptyViews {
 
   private EmptyViews() {}
 
+  static boolean hasLog(ReplicaView view) {
+    return !(view.log() instanceof NoLog);
+  }
+
   private static ReplicaView empty(ReplicaRole role) {
     return new ReplicaView(role, -1, ReplicaView.NO_LEADER, new NoLog(), 0, 0, 0);
   }

@@ -1,5 +1,7 @@
 package io.milena.replication.actor.replica;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.Signal;
@@ -8,41 +10,42 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
-import io.milena.metadata.image.Mirror;
-import io.milena.metadata.image.tier.TierPointer;
+import io.milena.common.Durations;
+import io.milena.common.TaskFailures;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.LogSummary;
+import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.replication.FollowerAppendResult;
 import io.milena.replication.IsrListener;
-import io.milena.replication.LeaderResponse;
-import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaConfig;
-import io.milena.replication.ReplicaCore;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Closed;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Damaged;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Repairing;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Serving;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.segment.LogFailedException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.RecordBatch;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor of a partition replica and the only writer of its log. {@link ReplicaSupervisor}
- * creates it after the log has been opened and recovered. An idle actor runs on the network event
- * loop that sends it a message (see {@link CarrierExecutorConfigurator}). It runs there as a disk
- * task, so another thread takes over the loop if a write blocks. Flushes and file deletions run on
- * other threads.
+ * The actor of a partition replica, which owns its {@link ReplicaLifecycle} and is the only writer
+ * of its log. Its journal is the log's manifest. Its first message is the result of opening the
+ * log, and it outlives every failure and repair of that log.
  *
- * <p>{@link ReplicaCore} implements the replication logic. An append is written, published in the
- * view, and then acknowledged. In fsync mode, the high watermark and the acknowledgement wait for a
- * flush that covers the append, and all appends that arrive during one flush share the next (group
- * commit).
+ * <p>An idle actor runs on the network event loop that sends it a message. It runs there as a disk
+ * task, so another thread takes over the loop if a write blocks. Recovery, flushes and file
+ * deletions run on other threads.
  */
 public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
 
@@ -51,23 +54,17 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   /** How long a closed actor keeps rejecting in-flight commands before it stops. */
   private static final Duration LINGER = Duration.ofSeconds(10);
 
-  /** How long a leader keeps expired tombstones for a follower whose catch-up has stalled. */
-  private static final Duration CATCH_UP_STALL_MAX = Duration.ofMinutes(5);
-
-  /** The shortest time between two warnings about rejected batches, which are fetched again. */
-  private static final Duration REJECTION_LOG_INTERVAL = Duration.ofMinutes(5);
+  /** The delay before a postponed attempt to open the log, or a failed repair, is repeated. */
+  private static final long RETRY_MS = 1_000;
 
   /**
-   * The dependencies that {@link LocalReplicas} provides to the actor.
+   * The dependencies that the node provides to the actor.
    *
    * @param nodeId the ID of this node
    * @param io runs background flushes and file deletions
-   * @param flushers returns the executor for the flushes of one replica in fsync mode; see {@link
-   *     FlushRounds}
+   * @param flushers returns the executor for the flushes of one replica in fsync mode
    * @param checkpoints stores a changed recovery point or high watermark
    * @param diskSpace is notified when an append fails on a full disk
-   * @param onOpened is notified once a replica has published the first view of its open log
-   * @param onOffline is notified when a replica goes offline, with the cause
    * @param inSync returns the listener for a leader's reports about its followers
    * @param onDisputed is notified each time that a follower rejects the log of its leader
    */
@@ -78,8 +75,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       Supplier<Executor> flushers,
       Checkpoints checkpoints,
       DiskSpace diskSpace,
-      Consumer<ReplicaHandle> onOpened,
-      BiConsumer<ReplicaHandle, Throwable> onOffline,
+      Supervisor supervisor,
       Function<ReplicaHandle, IsrListener> inSync,
       BiConsumer<ReplicaHandle, FollowerAppendResult.Disputed> onDisputed) {}
 
@@ -90,642 +86,295 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     void writeSoon();
   }
 
+  /** Carries out what the lifecycle of a replica requires outside its actor. No method blocks. */
+  public interface Supervisor {
+
+    /**
+     * Opens the log as its state requires, and sends the replica a {@link
+     * ReplicaCommand.OpenResult}.
+     */
+    void reopen(ReplicaHandle replica);
+
+    /** Reports the current state of a replica to the metadata quorum. */
+    void report(ReplicaHandle replica);
+
+    /** Shows a failure in Diagnostics, and returns the backoff of a restart in milliseconds. */
+    long onFailure(ReplicaHandle replica, Throwable cause, String remedy);
+
+    /** Removes the failure of a replica from Diagnostics. */
+    void onServing(ReplicaHandle replica);
+  }
+
   private final ReplicaHandle handle;
-  private final PartitionLog log;
   private final Environment environment;
   private final TimerScheduler<ReplicaCommand> timers;
-  private final ReplicaCore core;
-  private final ReplicaFlushes flushes;
-  private final Executor flusher;
-  private final ExpiredFiles expiredFiles;
-  private final EarlyBatches early = new EarlyBatches();
 
-  /** When the timer of {@link #scheduleExpiry} fires. Only valid while that timer is active. */
-  private long expiryDueNanos;
+  /** Not null exactly in the state {@link Serving}. */
+  private @Nullable ServingReplica serving;
 
-  /** The earliest time at which a rejected batch is logged again. */
-  private long nextRejectionLogNanos;
+  /** The log, also after it has failed, until it is opened again. */
+  private @Nullable PartitionLog log;
 
-  private ReplicaConfig config;
+  private ReplicaCommand.@Nullable Role role;
 
-  /** Whether recovered data is being flushed, so that another crash does not rescan it. */
-  private boolean settling;
+  /** A deletion that waits until no other thread is opening the log. */
+  private ReplicaCommand.@Nullable Delete deletion;
 
-  private boolean offline;
-  private boolean closed;
-
-  /** Creates the actor for an open log, of which it becomes the only writer. */
-  public static Behavior<ReplicaCommand> create(
-      ReplicaHandle handle,
-      PartitionLog log,
-      ReplicaConfig config,
-      long highWatermark,
-      Environment environment) {
+  /** Creates the actor of a replica that is in the state {@link ReplicaLifecycle.Opening}. */
+  public static Behavior<ReplicaCommand> create(ReplicaHandle handle, Environment environment) {
     return Behaviors.setup(context ->
-        Behaviors.withTimers(timers ->
-            new ReplicaActor(context, handle, log, config, highWatermark, environment, timers)));
+        Behaviors.withTimers(timers -> new ReplicaActor(context, handle, environment, timers)));
   }
 
   private ReplicaActor(
       ActorContext<ReplicaCommand> context,
       ReplicaHandle handle,
-      PartitionLog log,
-      ReplicaConfig config,
-      long highWatermark,
       Environment environment,
       TimerScheduler<ReplicaCommand> timers) {
     super(context);
     this.handle = handle;
-    this.log = log;
-    this.config = config;
     this.environment = environment;
     this.timers = timers;
-    this.nextRejectionLogNanos = environment.clock().monotonicNanos();
-    this.core =
-        new ReplicaCore(
-            environment.nodeId(),
-            handle.partition(),
-            log,
-            config,
-            highWatermark,
-            environment.inSync().apply(handle));
-    this.flusher = environment.flushers().get();
-    this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
-    this.expiredFiles = new ExpiredFiles(log, environment.clock(), environment.io(), timers);
-    try {
-      start();
-    } catch (RuntimeException failure) {
-      goOffline(failure);
-    }
-  }
-
-  private void start() {
-    publish();
-    environment.onOpened().accept(handle);
-    flushes.schedule(config.log().flushMs());
-    if (log.recoveryPoint() < log.logEndOffset()) {
-      settling = true;
-      getContext().getSelf().tell(new ReplicaCommand.FlushDue());
-    }
   }
 
   @Override
   public Behavior<ReplicaCommand> onMessage(ReplicaCommand command) {
-    if (closed) {
+    if (handle.state() instanceof Closed) {
       return onClosed(command);
-    }
-    if (offline) {
-      return onOffline(command);
     }
     try {
       switch (command) {
-        case ReplicaCommand.Append append -> onAppend(append);
-        case ReplicaCommand.AppendMirrored append -> onAppendMirrored(append);
-        case ReplicaCommand.FollowerFetched fetched -> onFollowerFetched(fetched);
-        case ReplicaCommand.LeaderResponded response -> onLeaderResponded(response);
-        case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
-        case ReplicaCommand.Lead lead -> onLead(lead);
-        case ReplicaCommand.Follow(int epoch, int leader, int lossAccepted, int unconfirmed) -> {
-          core.onLossAccepted(lossAccepted);
-          core.onUnconfirmedElection(unconfirmed);
-          LOG.debug("Replica {} follows node {} in epoch {}", handle.partition(), leader, epoch);
-          core.follow(epoch, leader);
-          onChange();
-        }
-        case ReplicaCommand.StepDown(int epoch) -> {
-          core.stepDown(epoch);
-          onChange();
-        }
-        case ReplicaCommand.Join(int epoch, int node, long nodeEpoch) ->
-            core.join(epoch, node, nodeEpoch);
-        case ReplicaCommand.Withdraw(int epoch, int node) -> {
-          if (core.withdraw(epoch, node)) {
-            publish();
-            core.acknowledge();
-          }
-        }
-        case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(core.waitsFor());
-        case ReplicaCommand.GetProducers(var reply) -> reply.complete(log.activeProducers());
-        case ReplicaCommand.ExpectTransaction(long producerId, short epoch, var reply) ->
-            reply.complete(log.expectTransaction(producerId, epoch));
-        case ReplicaCommand.Review(long lagMaxNanos) ->
-            core.review(environment.clock().monotonicNanos(), lagMaxNanos);
-        case ReplicaCommand.Isolated _ -> core.rejectPendingAppends();
-        case ReplicaCommand.Reconfigure reconfigure -> onReconfigure(reconfigure);
-        case ReplicaCommand.Maintain _ -> onMaintain();
-        case ReplicaCommand.Flushed flushed -> onFlushed(flushed);
-        case ReplicaCommand.FlushFailed failed -> flushes.onFailed(failed.failure());
-        case ReplicaCommand.FlushDue _, ReplicaCommand.RetryFlush _ -> onFlushDue();
-        case ReplicaCommand.RemoveFiles _ -> {
-          expiredFiles.remove();
-          expiredFiles.schedule();
-        }
-        case ReplicaCommand.Stop _ -> {}
-        case ReplicaCommand.ExpireWaiting _ -> onExpireWaiting();
-        case ReplicaCommand.ChangeLog change -> onChangeLog(change);
+        case ReplicaCommand.OpenResult result -> onOpenResult(result);
+        case ReplicaCommand.Role assigned -> onRole(assigned);
+        case ReplicaCommand.Retry _ -> onRetry();
         case ReplicaCommand.Close close -> onClose(close);
         case ReplicaCommand.Delete delete -> onDelete(delete);
-      }
-      return this;
-    } catch (RuntimeException failure) {
-      goOffline(failure);
-      return onOffline(command);
-    }
-  }
-
-  @Override
-  public Behavior<ReplicaCommand> onSignal(Signal signal) throws Exception {
-    if (signal instanceof PostStop) {
-      handle.detach(getContext().getSelf());
-      onSpace();
-      core.end(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
-      appendEarly();
-      if (!closed && !offline && !handle.isAbandoned()) {
-        goOffline(new IllegalStateException("the actor of the replica stopped unexpectedly"));
-      }
-      return this;
-    }
-    return super.onSignal(signal);
-  }
-
-  // ---- leader
-
-  private void onAppend(ReplicaCommand.Append append) {
-    long producerId =
-        early.isEmpty() ? RecordBatch.NO_PRODUCER_ID : EarlyBatches.producerId(append);
-    AppendOutcome outcome = append(append);
-    if (outcome instanceof AppendOutcome.Rejected rejected
-        && !isHeld(rejected, EarlyBatches.arrived(append, environment.clock().monotonicNanos()))) {
-      append.reply().complete(rejected);
-    }
-    if (!early.isEmpty()) {
-      if (outcome instanceof AppendOutcome.Appended) {
-        appendEarlyOf(producerId);
-      }
-      scheduleExpiry(environment.clock().monotonicNanos());
-    }
-  }
-
-  /** Holds a rejected append if it may succeed shortly, and returns whether it is held. */
-  private boolean isHeld(AppendOutcome.Rejected rejected, EarlyBatches.Held append) {
-    return switch (rejected.error()) {
-      case OUT_OF_ORDER_SEQUENCE_NUMBER -> early.holdForOthers(append);
-      case NOT_LEADER_OR_FOLLOWER ->
-          core.mayLeadNext()
-              && append.append().origin().isClient()
-              && early.holdForLeadership(append);
-      default -> false;
-    };
-  }
-
-  /** Retries the held batches after a role change or a timeout. */
-  private void appendEarly() {
-    early.producerIds().forEach(this::appendEarlyOf);
-  }
-
-  /** Retries a producer's held batches. */
-  private void appendEarlyOf(long producerId) {
-    boolean isAnyAppended = false;
-    boolean isAnyLate = false;
-    ArrayDeque<EarlyBatches.Held> turn = early.take(producerId);
-    while (!turn.isEmpty()) {
-      EarlyBatches.Held held = turn.getFirst();
-      AppendOutcome outcome;
-      try {
-        outcome = append(held.append());
-      } catch (RuntimeException failure) {
-        // The replica is going offline, and these batches are no longer tracked anywhere else.
-        turn.forEach(lost -> ReplicaHandle.reject(lost.append(), handle.partition()));
-        throw failure;
-      }
-      turn.removeFirst();
-      isAnyAppended |= outcome instanceof AppendOutcome.Appended;
-      if (outcome instanceof AppendOutcome.Rejected rejected) {
-        // Also reject the batches after an expired one, because they would overtake it.
-        isAnyLate |= held.isLate(environment.clock().monotonicNanos());
-        if (isAnyLate || !isHeld(rejected, held)) {
-          held.append().reply().complete(rejected);
+        default -> {
+          if (serving != null) {
+            serving.onMessage(command);
+          } else {
+            ReplicaHandle.reject(command, handle.partition());
+          }
         }
       }
+    } catch (Exception | AssertionError failure) {
+      ReplicaView last = handle.view();
+      onFailure(
+          failure,
+          condition ->
+              LogSummary.of(
+                  last.log(), LogSummary.Position.of(last.log(), last.highWatermark()), condition));
+      ReplicaHandle.reject(command, handle.partition());
     }
-    if (isAnyAppended) {
-      appendEarlyOf(producerId);
-    }
+    return this;
   }
 
-  /** Appends and replies once the records are durable. The caller must reply to a rejection. */
-  private AppendOutcome append(ReplicaCommand.Append append) {
-    AppendOutcome.Rejected rejection =
-        core.checkAppend(append.expectedLeaderEpoch(), append.acks());
-    Mirror mirror = config.mirror();
-    if (rejection == null && mirror != null) {
-      rejection =
-          MirrorLog.checkAppend(
-              mirror,
-              handle.partition().topic(),
-              append.records(),
-              append.origin(),
-              append.expectedLeaderEpoch());
-    }
-    if (rejection != null) {
-      return rejection;
-    }
-    AppendOutcome outcome;
-    try {
-      outcome =
-          log.appendAsLeader(
-              append.records(),
-              core.leaderEpoch(),
-              append.origin(),
-              environment.clock().wallClockMs());
-    } catch (LogFailedException failure) {
-      onNoSpace(failure);
-      return new AppendOutcome.Rejected(
-          Errors.KAFKA_STORAGE_ERROR, String.valueOf(failure.getMessage()));
-    }
-    switch (outcome) {
-      case AppendOutcome.Rejected _ -> {}
-      case AppendOutcome.Appended(long _, long lastOffset, long _) -> {
-        onSpace();
-        core.onLogEnd();
-        flush();
-        publish();
-        acknowledge(append, outcome, lastOffset + 1);
-      }
-      case AppendOutcome.Duplicate(long _, long lastOffset, long _) ->
-          acknowledge(append, outcome, lastOffset + 1);
-      case AppendOutcome.Unverified _ -> append.reply().complete(outcome);
-    }
-    return outcome;
-  }
-
-  private void acknowledge(ReplicaCommand.Append append, AppendOutcome outcome, long endOffset) {
-    if (core.isDurable(endOffset, append.acks())) {
-      append.reply().complete(outcome);
+  private void onOpenResult(ReplicaCommand.OpenResult result) {
+    if (deletion != null) {
+      log = result instanceof ReplicaCommand.Opened opened ? opened.log() : null;
+      release(deletion);
       return;
     }
-    append.onWritten().run();
-    long now = environment.clock().monotonicNanos();
-    core.acknowledgeWhenDurable(
-        endOffset, append.acks(), append.timeoutMs(), outcome, append.reply(), now);
-    scheduleExpiry(now);
-    flushIfAwaited();
-  }
-
-  private void onAppendMirrored(ReplicaCommand.AppendMirrored command) {
-
-    AppendOutcome.Rejected rejection;
-    try {
-      rejection = core.appendMirrored(command.append(), environment.clock().wallClockMs());
-      onFollowed();
-    } catch (LogFailedException failure) {
-      onNoSpace(failure);
-      publish();
-      rejection =
-          new AppendOutcome.Rejected(
-              Errors.KAFKA_STORAGE_ERROR, String.valueOf(failure.getMessage()));
-    }
-
-    if (rejection == null) {
-      command.done().complete(null);
-    } else {
-      command.done().completeExceptionally(rejection.error().exception(rejection.message()));
-    }
-  }
-
-  private void onLead(ReplicaCommand.Lead lead) {
-    long now = environment.clock().monotonicNanos();
-    if (lead.leaderEpoch() > core.leaderEpoch()) {
-      LOG.debug("Replica {} is the leader in epoch {}", handle.partition(), lead.leaderEpoch());
-      early.begin(now);
-    }
-    if (core.continueTier(lead.leaderEpoch(), lead.tier())) {
-      LOG.warn(
-          "The log of {} lacked records that are in the bucket, and continues after them at offset"
-              + " {}",
-          handle.partition(),
-          log.logEndOffset());
-      environment.checkpoints().writeSoon();
-    }
-    core.lead(
-        lead.leaderEpoch(), lead.replicas(), lead.inSyncReplicas(), lead.minInSyncReplicas(), now);
-    onChange();
-  }
-
-  private void onFollowerFetched(ReplicaCommand.FollowerFetched fetched) {
-    if (core.onFollowerPosition(fetched.position())) {
-      publish();
-      core.acknowledge();
-    }
-  }
-
-  private void onDeleteRecords(ReplicaCommand.DeleteRecords delete) {
-    if (core.deleteRecords(delete.offset(), delete.reply())) {
-      publish();
-      core.completeDeletions();
-    }
-  }
-
-  private void scheduleExpiry(long nowNanos) {
-    if (!core.hasPendingAppends() && early.isEmpty()) {
-      return;
-    }
-    long next = core.nanosToDeadline(nowNanos);
-    long delay =
-        Math.max(0, early.isEmpty() ? next : Math.min(next, early.nanosToDeadline(nowNanos)));
-    if (!timers.isTimerActive(ReplicaCommand.ExpireWaiting.class)
-        || nowNanos + delay - expiryDueNanos < 0) {
-      expiryDueNanos = nowNanos + delay;
-      timers.startSingleTimer(
-          ReplicaCommand.ExpireWaiting.class,
-          new ReplicaCommand.ExpireWaiting(),
-          Duration.ofNanos(delay).plusMillis(1));
-    }
-  }
-
-  private void onExpireWaiting() {
-    long now = environment.clock().monotonicNanos();
-    core.expire(now);
-    appendEarly();
-    scheduleExpiry(now);
-  }
-
-  // ---- follower
-
-  private void onLeaderResponded(ReplicaCommand.LeaderResponded response) {
-    long recoveryPoint = log.recoveryPoint();
-
-    FollowerAppendResult followed;
-    try {
-      followed = core.onLeaderResponse(response.response(), environment.clock().wallClockMs());
-    } catch (LogFailedException failure) {
-      onNoSpace(failure);
-      publish();
-      response
-          .done()
-          .completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(failure.getMessage()));
-      return;
-    }
-    switch (followed) {
-      case FollowerAppendResult.Unchanged _ -> {}
-      case FollowerAppendResult.Applied _, FollowerAppendResult.Rejected _ -> onFollowed();
-      case FollowerAppendResult.Disputed dispute -> {
-        logDispute(dispute);
-        environment.onDisputed().accept(handle, dispute);
-        // The error makes the follower back off before its next fetch.
-        response
-            .done()
-            .completeExceptionally(
-                Errors.OFFSET_OUT_OF_RANGE.exception("the leader lacks committed records"));
-        return;
-      }
-      case FollowerAppendResult.Rebuilding(long fromOffset) -> {
-        LOG.info(
-            "Rebuilding {} from its leader. The local log ended at offset {}, and compaction has"
-                + " removed records that are needed to continue from there",
-            handle.partition(),
-            fromOffset);
-        onFollowed();
-        environment.checkpoints().writeSoon();
-      }
-      case FollowerAppendResult.Truncated truncated -> {
-        logTruncation(truncated, response.response());
-        onFollowed();
-        if (truncated.toOffset() < Math.max(recoveryPoint, truncated.highWatermark())) {
-          // Otherwise the next startup would conclude that the log has lost records.
-          environment.checkpoints().writeSoon();
+    switch (result) {
+      case ReplicaCommand.Opened opened -> serve(opened);
+      case ReplicaCommand.OpenFailed(Throwable cause, LogSummary remainder) ->
+          onFailure(cause, _ -> remainder);
+      case ReplicaCommand.NotOpened(Damage damage) -> {
+        boolean isNew = !damage.equals(handle.state().damage());
+        goOffline(new Damaged(damage));
+        if (isNew) {
+          environment.supervisor().report(handle);
         }
+        retryAfter(RETRY_MS);
+      }
+      case ReplicaCommand.OpenPostponed(Throwable cause) -> {
+        if (handle.view().role() != ReplicaRole.OFFLINE) {
+          LOG.error(
+              "The log of {} cannot be opened yet and stays offline until a retry succeeds: {}",
+              handle.partition(),
+              cause.getMessage());
+          handle.publish(EmptyViews.OFFLINE);
+        }
+        var _ = environment.supervisor().onFailure(handle, cause, TaskFailures.RETRIED);
+        retryAfter(RETRY_MS);
       }
     }
-
-    if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
-      logRejection(message);
-      response.done().completeExceptionally(error.exception(message));
-    } else {
-      response.done().complete(null);
-    }
+    handle.onFirstResult();
   }
 
-  private boolean isRejectionLogDue() {
-    long nowNanos = environment.clock().monotonicNanos();
-    boolean isDue = nowNanos - nextRejectionLogNanos >= 0;
-    if (isDue) {
-      nextRejectionLogNanos = nowNanos + REJECTION_LOG_INTERVAL.toNanos();
-    }
-    return isDue;
-  }
-
-  private void logDispute(FollowerAppendResult.Disputed dispute) {
-    if (isRejectionLogDue()) {
-      LOG.error(
-          "Follower {} keeps its committed offsets {} to {}, which the leader of epoch {} does not"
-              + " have. {}. See docs/operations/recovery.md",
-          handle.partition(),
-          dispute.firstOffset(),
-          dispute.highWatermark() - 1,
-          dispute.leaderEpoch(),
-          dispute.hasForked()
-              ? "The leader has committed other records there, so this replica stays out of the"
-                  + " ISR. Set unclean.leader.election.enable=true for the topic to quarantine"
-                  + " its records and let it continue"
-              : "It requests another election; check the disk of the leader's node");
-    }
-  }
-
-  private void logRejection(String message) {
-    if (isRejectionLogDue()) {
-      LOG.warn(
-          "Follower {} rejected a batch from its leader: {}. It keeps retrying, and logs this at"
-              + " most every {} minutes. If this persists, check the leader's log for corruption",
-          handle.partition(),
-          message,
-          REJECTION_LOG_INTERVAL.toMinutes());
-    }
-  }
-
-  private void onFollowed() {
-    onSpace();
-    flush();
-    publish();
-  }
-
-  private void logTruncation(FollowerAppendResult.Truncated truncated, LeaderResponse response) {
-    if (truncated.toOffset() < truncated.highWatermark()) {
-      LOG.warn(
-          "Truncating {} discards offsets {} to {}, which were committed up to {}: the leader of"
-              + " epoch {} does not have them",
-          handle.partition(),
-          truncated.toOffset(),
-          truncated.fromOffset() - 1,
-          truncated.highWatermark(),
-          response.leaderEpoch());
-    } else {
-      LOG.info(
-          "Truncated {} from offset {} to {} to match its leader of epoch {}",
-          handle.partition(),
-          truncated.fromOffset(),
-          truncated.toOffset(),
-          response.leaderEpoch());
-    }
-  }
-
-  // ---- flushing and disk space
-
-  /** Starts the flush that the topic's configuration requires after an append. */
-  private void flush() {
-    if (core.isFsync() || core.awaitsFlush()) {
-      flushIfAwaited();
-    } else {
-      flushes.wantSealed(environment.io());
-    }
-  }
-
-  /** Starts a flush if acknowledgements, here or on the leader, are waiting for one. */
-  private void flushIfAwaited() {
-    if (core.awaitsFlush()) {
-      flushes.want(log.logEndOffset(), flusher);
-    }
-  }
-
-  private void onFlushed(ReplicaCommand.Flushed flushed) {
-    boolean wanted = flushes.isWanted();
-    boolean wasAwaited = core.isFsync() || core.durableEndOffset() < log.logEndOffset();
-    flushes.onFlushed(flushed.flush());
-    if (settling) {
-      settling = false;
-      environment.checkpoints().writeSoon();
-    }
-    if (wasAwaited) {
-      core.onLogEnd();
-      publish();
-      core.acknowledge();
-      // This also covers a segment that was rolled during the flush.
-      flushIfAwaited();
-    }
-    if (wanted && !core.isFsync() && !flushes.isRunning()) {
-      onFlushDue();
-    }
-  }
-
-  private void onFlushDue() {
-    if (log.recoveryPoint() < log.logEndOffset()) {
-      flushes.want(log.logEndOffset(), core.isFsync() ? flusher : environment.io());
-    }
-  }
-
-  /**
-   * Handles a full disk. The log has truncated the partial write, so reads continue, and writes
-   * resume once space is available.
-   *
-   * @throws LogFailedException if the failure is not a resource shortage
-   */
-  private void onNoSpace(LogFailedException failure) {
-    if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
-      throw failure;
-    }
-    if (!handle.isDiskFull()) {
-      handle.diskFull(true);
-      environment.diskSpace().onFull(String.valueOf(failure.getMessage()));
-    }
-    environment.diskSpace().onAppendRejected();
-  }
-
-  private void onSpace() {
-    if (handle.isDiskFull()) {
-      handle.diskFull(false);
-      environment.diskSpace().onSpace();
-    }
-  }
-
-  // ---- maintenance
-
-  private void onReconfigure(ReplicaCommand.Reconfigure reconfigure) {
-    config = reconfigure.config();
+  private void serve(ReplicaCommand.Opened opened) {
+    ReplicaConfig config = requireNonNull(handle.config());
+    log = opened.log();
     log.updateConfig(config.log());
-    flushes.schedule(config.log().flushMs());
-    core.reconfigure(config);
-    onChange();
+    handle.onLogOpened(log, opened.highWatermark());
+    serving =
+        new ServingReplica(
+            getContext().getSelf(),
+            handle,
+            log,
+            config,
+            opened.highWatermark(),
+            environment,
+            timers);
+    serving.start();
+    handle.state(new Serving());
+    environment.supervisor().onServing(handle);
+    if (role != null) {
+      onRole(role);
+    }
+    if (handle.hasOthers()) {
+      // These repairs are retried until a replica that has the records is available.
+      opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
+    }
   }
 
-  private void onMaintain() {
-    expiredFiles.remove();
-    log.checkFiles();
-    log.expireVerifiedRanges();
-    long now = environment.clock().wallClockMs();
-    TierPointer tier = handle.tierPointer();
-    if (tier.tiered()) {
-      handle.followTierStart(log);
-      log.enforceLocalRetention(now, Math.min(tier.endOffset(), core.highWatermark()));
+  private void onRole(ReplicaCommand.Role assigned) {
+    role = assigned;
+    boolean isListedOffline = assigned instanceof ReplicaCommand.ListedOffline;
+    if (serving != null) {
+      serving.onMessage(assigned);
+    }
+    // Reports can be reordered, so every disagreement with the metadata is reported again.
+    if (isListedOffline ? serving != null : handle.state().damage() != null) {
+      environment.supervisor().report(handle);
+    }
+    if (!(handle.state().damage() instanceof Damage.Defect && isRetryScheduled())) {
+      repairIfPossible();
+    }
+  }
+
+  private void onRetry() {
+    if (handle.state() instanceof Damaged) {
+      repairIfPossible();
     } else {
-      log.enforceRetention(now, core.highWatermark());
-    }
-    log.removeExpiredProducers(now);
-    flushes.wantSealed(core.isFsync() ? flusher : environment.io());
-    publish();
-    expiredFiles.schedule();
-  }
-
-  private void onChangeLog(ReplicaCommand.ChangeLog change) {
-    try {
-      log.limitPurges(
-          core.purgeLimit(environment.clock().monotonicNanos(), CATCH_UP_STALL_MAX.toNanos()));
-      change.change().apply(log);
-      publish();
-      change.done().complete(null);
-      expiredFiles.schedule();
-    } catch (RuntimeException failure) {
-      change.done().completeExceptionally(failure);
-      // Go offline even on a full disk, as a half-completed segment swap needs a restart to
-      // recover.
-      goOffline(failure);
+      environment.supervisor().reopen(handle);
     }
   }
 
-  // ---- closing and failure
+  private void repairIfPossible() {
+    if (!(handle.state() instanceof Damaged damaged
+        && role instanceof ReplicaCommand.ListedOffline(ReplicaSetImage set))) {
+      return;
+    }
+    ReplicaLifecycle next =
+        damaged.onListedOffline(
+            set, environment.nodeId(), requireNonNull(handle.config()).allowsUncleanElection());
+    if (damaged.damage() instanceof Damage.LostDirectory
+        && !next.equals(damaged)
+        && Damage.LostDirectory.isOnlyCopy(set, environment.nodeId())) {
+      LOG.warn(
+          "Partition {} has lost its records and starts again with {}, because"
+              + " unclean.leader.election.enable is true",
+          handle.partition(),
+          handle.tierPointer().manifest() == null ? "an empty log" : "those in the bucket");
+    }
+    handle.state(next);
+    if (next instanceof Repairing) {
+      log = null;
+      timers.cancel(ReplicaCommand.Retry.class);
+      environment.supervisor().reopen(handle);
+    }
+  }
+
+  private void onFailure(Throwable cause, Function<Condition, LogSummary> remainder) {
+    Damaged next = handle.state().onFailure(cause, handle.hasOthers(), remainder);
+    String remedy = next.damage().remedy();
+    if (!(cause instanceof LogFailedException ofLog)) {
+      LOG.error(
+          "Replica {} has failed because of a bug in Milena, and will be restarted; other"
+              + " partitions are not affected",
+          handle.partition(),
+          cause);
+    } else if (ofLog.kind() != LogFailedException.Kind.DIRECTORY) { // That is logged only once.
+      LOG.error(
+          "Replica {} goes offline; other partitions are not affected: {}. {}",
+          handle.partition(),
+          cause.getMessage(),
+          remedy);
+    }
+    goOffline(next);
+    long backoffMs = environment.supervisor().onFailure(handle, cause, remedy);
+    environment.supervisor().report(handle);
+    // The metadata may list the replica as offline already, so that no new role would arrive.
+    retryAfter(next.damage() instanceof Damage.Defect ? backoffMs : RETRY_MS);
+    handle.onFirstResult();
+  }
+
+  private void goOffline(Damaged next) {
+    if (log != null) {
+      log.abandon();
+    }
+    handle.state(next);
+    handle.publish(EmptyViews.OFFLINE);
+    stopServing(
+        Errors.KAFKA_STORAGE_ERROR, "the log of " + handle.partition() + " has just failed");
+  }
+
+  private void stopServing(Errors error, String reason) {
+    ServingReplica ended = serving;
+    serving = null;
+    if (ended != null) {
+      ended.end(error, reason);
+      if (handle.state() instanceof Serving) {
+        ended.publish();
+      }
+    }
+    timers.cancelAll();
+  }
+
+  private void retryAfter(long delayMs) {
+    timers.startSingleTimer(
+        ReplicaCommand.Retry.class, new ReplicaCommand.Retry(), Durations.ofMillis(delayMs));
+  }
+
+  private boolean isRetryScheduled() {
+    return timers.isTimerActive(ReplicaCommand.Retry.class);
+  }
 
   private void onClose(ReplicaCommand.Close close) {
-    core.end(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
-    appendEarly();
-    publish();
+    PartitionLog open = serving == null ? null : log;
+    close(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
+    if (open == null) {
+      ReplicaHandle.reject(close, handle.partition());
+      return;
+    }
     environment
         .io()
         .execute(() -> {
           try {
-            log.close();
+            open.close();
             close.done().complete(null);
           } catch (RuntimeException failure) {
             close.done().completeExceptionally(failure);
           }
         });
-    linger();
   }
 
   private void onDelete(ReplicaCommand.Delete delete) {
-    core.end(
-        Errors.UNKNOWN_TOPIC_OR_PARTITION, "topic " + handle.partition().topic() + " was deleted");
-    appendEarly();
-    if (!offline) {
-      publish();
+    if (serving != null || handle.state() instanceof Damaged || isRetryScheduled()) {
+      release(delete);
+    } else {
+      deletion = delete;
     }
-    delete.released().complete(Optional.of(log));
-    linger();
+  }
+
+  private void release(ReplicaCommand.Delete delete) {
+    close(
+        Errors.UNKNOWN_TOPIC_OR_PARTITION, "topic " + handle.partition().topic() + " was deleted");
+    delete.released().complete(Optional.ofNullable(log));
   }
 
   /**
    * Stops accepting commands, and stops the actor after rejecting those in flight. Otherwise Akka
    * would drop them, and their senders would wait forever.
    */
-  private void linger() {
-    closed = true;
-    handle.detach(getContext().getSelf());
-    timers.cancelAll();
+  private void close(Errors error, String reason) {
+    stopServing(error, reason);
+    handle.state(new Closed());
     timers.startSingleTimer(ReplicaCommand.Stop.class, new ReplicaCommand.Stop(), LINGER);
   }
 
   private Behavior<ReplicaCommand> onClosed(ReplicaCommand command) {
-    if (command instanceof ReplicaCommand.Stop) {
-      return Behaviors.stopped();
-    }
     if (command instanceof ReplicaCommand.Append append) {
       append
           .reply()
@@ -735,66 +384,21 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     } else {
       ReplicaHandle.reject(command, handle.partition());
     }
-    return this;
-  }
-
-  private Behavior<ReplicaCommand> onOffline(ReplicaCommand command) {
-    if (command instanceof ReplicaCommand.Delete delete) {
-      onDelete(delete);
-      return this;
-    }
-    ReplicaHandle.reject(command, handle.partition());
-    if (command instanceof ReplicaCommand.Close) {
-      linger();
-    }
-    return this;
-  }
-
-  private void goOffline(Throwable failure) {
-    if (!(failure instanceof LogFailedException ofLog)) {
-      LOG.error(
-          "Replica {} has failed because of a bug in Milena, and will be restarted; other"
-              + " partitions are not affected",
-          handle.partition(),
-          failure);
-    } else if (ofLog.kind() == LogFailedException.Kind.DIRECTORY) {
-      // The failure of the directory has already been logged.
-      LOG.debug("Replica {} goes offline: {}", handle.partition(), failure.getMessage());
-    } else {
-      LOG.error(
-          "Replica {} goes offline; other partitions are not affected: {}. {}",
-          handle.partition(),
-          failure.getMessage(),
-          handle.remedy(ofLog));
-    }
-
-    offline = true;
-    log.abandon();
-    timers.cancelAll();
-    onSpace();
-    handle.publish(EmptyViews.OFFLINE);
-    core.end(Errors.KAFKA_STORAGE_ERROR, "the log of " + handle.partition() + " has just failed");
-    appendEarly();
-    environment.onOffline().accept(handle, failure);
+    return command instanceof ReplicaCommand.Stop ? Behaviors.stopped() : this;
   }
 
   /**
-   * After a state change, publishes the view, completes pending appends and starts any needed
-   * flush.
+   * Only the end of the actor system stops an actor that is not closed, as after a failed startup.
    */
-  private void onChange() {
-    boolean isTruncated = log.logEndOffset() < handle.view().log().logEndOffset();
-    publish();
-    if (isTruncated) {
-      // Otherwise the next startup would conclude that the log has lost records.
-      environment.checkpoints().writeSoon();
+  @Override
+  public Behavior<ReplicaCommand> onSignal(Signal signal) throws Exception {
+    if (!(signal instanceof PostStop)) {
+      return super.onSignal(signal);
     }
-    core.acknowledge();
-    appendEarly();
-    flushIfAwaited();
-  }
-
-  private void publish() {
-    handle.publish(core.view());
+    handle.state(new Closed());
+    if (serving != null) {
+      serving.end(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
+    }
+    return this;
   }
 }

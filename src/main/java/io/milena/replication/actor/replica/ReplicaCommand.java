@@ -1,6 +1,8 @@
 package io.milena.replication.actor.replica;
 
+import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.placement.LogSummary;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.MirrorAppend;
@@ -10,6 +12,7 @@ import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.recovery.RecoveryReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +55,7 @@ public sealed interface ReplicaCommand {
       List<Integer> inSyncReplicas,
       int minInSyncReplicas,
       TierPointer tier)
-      implements ReplicaCommand {
+      implements Role {
     /** Creates the command for a partition that has nothing in the bucket. */
     public Lead(
         int leaderEpoch,
@@ -71,7 +74,7 @@ public sealed interface ReplicaCommand {
    * @param unconfirmedEpoch see {@link io.milena.replication.ReplicaCore#onUnconfirmedElection}
    */
   record Follow(int leaderEpoch, int leaderId, int lossAcceptedEpoch, int unconfirmedEpoch)
-      implements ReplicaCommand {}
+      implements Role {}
 
   /** See {@link io.milena.replication.Replica#onFollowerPosition}. */
   record FollowerFetched(FollowerPosition position) implements ReplicaCommand {}
@@ -100,7 +103,41 @@ public sealed interface ReplicaCommand {
   record Review(long lagMaxNanos) implements ReplicaCommand {}
 
   /** The partition has no leader in this epoch, or this node is not one of its replicas. */
-  record StepDown(int leaderEpoch) implements ReplicaCommand {}
+  record StepDown(int leaderEpoch) implements Role {}
+
+  /** The metadata lists the replica as offline. Every other role means that it does not. */
+  record ListedOffline(ReplicaSetImage set) implements Role {}
+
+  /** The position of a replica in its set, according to the latest metadata image. */
+  sealed interface Role extends ReplicaCommand {}
+
+  /** The result of an attempt to open the log. */
+  sealed interface OpenResult extends ReplicaCommand {}
+
+  /**
+   * The log is open, and the actor becomes its only writer.
+   *
+   * @param corruptRanges the corruption that recovery has found, and that is still in the log
+   */
+  record Opened(
+      PartitionLog log, long highWatermark, List<RecoveryReport.CorruptRange> corruptRanges)
+      implements OpenResult {}
+
+  /**
+   * The log could not be opened, or has lost records.
+   *
+   * @param remainder what is known to be left of it
+   */
+  record OpenFailed(Throwable cause, LogSummary remainder) implements OpenResult {}
+
+  /** The log can be opened once disk space or the bucket is available. */
+  record OpenPostponed(Throwable cause) implements OpenResult {}
+
+  /** The log is in no usable directory, or its repair has lost its source. */
+  record NotOpened(Damage damage) implements OpenResult {}
+
+  /** The delay after a failure has ended. */
+  record Retry() implements ReplicaCommand {}
 
   /** The node is isolated from the cluster; see {@link ReplicaCore#rejectPendingAppends}. */
   record Isolated() implements ReplicaCommand {}

@@ -23,6 +23,9 @@ final class ReplicaFlushes {
   private boolean running;
   private boolean wanted;
 
+  /** Guarded by this. */
+  private boolean isEnded;
+
   ReplicaFlushes(
       PartitionLog log, ActorRef<ReplicaCommand> self, TimerScheduler<ReplicaCommand> timers) {
     this.log = log;
@@ -57,11 +60,22 @@ final class ReplicaFlushes {
     threads.execute(() -> {
       try {
         flush.run();
-        self.tell(new ReplicaCommand.Flushed(flush));
+        report(new ReplicaCommand.Flushed(flush));
       } catch (RuntimeException | Error failure) {
-        self.tell(new ReplicaCommand.FlushFailed(failure));
+        report(new ReplicaCommand.FlushFailed(failure));
       }
     });
+  }
+
+  private synchronized void report(ReplicaCommand result) {
+    if (!isEnded) {
+      self.tell(result);
+    }
+  }
+
+  /** Discards the result of a running flush, because the actor may have another log by then. */
+  synchronized void end() {
+    isEnded = true;
   }
 
   /**

@@ -6,6 +6,7 @@ import akka.actor.typed.ActorRef;
 import io.milena.common.Clock;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
+import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.MirrorAppend;
@@ -27,7 +28,6 @@ import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -68,6 +68,7 @@ public final class ReplicaHandle implements Replica {
   /** Created lazily, because most replicas never have a listener. */
   private volatile @Nullable Set<Runnable> listeners;
 
+  private volatile ReplicaLifecycle state = new ReplicaLifecycle.Opening();
   private volatile ReplicaView view = EmptyViews.OPENING;
   private volatile @Nullable ActorRef<ReplicaCommand> actor;
 
@@ -82,11 +83,6 @@ public final class ReplicaHandle implements Replica {
   /** The offsets to keep checkpointing after the log has failed or could not be opened, or null. */
   private volatile Checkpoint.@Nullable Entry lastOffsets;
 
-  /** The last view before the log failed, or null. */
-  private volatile @Nullable ReplicaView lastView;
-
-  private volatile boolean hasLog;
-  private volatile boolean isAbandoned;
   private volatile boolean hasOthers;
   private volatile int leaderEpoch = -1;
   private volatile @Nullable Repairs repairs;
@@ -136,9 +132,44 @@ public final class ReplicaHandle implements Replica {
     return topicId;
   }
 
-  /** Returns whether the log is open and owned by an actor. */
-  public boolean isAttached() {
-    return actor != null;
+  /** Returns the state that the actor has published. */
+  public ReplicaLifecycle state() {
+    return state;
+  }
+
+  /** Called only by the actor. */
+  void state(ReplicaLifecycle next) {
+    state = next;
+  }
+
+  /** Returns whether the log is open and in service. */
+  public boolean isServing() {
+    return state instanceof ReplicaLifecycle.Serving;
+  }
+
+  /**
+   * Describes the log for an election.
+   *
+   * @return null if the replica cannot take part
+   * @throws IOException if its log may still change, or is being opened
+   */
+  public @Nullable LogSummary summarize(int electionEpoch) throws IOException {
+    ReplicaLifecycle now = state;
+    ReplicaView current = view;
+    if (now.damage() instanceof Damage.LostRecords lost) {
+      if (!(now instanceof ReplicaLifecycle.Repairing repair
+          && repair.source() == RepairSource.LEADER)) {
+        return lost.summary();
+      }
+    } else if (current.role() == ReplicaRole.OFFLINE && now.equals(state)) {
+      return null;
+    } else if (current.role() == ReplicaRole.IDLE && current.leaderEpoch() >= electionEpoch) {
+      return LogSummary.of(
+          current.log(),
+          LogSummary.Position.of(current.log(), current.highWatermark()),
+          hasUnrepairedCorruption() ? LogSummary.Condition.CORRUPT : LogSummary.Condition.VALID);
+    }
+    throw new IOException("the replica of " + partition + " is not idle yet");
   }
 
   /** Returns the key of this replica in the checkpoint. */
@@ -149,7 +180,7 @@ public final class ReplicaHandle implements Replica {
   /** Returns the offsets to checkpoint. This method is thread-safe. */
   public Checkpoint.Entry offsets() {
     ReplicaView current = view;
-    if (hasLog && current.role() != ReplicaRole.OFFLINE) {
+    if (EmptyViews.hasLog(current)) {
       return offsetsOf(current.log(), current.highWatermark());
     }
     Checkpoint.Entry last = lastOffsets;
@@ -165,18 +196,9 @@ public final class ReplicaHandle implements Replica {
         LogSummary.Position.of(log, highWatermark).epoch());
   }
 
-  /** Summarizes the log as it was before it failed, given what is wrong with it now. */
-  public LogSummary lastSummary(LogSummary.Condition condition) {
-    ReplicaView last = lastView;
-    return last == null
-        ? LogSummary.ofLostLog()
-        : LogSummary.of(
-            last.log(), LogSummary.Position.of(last.log(), last.highWatermark()), condition);
-  }
-
   /** Returns whether the log has ever been open, even if it has failed since. */
   public boolean hasHadLog() {
-    return hasLog;
+    return openedLog != null;
   }
 
   /** Returns the latest configuration, or null if none has been set. */
@@ -189,9 +211,10 @@ public final class ReplicaHandle implements Replica {
     config = newConfig;
   }
 
-  /** Sends the replica its role if that has changed. Calls must not be concurrent. */
-  public void assign(ReplicaCommand role) {
-    if (!role.equals(assigned)) {
+  /** Sends the replica its role, unless it has that role already. Calls must not be concurrent. */
+  public void assign(ReplicaCommand.Role role) {
+    // A damaged replica also waits for changes of its configuration.
+    if (!role.equals(assigned) || state.damage() != null) {
       assigned = role;
       tell(role);
     }
@@ -200,32 +223,6 @@ public final class ReplicaHandle implements Replica {
   /** Returns whether other nodes have replicas of the partition. */
   public boolean hasOthers() {
     return hasOthers;
-  }
-
-  /**
-   * Returns whether the replica can recover from a failure automatically by copying from another
-   * node.
-   */
-  public boolean isRepairable(Throwable failure) {
-    return hasOthers && failure instanceof LogFailedException log && log.isRepairable();
-  }
-
-  /** Returns a sentence that explains how the replica recovers from a failure of its log. */
-  public String remedy(LogFailedException failure) {
-    return isRepairable(failure)
-        ? "It will be repaired once another replica is the leader."
-        : "Repair the disk or its directory and restart the node.";
-  }
-
-  /**
-   * Records that the node is stopping without closing the log, so that the actor's end is no error.
-   */
-  public void abandon() {
-    isAbandoned = true;
-  }
-
-  boolean isAbandoned() {
-    return isAbandoned;
   }
 
   /** Sets {@link #hasOthers()}. */
@@ -416,7 +413,7 @@ public final class ReplicaHandle implements Replica {
   @Override
   public void onFollowerPosition(FollowerPosition position) {
     // Queue the position if necessary: a view is visible before attach() returns, and the follower
-    // of an idle partition reports only once. After detach(), this node is not the leader.
+    // of an idle partition reports only once.
     tell(new ReplicaCommand.FollowerFetched(position));
   }
 
@@ -530,10 +527,13 @@ public final class ReplicaHandle implements Replica {
   }
 
   /**
-   * Sends a command to the actor, or queues it until the actor starts. Returns false if neither
-   * works.
+   * Sends a command to the actor, or queues it until the actor starts. Returns false if the queue
+   * is full or the replica is closed.
    */
   public boolean tell(ReplicaCommand command) {
+    if (state instanceof ReplicaLifecycle.Closed) {
+      return false;
+    }
     ActorRef<ReplicaCommand> target = actor;
     if (target != null) {
       target.tell(command);
@@ -570,11 +570,7 @@ public final class ReplicaHandle implements Replica {
       target.tell(command);
       return true;
     }
-    if (parked == null
-        || (view.role() == ReplicaRole.OFFLINE && expectsReply(command))
-        || (expectsReply(command)
-            && !(command instanceof ReplicaCommand.Close)
-            && parked.size() >= PARKED_MAX)) {
+    if (parked == null || (expectsReply(command) && parked.size() >= PARKED_MAX)) {
       return false;
     }
     if (!(command instanceof ReplicaCommand.Maintain)) {
@@ -583,7 +579,7 @@ public final class ReplicaHandle implements Replica {
     return true;
   }
 
-  /** Returns whether the sender of a command waits for a reply. */
+  /** Returns whether a command is a request that its sender can retry. */
   private static boolean expectsReply(ReplicaCommand command) {
     return command instanceof ReplicaCommand.Append
         || command instanceof ReplicaCommand.AppendMirrored
@@ -592,36 +588,16 @@ public final class ReplicaHandle implements Replica {
         || command instanceof ReplicaCommand.GetWaitsFor
         || command instanceof ReplicaCommand.ExpectTransaction
         || command instanceof ReplicaCommand.LeaderResponded
-        || command instanceof ReplicaCommand.ChangeLog
-        || command instanceof ReplicaCommand.Close;
+        || command instanceof ReplicaCommand.ChangeLog;
   }
 
-  /**
-   * Marks the replica as offline until opening its log is retried. Commands that expect a reply are
-   * rejected, and the others are queued.
-   */
-  public void failForNow() {
-    List<ReplicaCommand> rejected = new ArrayList<>();
-    synchronized (this) {
-      publish(EmptyViews.OFFLINE);
-      if (parked != null) {
-        parked.removeIf(command -> expectsReply(command) && rejected.add(command));
-      }
-    }
-    rejected.forEach(command -> reject(command, partition));
-    opened.complete(null);
-  }
-
-  /**
-   * Replaces the checkpointed offsets with those of the log that has been opened. Must be called
-   * before the actor is spawned, which may publish its first view only after {@link #opened}.
-   */
-  public void onLogOpened(PartitionLog log, long highWatermark) {
+  /** Replaces the checkpointed offsets with those of the log that has been opened. */
+  void onLogOpened(PartitionLog log, long highWatermark) {
     openedLog = log;
     lastOffsets = offsetsOf(log.view(), highWatermark);
   }
 
-  /** Attaches the actor that owns the open log, and delivers the queued commands to it first. */
+  /** Attaches the actor, and delivers the queued commands to it first. */
   public synchronized void attach(ActorRef<ReplicaCommand> ref) {
     ArrayDeque<ReplicaCommand> waiting = parked;
     parked = null;
@@ -629,48 +605,10 @@ public final class ReplicaHandle implements Replica {
       waiting.forEach(ref::tell);
     }
     actor = ref;
-    opened.complete(null);
   }
 
-  /**
-   * Detaches the actor, so that this handle rejects further commands. Commands that are already in
-   * flight still reach the actor.
-   */
-  synchronized void detach(ActorRef<ReplicaCommand> ref) {
-    if (ref.equals(actor)) {
-      actor = null;
-      parked = null;
-    }
-  }
-
-  /**
-   * Prepares to reopen a failed log. Commands that expect a reply are rejected in the meantime, and
-   * the others are queued for the next actor. Must not be concurrent with {@link #assign}.
-   */
-  public void reopen() {
-    ActorRef<ReplicaCommand> previous;
-    synchronized (this) {
-      previous = actor;
-      actor = null;
-      parked = new ArrayDeque<>(0);
-    }
-    assigned = null;
-    if (previous != null) {
-      previous.tell(new ReplicaCommand.Close(new CompletableFuture<>()));
-    }
-  }
-
-  /** Marks the log as failed to open, and rejects all queued and future commands. */
-  public void fail() {
-    ArrayDeque<ReplicaCommand> waiting;
-    synchronized (this) {
-      waiting = parked;
-      parked = null;
-    }
-    publish(EmptyViews.OFFLINE);
-    if (waiting != null) {
-      waiting.forEach(command -> reject(command, partition));
-    }
+  /** Completes {@link #opened}, after the actor has published and reported its state. */
+  void onFirstResult() {
     opened.complete(null);
   }
 
@@ -696,10 +634,10 @@ public final class ReplicaHandle implements Replica {
           expect.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.LeaderResponded response ->
           response.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.Lead _,
-          ReplicaCommand.Follow _,
+      case ReplicaCommand.Role _,
+          ReplicaCommand.OpenResult _,
+          ReplicaCommand.Retry _,
           ReplicaCommand.FollowerFetched _,
-          ReplicaCommand.StepDown _,
           ReplicaCommand.Join _,
           ReplicaCommand.Withdraw _,
           ReplicaCommand.Review _,
@@ -716,19 +654,13 @@ public final class ReplicaHandle implements Replica {
     }
   }
 
-  /**
-   * Publishes a view and notifies the listeners. Only the replica's actor calls this, or the opener
-   * before there is an actor.
-   */
+  /** Publishes a view and notifies the listeners. Only the replica's actor calls this. */
   void publish(ReplicaView next) {
     if (next.role() == ReplicaRole.OFFLINE) {
       lastOffsets = offsets();
-      if (hasLog && view.role() != ReplicaRole.OFFLINE) {
-        lastView = view;
-      }
     }
     view = next;
-    hasLog |= next.role() != ReplicaRole.OFFLINE;
+
     Set<Runnable> present = listeners;
     if (present != null && !present.isEmpty()) {
       present.forEach(Runnable::run);

@@ -240,7 +240,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     if (offline != null) {
       return VerifiedBatches.read(offline, offset, withBytes);
     }
-    if (!replica.isAttached()) {
+    if (!replica.isServing()) {
       throw new IOException("the log of " + replica.partition() + " is not open");
     }
     VerifiedBatches batches =
@@ -308,7 +308,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       Location location, boolean isUrgent, boolean wholeSegment, IntConsumer onUnavailable) {
     ReplicaHandle replica = location.replica();
     try {
-      if (!replica.isAttached()) {
+      if (!replica.isServing()) {
         return RepairOutcome.POSTPONED;
       }
       LogScrub scrub =
@@ -386,7 +386,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
             corruption.nextOffset(),
             Math.min(replica.tierPointer().tieredEndOffset(), replica.view().highWatermark()));
     return offset > corruption.firstOffset()
-        && replica.isAttached()
+        && replica.isServing()
         && replica.tell(
             new ReplicaCommand.ChangeLog(
                 log -> log.advanceLogStartOffset(Math.min(offset, log.logEndOffset())),
@@ -458,7 +458,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       return;
     }
     RepairOutcome outcome = repair(location, false, isInIndex, _ -> {});
-    boolean isUndecided = outcome == RepairOutcome.POSTPONED && location.replica().isAttached();
+    boolean isUndecided = outcome == RepairOutcome.POSTPONED && location.replica().isServing();
     synchronized (this) {
       if (reportsOf(location) > reports || isUndecided) {
         scheduleRetry(location, isInIndex, doubled(lastDelay));
@@ -487,7 +487,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
 
   /** Leaves out replicas that have left the node, whose entries remain until their next retry. */
   synchronized int unrepaired() {
-    return (int) unrepaired.keySet().stream().filter(each -> each.replica().isAttached()).count();
+    return (int) unrepaired.keySet().stream().filter(each -> each.replica().isServing()).count();
   }
 
   /** Starts no further repairs. */

@@ -178,7 +178,7 @@ public final class ReplicaVerifications {
   /** Batches that are appended in the meantime are verified when they are received. */
   private boolean verify(ReplicaHandle replica, BooleanSupplier isWanted)
       throws IOException, InterruptedException {
-    if (!replica.isAttached()) {
+    if (!replica.isServing()) {
       throw new IOException("the log of " + replica.partition() + " is not open");
     }
     long endOffset = replica.view().log().logEndOffset();

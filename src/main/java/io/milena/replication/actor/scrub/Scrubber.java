@@ -3,7 +3,6 @@ package io.milena.replication.actor.scrub;
 import io.milena.common.Clock;
 import io.milena.common.Durations;
 import io.milena.common.TaskFailures;
-import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
 import io.milena.storage.scrub.UnreadableSegmentException;
@@ -233,7 +232,7 @@ public final class Scrubber {
   }
 
   private static boolean isOpen(ReplicaHandle replica) {
-    return replica.isAttached() && replica.view().role() != ReplicaRole.OFFLINE;
+    return replica.isServing();
   }
 
   /** The work of the scrubber's thread on one pass. */

@@ -9,7 +9,6 @@ import akka.actor.typed.ActorRef;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.node.Await;
-import io.milena.replication.IsrListener;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -101,25 +100,14 @@ class ReplicaActorTest {
                 Clock.system(),
                 OpenState.UNKNOWN)
             .log();
-    handle.onLogOpened(log, 0);
+    handle.config(new ReplicaConfig(logConfig, minInSyncReplicas));
+    start(new ReplicaCommand.Opened(log, 0, List.of()));
+  }
+
+  private void start(ReplicaCommand.OpenResult result) {
     ActorRef<ReplicaCommand> actor =
-        testKit.spawn(
-            ReplicaActor.create(
-                handle,
-                log,
-                new ReplicaConfig(logConfig, minInSyncReplicas),
-                0,
-                new ReplicaActor.Environment(
-                    NODE,
-                    Clock.system(),
-                    io::add,
-                    () -> io::add,
-                    () -> {},
-                    new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
-                    _ -> {},
-                    (_, _) -> {},
-                    _ -> IsrListener.NONE,
-                    (_, _) -> {})));
+        testKit.spawn(ReplicaActor.create(handle, new RecordingSupervisor().environment(io::add)));
+    actor.tell(result);
     handle.attach(actor);
   }
 
@@ -167,7 +155,7 @@ class ReplicaActorTest {
       parked.add(append(ACKS_LEADER, "v"));
     }
     assertRejected(await(append(ACKS_LEADER, "one more")), Errors.NOT_LEADER_OR_FOLLOWER);
-    handle.fail();
+    start(new ReplicaCommand.NotOpened(new Damage.Unusable()));
     for (CompletionStage<AppendOutcome> each : parked) {
       assertRejected(await(each), Errors.KAFKA_STORAGE_ERROR);
     }
@@ -207,7 +195,7 @@ class ReplicaActorTest {
     corrupt.buffer().put(corrupt.sizeInBytes() - 2, (byte) 'b');
     LeaderResponse response =
         new LeaderResponse(3, 0, NO_EPOCH, Errors.NONE, 0, 0, null, CompactionState.NONE, corrupt);
-    try (LogCapture log = LogCapture.of(ReplicaActor.class)) {
+    try (LogCapture log = LogCapture.of(ServingReplica.class)) {
       for (int fetch = 0; fetch < 3; fetch++) {
         assertThatThrownBy(() -> await(handle.onLeaderResponse(response)))
             .hasMessageContaining("is corrupt");

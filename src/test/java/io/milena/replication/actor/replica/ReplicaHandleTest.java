@@ -65,7 +65,7 @@ class ReplicaHandleTest {
   @Test
   void closedReplicaRejectsLeaderResponse() {
     handle.attach(actor.getRef());
-    handle.detach(actor.getRef());
+    handle.state(new ReplicaLifecycle.Closed());
     handle.onFollowerPosition(POSITION);
     assertThat(handle.onLeaderResponse(response()).toCompletableFuture())
         .isCompletedExceptionally();

@@ -1,0 +1,618 @@
+package io.milena.replication.actor.replica;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.milena.metadata.image.Mirror;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.replication.FollowerAppendResult;
+import io.milena.replication.LeaderResponse;
+import io.milena.replication.MirrorLog;
+import io.milena.replication.ReplicaConfig;
+import io.milena.replication.ReplicaCore;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.segment.LogFailedException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The behavior of a {@link ReplicaActor} while its log is open. An exception ends this state.
+ *
+ * <p>{@link ReplicaCore} implements the replication logic. An append is written, published in the
+ * view, and then acknowledged. In fsync mode, the high watermark and the acknowledgement wait for a
+ * flush that covers the append, and all appends that arrive during one flush share the next (group
+ * commit).
+ */
+final class ServingReplica {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServingReplica.class);
+
+  /** How long a leader keeps expired tombstones for a follower whose catch-up has stalled. */
+  private static final Duration CATCH_UP_STALL_MAX = Duration.ofMinutes(5);
+
+  /** The shortest time between two warnings about rejected batches, which are fetched again. */
+  private static final Duration REJECTION_LOG_INTERVAL = Duration.ofMinutes(5);
+
+  private final ReplicaHandle handle;
+  private final PartitionLog log;
+  private final ReplicaActor.Environment environment;
+  private final TimerScheduler<ReplicaCommand> timers;
+  private final ReplicaCore core;
+  private final ReplicaFlushes flushes;
+  private final Executor flusher;
+  private final ExpiredFiles expiredFiles;
+  private final EarlyBatches early = new EarlyBatches();
+
+  /** When the timer of {@link #scheduleExpiry} fires. Only valid while that timer is active. */
+  private long expiryDueNanos;
+
+  /** The earliest time at which a rejected batch is logged again. */
+  private long nextRejectionLogNanos;
+
+  private ReplicaConfig config;
+
+  /** Whether recovered data is being flushed, so that another crash does not rescan it. */
+  private boolean settling;
+
+  ServingReplica(
+      ActorRef<ReplicaCommand> self,
+      ReplicaHandle handle,
+      PartitionLog log,
+      ReplicaConfig config,
+      long highWatermark,
+      ReplicaActor.Environment environment,
+      TimerScheduler<ReplicaCommand> timers) {
+
+    this.handle = handle;
+    this.log = log;
+    this.config = config;
+    this.environment = environment;
+    this.timers = timers;
+    this.nextRejectionLogNanos = environment.clock().monotonicNanos();
+    this.core =
+        new ReplicaCore(
+            environment.nodeId(),
+            handle.partition(),
+            log,
+            config,
+            highWatermark,
+            environment.inSync().apply(handle));
+    this.flusher = environment.flushers().get();
+    this.flushes = new ReplicaFlushes(log, self, timers);
+    this.expiredFiles = new ExpiredFiles(log, environment.clock(), environment.io(), timers);
+  }
+
+  /** Publishes the first view, and starts to flush what recovery has scanned. */
+  void start() {
+    publish();
+    flushes.schedule(config.log().flushMs());
+    if (log.recoveryPoint() < log.logEndOffset()) {
+      settling = true;
+      onFlushDue();
+    }
+  }
+
+  void onMessage(ReplicaCommand command) {
+    switch (command) {
+      case ReplicaCommand.Append append -> onAppend(append);
+      case ReplicaCommand.AppendMirrored append -> onAppendMirrored(append);
+      case ReplicaCommand.FollowerFetched fetched -> onFollowerFetched(fetched);
+      case ReplicaCommand.LeaderResponded response -> onLeaderResponded(response);
+      case ReplicaCommand.DeleteRecords delete -> onDeleteRecords(delete);
+      case ReplicaCommand.Lead lead -> onLead(lead);
+      case ReplicaCommand.Follow(int epoch, int leader, int lossAccepted, int unconfirmed) -> {
+        core.onLossAccepted(lossAccepted);
+        core.onUnconfirmedElection(unconfirmed);
+        LOG.debug("Replica {} follows node {} in epoch {}", handle.partition(), leader, epoch);
+        core.follow(epoch, leader);
+        onChange();
+      }
+      case ReplicaCommand.StepDown(int epoch) -> {
+        core.stepDown(epoch);
+        onChange();
+      }
+      case ReplicaCommand.Join(int epoch, int node, long nodeEpoch) ->
+          core.join(epoch, node, nodeEpoch);
+      case ReplicaCommand.Withdraw(int epoch, int node) -> {
+        if (core.withdraw(epoch, node)) {
+          publish();
+          core.acknowledge();
+        }
+      }
+      case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(core.waitsFor());
+      case ReplicaCommand.GetProducers(var reply) -> reply.complete(log.activeProducers());
+      case ReplicaCommand.ExpectTransaction(long producerId, short epoch, var reply) ->
+          reply.complete(log.expectTransaction(producerId, epoch));
+      case ReplicaCommand.Review(long lagMaxNanos) ->
+          core.review(environment.clock().monotonicNanos(), lagMaxNanos);
+      case ReplicaCommand.Isolated _ -> core.rejectPendingAppends();
+      case ReplicaCommand.Reconfigure reconfigure -> onReconfigure(reconfigure);
+      case ReplicaCommand.Maintain _ -> onMaintain();
+      case ReplicaCommand.Flushed flushed -> onFlushed(flushed);
+      case ReplicaCommand.FlushFailed failed -> flushes.onFailed(failed.failure());
+      case ReplicaCommand.FlushDue _, ReplicaCommand.RetryFlush _ -> onFlushDue();
+      case ReplicaCommand.RemoveFiles _ -> {
+        expiredFiles.remove();
+        expiredFiles.schedule();
+      }
+
+      case ReplicaCommand.ExpireWaiting _ -> onExpireWaiting();
+      case ReplicaCommand.ChangeLog change -> onChangeLog(change);
+      case ReplicaCommand.ListedOffline(ReplicaSetImage set) -> {
+        core.stepDown(set.leaderEpoch());
+        onChange();
+      }
+      case ReplicaCommand.OpenResult _,
+          ReplicaCommand.Retry _,
+          ReplicaCommand.Close _,
+          ReplicaCommand.Delete _,
+          ReplicaCommand.Stop _ ->
+          throw new IllegalArgumentException(command + " is handled by the actor");
+    }
+  }
+
+  // ---- leader
+
+  private void onAppend(ReplicaCommand.Append append) {
+    long producerId =
+        early.isEmpty() ? RecordBatch.NO_PRODUCER_ID : EarlyBatches.producerId(append);
+    AppendOutcome outcome = append(append);
+    if (outcome instanceof AppendOutcome.Rejected rejected
+        && !isHeld(rejected, EarlyBatches.arrived(append, environment.clock().monotonicNanos()))) {
+      append.reply().complete(rejected);
+    }
+    if (!early.isEmpty()) {
+      if (outcome instanceof AppendOutcome.Appended) {
+        appendEarlyOf(producerId);
+      }
+      scheduleExpiry(environment.clock().monotonicNanos());
+    }
+  }
+
+  /** Holds a rejected append if it may succeed shortly, and returns whether it is held. */
+  private boolean isHeld(AppendOutcome.Rejected rejected, EarlyBatches.Held append) {
+    return switch (rejected.error()) {
+      case OUT_OF_ORDER_SEQUENCE_NUMBER -> early.holdForOthers(append);
+      case NOT_LEADER_OR_FOLLOWER ->
+          core.mayLeadNext()
+              && append.append().origin().isClient()
+              && early.holdForLeadership(append);
+      default -> false;
+    };
+  }
+
+  /** Retries the held batches after a role change or a timeout. */
+  private void appendEarly() {
+    early.producerIds().forEach(this::appendEarlyOf);
+  }
+
+  /** Retries a producer's held batches. */
+  private void appendEarlyOf(long producerId) {
+    boolean isAnyAppended = false;
+    boolean isAnyLate = false;
+    ArrayDeque<EarlyBatches.Held> turn = early.take(producerId);
+    while (!turn.isEmpty()) {
+      EarlyBatches.Held held = turn.getFirst();
+      AppendOutcome outcome;
+      try {
+        outcome = append(held.append());
+      } catch (RuntimeException failure) {
+        // The replica is going offline, and these batches are no longer tracked anywhere else.
+        turn.forEach(lost -> ReplicaHandle.reject(lost.append(), handle.partition()));
+        throw failure;
+      }
+      turn.removeFirst();
+      isAnyAppended |= outcome instanceof AppendOutcome.Appended;
+      if (outcome instanceof AppendOutcome.Rejected rejected) {
+        // Also reject the batches after an expired one, because they would overtake it.
+        isAnyLate |= held.isLate(environment.clock().monotonicNanos());
+        if (isAnyLate || !isHeld(rejected, held)) {
+          held.append().reply().complete(rejected);
+        }
+      }
+    }
+    if (isAnyAppended) {
+      appendEarlyOf(producerId);
+    }
+  }
+
+  /** Appends and replies once the records are durable. The caller must reply to a rejection. */
+  private AppendOutcome append(ReplicaCommand.Append append) {
+    AppendOutcome.Rejected rejection =
+        core.checkAppend(append.expectedLeaderEpoch(), append.acks());
+    Mirror mirror = config.mirror();
+    if (rejection == null && mirror != null) {
+      rejection =
+          MirrorLog.checkAppend(
+              mirror,
+              handle.partition().topic(),
+              append.records(),
+              append.origin(),
+              append.expectedLeaderEpoch());
+    }
+    if (rejection != null) {
+      return rejection;
+    }
+    AppendOutcome outcome;
+    try {
+      outcome =
+          log.appendAsLeader(
+              append.records(),
+              core.leaderEpoch(),
+              append.origin(),
+              environment.clock().wallClockMs());
+    } catch (LogFailedException failure) {
+      onNoSpace(failure);
+      return new AppendOutcome.Rejected(
+          Errors.KAFKA_STORAGE_ERROR, String.valueOf(failure.getMessage()));
+    }
+    switch (outcome) {
+      case AppendOutcome.Rejected _ -> {}
+      case AppendOutcome.Appended(long _, long lastOffset, long _) -> {
+        onSpace();
+        core.onLogEnd();
+        flush();
+        publish();
+        acknowledge(append, outcome, lastOffset + 1);
+      }
+      case AppendOutcome.Duplicate(long _, long lastOffset, long _) ->
+          acknowledge(append, outcome, lastOffset + 1);
+      case AppendOutcome.Unverified _ -> append.reply().complete(outcome);
+    }
+    return outcome;
+  }
+
+  private void acknowledge(ReplicaCommand.Append append, AppendOutcome outcome, long endOffset) {
+    if (core.isDurable(endOffset, append.acks())) {
+      append.reply().complete(outcome);
+      return;
+    }
+    append.onWritten().run();
+    long now = environment.clock().monotonicNanos();
+    core.acknowledgeWhenDurable(
+        endOffset, append.acks(), append.timeoutMs(), outcome, append.reply(), now);
+    scheduleExpiry(now);
+    flushIfAwaited();
+  }
+
+  private void onAppendMirrored(ReplicaCommand.AppendMirrored command) {
+
+    AppendOutcome.Rejected rejection;
+    try {
+      rejection = core.appendMirrored(command.append(), environment.clock().wallClockMs());
+      onFollowed();
+    } catch (LogFailedException failure) {
+      onNoSpace(failure);
+      publish();
+      rejection =
+          new AppendOutcome.Rejected(
+              Errors.KAFKA_STORAGE_ERROR, String.valueOf(failure.getMessage()));
+    }
+
+    if (rejection == null) {
+      command.done().complete(null);
+    } else {
+      command.done().completeExceptionally(rejection.error().exception(rejection.message()));
+    }
+  }
+
+  private void onLead(ReplicaCommand.Lead lead) {
+    long now = environment.clock().monotonicNanos();
+    if (lead.leaderEpoch() > core.leaderEpoch()) {
+      LOG.debug("Replica {} is the leader in epoch {}", handle.partition(), lead.leaderEpoch());
+      early.begin(now);
+    }
+    if (core.continueTier(lead.leaderEpoch(), lead.tier())) {
+      LOG.warn(
+          "The log of {} lacked records that are in the bucket, and continues after them at offset"
+              + " {}",
+          handle.partition(),
+          log.logEndOffset());
+      environment.checkpoints().writeSoon();
+    }
+    core.lead(
+        lead.leaderEpoch(), lead.replicas(), lead.inSyncReplicas(), lead.minInSyncReplicas(), now);
+    onChange();
+  }
+
+  private void onFollowerFetched(ReplicaCommand.FollowerFetched fetched) {
+    if (core.onFollowerPosition(fetched.position())) {
+      publish();
+      core.acknowledge();
+    }
+  }
+
+  private void onDeleteRecords(ReplicaCommand.DeleteRecords delete) {
+    if (core.deleteRecords(delete.offset(), delete.reply())) {
+      publish();
+      core.completeDeletions();
+    }
+  }
+
+  private void scheduleExpiry(long nowNanos) {
+    if (!core.hasPendingAppends() && early.isEmpty()) {
+      return;
+    }
+    long next = core.nanosToDeadline(nowNanos);
+    long delay =
+        Math.max(0, early.isEmpty() ? next : Math.min(next, early.nanosToDeadline(nowNanos)));
+    if (!timers.isTimerActive(ReplicaCommand.ExpireWaiting.class)
+        || nowNanos + delay - expiryDueNanos < 0) {
+      expiryDueNanos = nowNanos + delay;
+      timers.startSingleTimer(
+          ReplicaCommand.ExpireWaiting.class,
+          new ReplicaCommand.ExpireWaiting(),
+          Duration.ofNanos(delay).plusMillis(1));
+    }
+  }
+
+  private void onExpireWaiting() {
+    long now = environment.clock().monotonicNanos();
+    core.expire(now);
+    appendEarly();
+    scheduleExpiry(now);
+  }
+
+  // ---- follower
+
+  private void onLeaderResponded(ReplicaCommand.LeaderResponded response) {
+    long recoveryPoint = log.recoveryPoint();
+
+    FollowerAppendResult followed;
+    try {
+      followed = core.onLeaderResponse(response.response(), environment.clock().wallClockMs());
+    } catch (LogFailedException failure) {
+      onNoSpace(failure);
+      publish();
+      response
+          .done()
+          .completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(failure.getMessage()));
+      return;
+    }
+    switch (followed) {
+      case FollowerAppendResult.Unchanged _ -> {}
+      case FollowerAppendResult.Applied _, FollowerAppendResult.Rejected _ -> onFollowed();
+      case FollowerAppendResult.Disputed dispute -> {
+        logDispute(dispute);
+        environment.onDisputed().accept(handle, dispute);
+        // The error makes the follower back off before its next fetch.
+        response
+            .done()
+            .completeExceptionally(
+                Errors.OFFSET_OUT_OF_RANGE.exception("the leader lacks committed records"));
+        return;
+      }
+      case FollowerAppendResult.Rebuilding(long fromOffset) -> {
+        LOG.info(
+            "Rebuilding {} from its leader. The local log ended at offset {}, and compaction has"
+                + " removed records that are needed to continue from there",
+            handle.partition(),
+            fromOffset);
+        onFollowed();
+        environment.checkpoints().writeSoon();
+      }
+      case FollowerAppendResult.Truncated truncated -> {
+        logTruncation(truncated, response.response());
+        onFollowed();
+        if (truncated.toOffset() < Math.max(recoveryPoint, truncated.highWatermark())) {
+          // Otherwise the next startup would conclude that the log has lost records.
+          environment.checkpoints().writeSoon();
+        }
+      }
+    }
+
+    if (followed instanceof FollowerAppendResult.Rejected(Errors error, String message)) {
+      logRejection(message);
+      response.done().completeExceptionally(error.exception(message));
+    } else {
+      response.done().complete(null);
+    }
+  }
+
+  private boolean isRejectionLogDue() {
+    long nowNanos = environment.clock().monotonicNanos();
+    boolean isDue = nowNanos - nextRejectionLogNanos >= 0;
+    if (isDue) {
+      nextRejectionLogNanos = nowNanos + REJECTION_LOG_INTERVAL.toNanos();
+    }
+    return isDue;
+  }
+
+  private void logDispute(FollowerAppendResult.Disputed dispute) {
+    if (isRejectionLogDue()) {
+      LOG.error(
+          "Follower {} keeps its committed offsets {} to {}, which the leader of epoch {} does not"
+              + " have. {}. See docs/operations/recovery.md",
+          handle.partition(),
+          dispute.firstOffset(),
+          dispute.highWatermark() - 1,
+          dispute.leaderEpoch(),
+          dispute.hasForked()
+              ? "The leader has committed other records there, so this replica stays out of the"
+                  + " ISR. Set unclean.leader.election.enable=true for the topic to quarantine"
+                  + " its records and let it continue"
+              : "It requests another election; check the disk of the leader's node");
+    }
+  }
+
+  private void logRejection(String message) {
+    if (isRejectionLogDue()) {
+      LOG.warn(
+          "Follower {} rejected a batch from its leader: {}. It keeps retrying, and logs this at"
+              + " most every {} minutes. If this persists, check the leader's log for corruption",
+          handle.partition(),
+          message,
+          REJECTION_LOG_INTERVAL.toMinutes());
+    }
+  }
+
+  private void onFollowed() {
+    onSpace();
+    flush();
+    publish();
+  }
+
+  private void logTruncation(FollowerAppendResult.Truncated truncated, LeaderResponse response) {
+    if (truncated.toOffset() < truncated.highWatermark()) {
+      LOG.warn(
+          "Truncating {} discards offsets {} to {}, which were committed up to {}: the leader of"
+              + " epoch {} does not have them",
+          handle.partition(),
+          truncated.toOffset(),
+          truncated.fromOffset() - 1,
+          truncated.highWatermark(),
+          response.leaderEpoch());
+    } else {
+      LOG.info(
+          "Truncated {} from offset {} to {} to match its leader of epoch {}",
+          handle.partition(),
+          truncated.fromOffset(),
+          truncated.toOffset(),
+          response.leaderEpoch());
+    }
+  }
+
+  // ---- flushing and disk space
+
+  /** Starts the flush that the topic's configuration requires after an append. */
+  private void flush() {
+    if (core.isFsync() || core.awaitsFlush()) {
+      flushIfAwaited();
+    } else {
+      flushes.wantSealed(environment.io());
+    }
+  }
+
+  /** Starts a flush if acknowledgements, here or on the leader, are waiting for one. */
+  private void flushIfAwaited() {
+    if (core.awaitsFlush()) {
+      flushes.want(log.logEndOffset(), flusher);
+    }
+  }
+
+  private void onFlushed(ReplicaCommand.Flushed flushed) {
+    boolean wanted = flushes.isWanted();
+    boolean wasAwaited = core.isFsync() || core.durableEndOffset() < log.logEndOffset();
+    flushes.onFlushed(flushed.flush());
+    if (settling) {
+      settling = false;
+      environment.checkpoints().writeSoon();
+    }
+    if (wasAwaited) {
+      core.onLogEnd();
+      publish();
+      core.acknowledge();
+      // This also covers a segment that was rolled during the flush.
+      flushIfAwaited();
+    }
+    if (wanted && !core.isFsync() && !flushes.isRunning()) {
+      onFlushDue();
+    }
+  }
+
+  private void onFlushDue() {
+    if (log.recoveryPoint() < log.logEndOffset()) {
+      flushes.want(log.logEndOffset(), core.isFsync() ? flusher : environment.io());
+    }
+  }
+
+  /**
+   * Handles a full disk. The log has truncated the partial write, so reads continue, and writes
+   * resume once space is available.
+   *
+   * @throws LogFailedException if the failure is not a resource shortage
+   */
+  private void onNoSpace(LogFailedException failure) {
+    if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
+      throw failure;
+    }
+    if (!handle.isDiskFull()) {
+      handle.diskFull(true);
+      environment.diskSpace().onFull(String.valueOf(failure.getMessage()));
+    }
+    environment.diskSpace().onAppendRejected();
+  }
+
+  private void onSpace() {
+    if (handle.isDiskFull()) {
+      handle.diskFull(false);
+      environment.diskSpace().onSpace();
+    }
+  }
+
+  // ---- maintenance
+
+  private void onReconfigure(ReplicaCommand.Reconfigure reconfigure) {
+    config = reconfigure.config();
+    log.updateConfig(config.log());
+    flushes.schedule(config.log().flushMs());
+    core.reconfigure(config);
+    onChange();
+  }
+
+  private void onMaintain() {
+    expiredFiles.remove();
+    log.checkFiles();
+    log.expireVerifiedRanges();
+    long now = environment.clock().wallClockMs();
+    TierPointer tier = handle.tierPointer();
+    if (tier.tiered()) {
+      handle.followTierStart(log);
+      log.enforceLocalRetention(now, Math.min(tier.endOffset(), core.highWatermark()));
+    } else {
+      log.enforceRetention(now, core.highWatermark());
+    }
+    log.removeExpiredProducers(now);
+    flushes.wantSealed(core.isFsync() ? flusher : environment.io());
+    publish();
+    expiredFiles.schedule();
+  }
+
+  private void onChangeLog(ReplicaCommand.ChangeLog change) {
+    try {
+      log.limitPurges(
+          core.purgeLimit(environment.clock().monotonicNanos(), CATCH_UP_STALL_MAX.toNanos()));
+      change.change().apply(log);
+      publish();
+      change.done().complete(null);
+      expiredFiles.schedule();
+    } catch (RuntimeException failure) {
+      change.done().completeExceptionally(failure);
+      throw failure; // Even on a full disk, because only recovery completes a segment swap.
+    }
+  }
+
+  /** Rejects the pending requests. No further command may follow. */
+  void end(Errors error, String reason) {
+    flushes.end();
+    onSpace();
+    core.end(error, reason);
+    appendEarly();
+  }
+
+  /**
+   * After a state change, publishes the view, completes pending appends and starts any needed
+   * flush.
+   */
+  private void onChange() {
+    boolean isTruncated = log.logEndOffset() < handle.view().log().logEndOffset();
+    publish();
+    if (isTruncated) {
+      // Otherwise the next startup would conclude that the log has lost records.
+      environment.checkpoints().writeSoon();
+    }
+    core.acknowledge();
+    appendEarly();
+    flushIfAwaited();
+  }
+
+  void publish() {
+    handle.publish(core.view());
+  }
+}

@@ -1,0 +1,52 @@
+package io.milena.replication.actor.replica;
+
+import io.milena.common.Clock;
+import io.milena.replication.IsrListener;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+
+/** A supervisor that only records the state of a replica whenever its actor requests something. */
+public final class RecordingSupervisor implements ReplicaActor.Supervisor {
+
+  final Queue<ReplicaLifecycle> reopened = new ConcurrentLinkedQueue<>();
+  final Queue<ReplicaLifecycle> reported = new ConcurrentLinkedQueue<>();
+
+  /** Returns the environment of the actors of node 1, which run their I/O on an executor. */
+  public ReplicaActor.Environment environment(Executor io) {
+    return new ReplicaActor.Environment(
+        1,
+        Clock.system(),
+        io,
+        () -> io,
+        () -> {},
+        new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
+        this,
+        _ -> IsrListener.NONE,
+        (_, _) -> {});
+  }
+
+  @Override
+  public void reopen(ReplicaHandle replica) {
+    reopened.add(replica.state());
+  }
+
+  @Override
+  public void report(ReplicaHandle replica) {
+    reported.add(replica.state());
+  }
+
+  @Override
+  public long onFailure(ReplicaHandle replica, Throwable cause, String remedy) {
+    return 60_000;
+  }
+
+  @Override
+  public void onServing(ReplicaHandle replica) {}
+
+  /** Closes a replica that has no actor. */
+  public static void close(ReplicaHandle replica) {
+    replica.state(new ReplicaLifecycle.Closed());
+  }
+}

@@ -1,0 +1,154 @@
+package io.milena.replication.actor.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
+import io.milena.common.Clock;
+import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.LogSummary;
+import io.milena.metadata.placement.RepairSource;
+import io.milena.replication.ReplicaConfig;
+import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Damaged;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Repairing;
+import io.milena.replication.actor.replica.ReplicaLifecycle.Serving;
+import io.milena.storage.Checkpoint;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFailedException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Steps the actor of a replica on node 1 through its states. Node 2 has the other replica. */
+class ReplicaLifecycleTest {
+
+  private final Path directory = new MemoryDisk().root().resolve("t-0");
+  private final RecordingSupervisor supervisor = new RecordingSupervisor();
+  private final ReplicaHandle handle =
+      new ReplicaHandle(
+          new TopicPartition("t", 0),
+          Uuid.ONE_UUID,
+          0,
+          () -> Checkpoint.Entry.NONE,
+          Clock.system());
+  private final BehaviorTestKit<ReplicaCommand> actor =
+      BehaviorTestKit.create(ReplicaActor.create(handle, supervisor.environment(Runnable::run)));
+
+  @BeforeEach
+  void configure() {
+    handle.config(new ReplicaConfig(LogConfig.DEFAULTS, 1));
+    handle.hasOthers(true);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, -1", "-1, 4"})
+  void repairWaitsUntilTheReplicaIsListedOfflineAndAnotherOneLeads(
+      int lossAcceptedEpoch, int unconfirmedEpoch) throws IOException {
+    loseRecords();
+    actor.run(new ReplicaCommand.Follow(4, 2, -1, -1));
+    assertThat(supervisor.reported).as("the metadata still disagrees").hasSize(2);
+    actor.run(new ReplicaCommand.ListedOffline(set(ReplicaSetImage.NO_LEADER)));
+    assertThat(supervisor.reopened).isEmpty();
+    assertThat(handle.summarize(4).condition()).isEqualTo(LogSummary.Condition.CORRUPT);
+
+    for (int repeated = 0; repeated < 2; repeated++) {
+      actor.run(
+          new ReplicaCommand.ListedOffline(
+              set(2)
+                  .next()
+                  .lossAcceptedEpoch(lossAcceptedEpoch)
+                  .unconfirmedEpoch(unconfirmedEpoch)
+                  .build()));
+    }
+
+    assertThat(supervisor.reopened)
+        .containsExactly(new Repairing(handle.state().damage(), RepairSource.LEADER, 4));
+    assertThatThrownBy(() -> handle.summarize(4)).isInstanceOf(IOException.class);
+    actor.run(opened());
+    assertThat(supervisor.reported).last().isEqualTo(new Serving());
+    assertThat(handle.view().leaderEpoch()).isEqualTo(4);
+  }
+
+  @Test
+  void deletionWaitsForTheLogOfARunningRepair() {
+    loseRecords();
+    actor.run(new ReplicaCommand.ListedOffline(set(2)));
+    var delete = new ReplicaCommand.Delete(new CompletableFuture<>());
+
+    actor.run(delete);
+    assertThat(delete.released()).isNotDone();
+    ReplicaCommand.Opened opened = opened();
+    actor.run(opened);
+
+    assertThat(delete.released()).isCompletedWithValue(Optional.of(opened.log()));
+    assertThat(handle.state()).isEqualTo(new ReplicaLifecycle.Closed());
+  }
+
+  @Test
+  void postponedReplicaIsOfflineUntilARetrySucceedsAndThenTakesItsRole() {
+    actor.run(new ReplicaCommand.OpenPostponed(new IOException("the disk is full")));
+    actor.run(new ReplicaCommand.Lead(3, List.of(1), List.of(1), 1));
+    assertThat(handle.opened()).isDone();
+    assertThat(handle.view().role()).isEqualTo(ReplicaRole.OFFLINE);
+
+    actor.run(new ReplicaCommand.Retry());
+    actor.run(opened());
+
+    assertThat(supervisor.reopened).containsExactly(new ReplicaLifecycle.Opening());
+    assertThat(handle.view().role()).isEqualTo(ReplicaRole.LEADER);
+  }
+
+  @Test
+  void restartWaitsForItsBackoffAndNeverDiscardsRecords() {
+    actor.run(opened());
+    actor.run(new ReplicaCommand.FlushFailed(new IllegalStateException("a bug")));
+    actor.run(new ReplicaCommand.ListedOffline(set(2)));
+    assertThat(supervisor.reopened).isEmpty();
+
+    actor.run(new ReplicaCommand.Retry());
+    actor.run(new ReplicaCommand.OpenFailed(loss(), LogSummary.ofLostLog()));
+
+    assertThat(supervisor.reopened).hasSize(1);
+    assertThat(handle.state()).isEqualTo(new Damaged(new Damage.Unusable()));
+  }
+
+  private void loseRecords() {
+    actor.run(opened());
+    actor.run(new ReplicaCommand.FlushFailed(loss()));
+  }
+
+  private LogFailedException loss() {
+    return LogFailedException.lostRecords(directory, "a gap", 0);
+  }
+
+  private ReplicaCommand.Opened opened() {
+    PartitionLog log =
+        PartitionLog.open(
+                directory,
+                handle.partition(),
+                handle.topicId(),
+                LogConfig.DEFAULTS,
+                Clock.system(),
+                OpenState.UNKNOWN)
+            .log();
+    return new ReplicaCommand.Opened(log, 0, List.of());
+  }
+
+  private static ReplicaSetImage set(int leader) {
+    List<Integer> none = List.of();
+    return new ReplicaSetImage(
+        0, List.of(1, 2), none, none, leader, 4, List.of(2), none, none, 0, true);
+  }
+}
