@@ -20,9 +20,9 @@ import io.milena.storage.recovery.LogListing;
 import io.milena.storage.recovery.LogScan;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
-import io.milena.storage.recovery.RecoveryRules;
-import io.milena.storage.recovery.RecoveryRules.ManifestStatus;
-import io.milena.storage.recovery.RecoveryRules.Verdict;
+import io.milena.storage.recovery.RecoveryTable;
+import io.milena.storage.recovery.RecoveryTable.ManifestStatus;
+import io.milena.storage.recovery.RecoveryTable.Verdict;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
@@ -100,7 +100,7 @@ final class LogLoader implements LogScan.Listener {
     ManifestFile.Content stored =
         names.contains(ManifestFile.NAME) ? ManifestFile.read(directory) : null;
     boolean isUsed = LogListing.isUsed(directory, names);
-    this.status = RecoveryRules.classify(stored, topicId, partition.partition(), isUsed, state);
+    this.status = RecoveryTable.classify(stored, topicId, partition.partition(), isUsed, state);
     if (status == ManifestStatus.FOREIGN) {
       quarantineDirectory(stored);
     }

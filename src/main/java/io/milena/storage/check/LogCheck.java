@@ -11,8 +11,8 @@ import io.milena.storage.producer.ProducerSnapshots.CorruptSnapshotException;
 import io.milena.storage.recovery.LogListing;
 import io.milena.storage.recovery.LogScan;
 import io.milena.storage.recovery.OpenState;
-import io.milena.storage.recovery.RecoveryRules;
-import io.milena.storage.recovery.RecoveryRules.ManifestStatus;
+import io.milena.storage.recovery.RecoveryTable;
+import io.milena.storage.recovery.RecoveryTable.ManifestStatus;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.SegmentSummary;
@@ -63,7 +63,7 @@ public final class LogCheck implements LogScan.Listener {
             .openState(
                 new Checkpoint.Key(found.topicId(), found.partition()), directory.getFileSystem());
     ManifestStatus status =
-        RecoveryRules.classify(
+        RecoveryTable.classify(
             stored, found.topicId(), found.partition(), LogListing.isUsed(directory, names), state);
     this.hasManifest = status == ManifestStatus.VALID || status == ManifestStatus.NEW;
     this.manifest = status == ManifestStatus.VALID ? found : empty;

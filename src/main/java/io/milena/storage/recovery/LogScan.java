@@ -6,8 +6,8 @@ import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestEvent.SegmentIdentified;
-import io.milena.storage.recovery.RecoveryRules.Remainder;
-import io.milena.storage.recovery.RecoveryRules.Verdict;
+import io.milena.storage.recovery.RecoveryTable.Remainder;
+import io.milena.storage.recovery.RecoveryTable.Verdict;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.LeaderEpochHistory;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the files of a log with its manifest, and classifies every difference by the {@link
- * RecoveryRules}. It changes no file. Startup acts on the findings, and {@code log check} prints
+ * RecoveryTable}. It changes no file. Startup acts on the findings, and {@code log check} prints
  * them.
  */
 public final class LogScan {
@@ -399,7 +399,7 @@ public final class LogScan {
           remainder = Collections.max(List.of(remainder, contentOf(later)));
         }
       }
-      Verdict verdict = RecoveryRules.classify(damage, nextOffset, isListed(), remainder, state);
+      Verdict verdict = RecoveryTable.classify(damage, nextOffset, isListed(), remainder, state);
       add(verdict, base, nextOffset, name(base) + ": " + fault);
       return verdict == damage;
     }

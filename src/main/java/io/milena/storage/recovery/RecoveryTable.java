@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The decisions of recovery, as pure functions. {@link LogScan} collects the evidence for them. The
  * table in docs/internals/storage.md describes the same rules.
  */
-public final class RecoveryRules {
+public final class RecoveryTable {
 
   /** The use that recovery can make of a manifest. */
   public enum ManifestStatus {
@@ -48,7 +48,7 @@ public final class RecoveryRules {
     VALID_BATCHES
   }
 
-  private RecoveryRules() {}
+  private RecoveryTable() {}
 
   /**
    * Classifies a manifest.
