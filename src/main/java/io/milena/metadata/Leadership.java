@@ -1,9 +1,15 @@
 package io.milena.metadata;
 
 import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
+import static io.milena.metadata.image.ReplicaState.BEHIND;
+import static io.milena.metadata.image.ReplicaState.CHOSEN;
+import static io.milena.metadata.image.ReplicaState.ELIGIBLE;
+import static io.milena.metadata.image.ReplicaState.IN_SYNC;
+import static io.milena.metadata.image.ReplicaState.RESET;
 
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.util.List;
 import java.util.Optional;
@@ -12,10 +18,8 @@ import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /**
- * The state transitions of a replica set's leader, ISR and eligible leader replicas (ELR, KIP-966),
- * as pure functions. A replica in the ELR has every committed record, because the ISR has been
- * below {@code min.insync.replicas} since that replica left it. The same was true of a replica in
- * the last known ELR until it restarted or reported a loss.
+ * The state transitions of a replica set's leader and of each {@link ReplicaState}, as pure
+ * functions.
  *
  * <p>A parameter {@code minIsr} is the smallest {@code min.insync.replicas} of the topics in the
  * set, and {@code canLead} tests whether a node is live.
@@ -30,18 +34,10 @@ public final class Leadership {
     if (live.isEmpty()) {
       throw new IllegalArgumentException("No live node among " + replicas);
     }
-    return new ReplicaSetImage(
-        id,
-        replicas,
-        List.of(),
-        List.of(),
-        live.getFirst(),
-        0,
-        live,
-        List.of(),
-        List.of(),
-        0,
-        false);
+    return ReplicaSetImage.builder(id, replicas)
+        .states(replica -> live.contains(replica.nodeId()) ? IN_SYNC : BEHIND)
+        .leader(live.getFirst())
+        .build();
   }
 
   /**
@@ -90,19 +86,18 @@ public final class Leadership {
 
   /**
    * Applies the result of a comparison of logs to a set without a leader. A winner whose replica is
-   * offline only becomes eligible, and is elected when it has opened its log.
+   * offline is only marked as chosen, and is elected when it has opened its log.
    */
   static ReplicaSetImage electCompared(
       ReplicaSetImage set, int winner, Completeness completeness, int minIsr) {
-    ReplicaSetImage.Builder next =
-        set.next().elr(with(set.elr(), winner)).lastKnownElr(without(set.lastKnownElr(), winner));
+    ReplicaSetImage.Builder next = set.next();
     if (completeness == Completeness.UNCONFIRMED) {
       next.unconfirmedEpoch(set.leaderEpoch() + 1);
     } else if (completeness == Completeness.LOSS_ACCEPTED) {
       // The other replicas may have records that the partition no longer has.
-      next.elr(List.of(winner)).lastKnownElr(List.of()).lossAcceptedEpoch(set.leaderEpoch() + 1);
+      next.states(_ -> BEHIND).lossAcceptedEpoch(set.leaderEpoch() + 1);
     }
-    ReplicaSetImage chosen = next.build();
+    ReplicaSetImage chosen = next.state(winner, CHOSEN).build();
     if (set.offline().contains(winner)) {
       return set.elr().contains(winner) ? set : chosen;
     }
@@ -116,9 +111,7 @@ public final class Leadership {
   static ReplicaSetImage disputed(ReplicaSetImage set) {
     return set.next()
         .leader(NO_LEADER)
-        .isr(List.of())
-        .lastKnownElr(union(set.lastKnownElr(), set.isr()))
-        .resetReplicas(union(set.resetReplicas(), set.isr()))
+        .states(replica -> replica.state() == IN_SYNC ? RESET : replica.state())
         .build();
   }
 
@@ -183,10 +176,7 @@ public final class Leadership {
     // Otherwise the moves away from two dead nodes would wait for each other.
     boolean replacesDeadNodes =
         set.removingReplicas().stream()
-                .noneMatch(node ->
-                    canLead.test(node)
-                        || set.isr().contains(node)
-                        || set.eligibleReplicas().contains(node))
+                .noneMatch(node -> canLead.test(node) || set.state(node) != BEHIND)
             && target.size() >= set.replicas().size() - set.addingReplicas().size();
     List<Integer> required =
         deletesCopy && !replacesDeadNodes
@@ -214,14 +204,16 @@ public final class Leadership {
             || set.removingReplicas().isEmpty()
             || !set.replicas().contains(node)
         ? set
-        : set.next().verifiedReplicas(with(set.verifiedReplicas(), node)).build();
+        : set.next().replica(node, it -> it.withVerified(true)).build();
   }
 
-  /** Requires a replica that has restarted to verify its logs again. */
-  static ReplicaSetImage withoutVerification(ReplicaSetImage set, int node) {
-    return set.verifiedReplicas().contains(node)
-        ? set.next().verifiedReplicas(without(set.verifiedReplicas(), node)).build()
-        : set;
+  /** Gives a replica its state after a restart. Its node opens and verifies its logs again. */
+  static ReplicaSetImage restarted(ReplicaSetImage set, int node, ReplicaState state) {
+    ReplicaSetImage next =
+        set.next()
+            .replica(node, it -> it.withState(state).withOffline(false).withVerified(false))
+            .build();
+    return next.members().equals(set.members()) ? set : next;
   }
 
   /** Turns a detached set into the shared set for its replica list. */
@@ -254,23 +246,13 @@ public final class Leadership {
 
   /**
    * Marks the replica on a running node as offline. The node is removed from the ISR and cannot be
-   * elected until {@link #withUsable} is applied.
+   * elected until it restarts or {@link #withUsableAgain} is applied.
    */
   static ReplicaSetImage withOffline(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
-    ReplicaSetImage marked = set.next().offline(with(set.offline(), node)).build();
-    return asOneChange(
-        set, withoutNode(marked, node, minIsr, each -> each != node && canLead.test(each)));
-  }
-
-  /**
-   * Clears the offline mark of a node, for example because it has restarted and checks its logs
-   * again.
-   */
-  static ReplicaSetImage withUsable(ReplicaSetImage set, int node) {
-    return set.offline().contains(node)
-        ? set.next().offline(without(set.offline(), node)).build()
-        : set;
+    ReplicaSetImage left =
+        withoutNode(set, node, minIsr, each -> each != node && canLead.test(each));
+    return asOneChange(set, left.next().replica(node, it -> it.withOffline(true)).build());
   }
 
   /**
@@ -279,8 +261,9 @@ public final class Leadership {
    */
   static ReplicaSetImage withCorruptReplica(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
-    ReplicaSetImage offline = withUnverifiedLog(withOffline(set, node, minIsr, canLead), node);
-    return asOneChange(set, withResetReplica(withoutVerification(offline, node), node));
+    ReplicaSetImage.Builder next = withOffline(set, node, minIsr, canLead).next();
+    next.replica(node, it -> it.withState(it.state().afterLoss()).withVerified(false));
+    return asOneChange(set, next.build());
   }
 
   /**
@@ -289,7 +272,7 @@ public final class Leadership {
    */
   static ReplicaSetImage withUsableAgain(
       ReplicaSetImage set, int node, int minIsr, IntPredicate canLead) {
-    ReplicaSetImage usable = withUsable(set, node);
+    ReplicaSetImage usable = set.next().replica(node, it -> it.withOffline(false)).build();
     return asOneChange(
         set,
         usable.leader() == NO_LEADER
@@ -307,36 +290,6 @@ public final class Leadership {
         : withIsr(set, set.isr(), minIsr);
   }
 
-  /** Moves a replica whose files may have changed from the ELR to the last known ELR. */
-  static ReplicaSetImage withUnverifiedLog(ReplicaSetImage set, int node) {
-    if (!set.elr().contains(node)) {
-      return set;
-    }
-    return set.next()
-        .elr(without(set.elr(), node))
-        .lastKnownElr(with(set.lastKnownElr(), node))
-        .build();
-  }
-
-  /** Removes a replica that starts without its records from the ELR and the last known ELR. */
-  static ReplicaSetImage withoutEligibility(ReplicaSetImage set, int node) {
-    return set.eligibleReplicas().contains(node)
-        ? set.next()
-            .elr(without(set.elr(), node))
-            .lastKnownElr(without(set.lastKnownElr(), node))
-            .build()
-        : set;
-  }
-
-  /**
-   * Marks a replica outside the ISR as having possibly lost records, until it joins the ISR again.
-   */
-  static ReplicaSetImage withResetReplica(ReplicaSetImage set, int node) {
-    return set.resetReplicas().contains(node)
-        ? set
-        : set.next().resetReplicas(with(set.resetReplicas(), node)).build();
-  }
-
   /**
    * Applies the ISR that the leader proposed. Replicas that left it remain eligible while the ISR
    * is too small to commit records (KIP-966).
@@ -350,15 +303,15 @@ public final class Leadership {
   private static ReplicaSetImage.Builder isr(ReplicaSetImage set, List<Integer> isr, int minIsr) {
     boolean commits = isr.size() >= set.minInSyncReplicas(minIsr);
     return set.next()
-        .isr(isr)
-        .elr(
-            commits
-                ? List.of()
-                : outside(
-                    union(set.elr(), set.replicas().stream().filter(set.isr()::contains).toList()),
-                    isr))
-        .lastKnownElr(commits ? List.of() : outside(set.lastKnownElr(), isr))
-        .resetReplicas(outside(set.resetReplicas(), isr));
+        .states(replica -> {
+          if (isr.contains(replica.nodeId())) {
+            return IN_SYNC;
+          }
+          if (commits) {
+            return BEHIND;
+          }
+          return replica.state() == IN_SYNC ? ELIGIBLE : replica.state();
+        });
   }
 
   /**
@@ -397,19 +350,11 @@ public final class Leadership {
     return after.next().partitionEpoch(before.partitionEpoch() + 1).build();
   }
 
-  private static List<Integer> outside(List<Integer> nodes, List<Integer> excluded) {
-    return nodes.stream().filter(node -> !excluded.contains(node)).toList();
-  }
-
   private static List<Integer> without(List<Integer> nodes, int node) {
-    return outside(nodes, List.of(node));
+    return nodes.stream().filter(each -> each != node).toList();
   }
 
   private static List<Integer> with(List<Integer> nodes, int node) {
-    return union(nodes, List.of(node));
-  }
-
-  private static List<Integer> union(List<Integer> nodes, List<Integer> more) {
-    return Stream.concat(nodes.stream(), more.stream()).distinct().toList();
+    return Stream.concat(nodes.stream(), Stream.of(node)).toList();
   }
 }

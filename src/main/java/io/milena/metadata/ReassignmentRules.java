@@ -10,6 +10,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.ArrayList;
@@ -130,8 +131,7 @@ final class ReassignmentRules {
   /** Checks that at least one of the retained replicas has all committed records. */
   private static void checkEligible(
       ReplicaSetImage set, List<Integer> retained, TopicPartition partition) {
-    if (retained.stream()
-        .noneMatch(node -> set.isr().contains(node) || set.eligibleReplicas().contains(node))) {
+    if (retained.stream().noneMatch(node -> set.state(node) != ReplicaState.BEHIND)) {
       throw new Rejection(
           Errors.INVALID_REPLICA_ASSIGNMENT,
           "Unable to revert partition assignment for "
@@ -150,10 +150,7 @@ final class ReassignmentRules {
     List<Integer> removing =
         set.replicas().stream()
             .filter(node -> !target.contains(node))
-            .filter(node ->
-                original.contains(node)
-                    || set.isr().contains(node)
-                    || set.eligibleReplicas().contains(node))
+            .filter(node -> original.contains(node) || set.state(node) != ReplicaState.BEHIND)
             .toList();
     List<Integer> replicas = Stream.concat(target.stream(), removing.stream()).toList();
     List<Integer> adding = replicas.stream().filter(node -> !original.contains(node)).toList();

@@ -7,6 +7,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,7 +36,6 @@ final class RecoveryRules {
     int nodeId = command.nodeId();
     boolean isOldCopy =
         before != null && command.history() != null && command.history().predates(before);
-    boolean isReset = before == null || command.hasLostDirectory();
     // The records of fsync topics were flushed before they were acknowledged.
     Set<Integer> durable =
         before != null && command.recordsMayBeLost()
@@ -43,19 +43,16 @@ final class RecoveryRules {
             : Set.of();
     for (ReplicaSetImage set : NodeRules.setsOf(draft.image(), nodeId)) {
       boolean hasCrashed = command.recordsMayBeLost() && !durable.contains(set.id());
-      boolean isAlone = set.replicas().size() == 1;
-      ReplicaSetImage next = set;
+      ReplicaState state = set.state(nodeId);
       if (before == null) {
-        next = Leadership.withoutEligibility(next, nodeId);
-      } else if (hasCrashed || isOldCopy || isReset || !isAlone) {
-        next = Leadership.withUnverifiedLog(next, nodeId);
+        state = ReplicaState.BEHIND;
+      } else if (hasCrashed || isOldCopy || command.hasLostDirectory()) {
+        // The metadata does not record which replicas were on a lost disk, so all are affected.
+        state = state.afterLoss();
+      } else if (set.replicas().size() > 1) {
+        state = state.afterRestart();
       }
-      // The metadata does not record which replicas were on a lost disk, so all are marked.
-      if (isReset || isOldCopy || (hasCrashed && next.lastKnownElr().contains(nodeId))) {
-        next = Leadership.withResetReplica(next, nodeId);
-      }
-      draft.change(
-          set, Leadership.withoutVerification(Leadership.withUsable(next, nodeId), nodeId));
+      draft.change(set, Leadership.restarted(set, nodeId, state));
     }
   }
 

@@ -30,36 +30,16 @@ final class ReplicaSetInvariants {
     List<Integer> replicas = set.replicas();
     require(!replicas.isEmpty(), "no replicas", set);
     require(new HashSet<>(replicas).size() == replicas.size(), "duplicate replica", set);
-    require(replicas.containsAll(set.addingReplicas()), "adding replica is not assigned", set);
-    require(replicas.containsAll(set.removingReplicas()), "removing replica is not assigned", set);
     require(set.addingReplicas().size() < replicas.size(), "no original replicas", set);
     require(!set.targetReplicas().isEmpty(), "no target replicas", set);
     require(set.detached() || !set.isReassigning(), "reassignment in shared set", set);
     require(image.nodes().keySet().containsAll(set.isr()), "unregistered node in the ISR", set);
-    require(replicas.containsAll(set.isr()), "ISR member is not a replica", set);
-    require(replicas.containsAll(set.elr()), "ELR member is not a replica", set);
-    require(replicas.containsAll(set.offline()), "offline node is not a replica", set);
-    require(replicas.containsAll(set.resetReplicas()), "reset node is not a replica", set);
-    require(
-        set.isr().stream().noneMatch(set.resetReplicas()::contains),
-        "reset replica in the ISR",
-        set);
     require(set.detached() || set.offline().isEmpty(), "offline replica in shared set", set);
-    require(
-        set.isr().stream().noneMatch(set.offline()::contains), "offline replica in the ISR", set);
     require(
         !set.isPlaced() || replicas.indexOf(set.placedLeader()) > 0,
         "placed leader is not a non-preferred replica",
         set);
     require(!set.isPlaced() || !set.detached(), "placed leader in detached set", set);
-    require(set.isr().stream().noneMatch(set.elr()::contains), "ISR and ELR overlap", set);
-    require(
-        set.lastKnownElr().stream()
-            .noneMatch(node -> set.isr().contains(node) || set.elr().contains(node)),
-        "last known ELR overlaps the ISR or the ELR",
-        set);
-    require(
-        replicas.containsAll(set.lastKnownElr()), "last known ELR member is not a replica", set);
     require(
         !set.awaitsUncleanElection() || set.leader() == ReplicaSetImage.NO_LEADER,
         "an unclean election is pending although there is a leader",

@@ -62,7 +62,7 @@ class IsrRulesTest {
     assertThat(set.partitionEpoch()).isEqualTo(1);
     assertThat(set.leaderEpoch()).isZero();
     assertAccepted(group, change(group, 0, 2, 1));
-    assertThat(group.setOf("t", 0).isr()).containsExactly(0, 2, 1);
+    assertThat(group.setOf("t", 0).isr()).containsExactly(0, 1, 2);
     assertThat(group.setOf("t", 0).partitionEpoch()).isEqualTo(2);
   }
 
@@ -92,7 +92,7 @@ class IsrRulesTest {
     assertAccepted(group, change(group, 0, 1));
     assertThat(group.setOf("t", 0).elr()).containsExactly(2);
     assertAccepted(group, change(group, 0));
-    assertThat(group.setOf("t", 0).elr()).containsExactly(2, 1);
+    assertThat(group.setOf("t", 0).elr()).containsExactly(1, 2);
     assertAccepted(group, change(group, 0, 2));
     assertThat(group.setOf("t", 0).elr()).containsExactly(1);
     assertAccepted(group, change(group, 0, 2, 1));

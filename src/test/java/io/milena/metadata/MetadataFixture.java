@@ -14,6 +14,7 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -90,22 +91,11 @@ public final class MetadataFixture {
   /** Simulates the given live replicas of a set catching up with the leader. */
   public void catchUp(ReplicaSetImage set, Integer... nodes) {
     Draft draft = new Draft(image);
-    List<Integer> isr = new ArrayList<>(set.isr());
-    List<Integer> elr = new ArrayList<>(set.elr());
+    ReplicaSetImage.Builder next = set.next();
     for (int node : nodes) {
-      isr.add(node);
-      elr.remove((Integer) node);
+      next.state(node, ReplicaState.IN_SYNC);
     }
-    draft.add(
-        new MetadataRecord.ReplicaSetChanged(
-            set.next()
-                .isr(isr)
-                .elr(elr)
-                .lastKnownElr(
-                    set.lastKnownElr().stream().filter(node -> !isr.contains(node)).toList())
-                .resetReplicas(
-                    set.resetReplicas().stream().filter(node -> !isr.contains(node)).toList())
-                .build()));
+    draft.change(set, next.build());
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     MetadataReply.Done _ =
         apply(

@@ -12,6 +12,7 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -299,7 +300,7 @@ class NodeRulesTest {
     group.fence(1);
     assertThat(group.setOf("t", 0).elr()).containsExactly(1);
     group.fence(0);
-    assertThat(group.setOf("t", 0).elr()).containsExactly(1, 0);
+    assertThat(group.setOf("t", 0).elr()).containsExactly(0, 1);
     group.unfence(2);
     assertThat(group.setOf("t", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
     group.unfence(1);
@@ -423,7 +424,9 @@ class NodeRulesTest {
   /** Returns the restarted replicas that are not known to have lost records. */
   private static List<Integer> witnesses(MetadataFixture group) {
     ReplicaSetImage set = group.setOf("t", 0);
-    return set.lastKnownElr().stream().filter(node -> !set.resetReplicas().contains(node)).toList();
+    return set.replicas().stream()
+        .filter(node -> set.state(node) == ReplicaState.RESTARTED)
+        .toList();
   }
 
   private static MetadataFixture twoReplicas(Map<String, String> nodeConfig) {

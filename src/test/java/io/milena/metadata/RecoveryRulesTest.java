@@ -3,6 +3,10 @@ package io.milena.metadata;
 import static io.milena.metadata.image.Completeness.CONFIRMED;
 import static io.milena.metadata.image.Completeness.LOSS_ACCEPTED;
 import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
+import static io.milena.metadata.image.ReplicaState.BEHIND;
+import static io.milena.metadata.image.ReplicaState.CHOSEN;
+import static io.milena.metadata.image.ReplicaState.RESET;
+import static io.milena.metadata.image.ReplicaState.RESTARTED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.command.MetadataCommand;
@@ -115,7 +119,19 @@ class RecoveryRulesTest {
     group.start(1, Optional.empty());
     group.registerAfterCrash(2);
     assertThat(set(0).lastKnownElr()).containsExactly(1, 2);
-    assertThat(set(0).resetReplicas()).containsExactly(2);
+    assertThat(replicas).map(set(0)::state).containsExactly(BEHIND, RESTARTED, RESET);
+  }
+
+  @Test
+  void offlineWinnerDoesNotBecomeAWitnessByRestarting() {
+    restartAll();
+    group.submit(new MetadataCommand.ReportOffline(2, epochOf(2), partition(0), true));
+    elect(set(0), new Winner(2, CONFIRMED, List.of()));
+    assertThat(replicas).map(set(0)::state).containsExactly(BEHIND, RESTARTED, CHOSEN);
+
+    replicas.forEach(node -> group.start(node, Optional.empty()));
+
+    assertThat(replicas).map(set(0)::state).containsExactly(BEHIND, RESTARTED, RESET);
   }
 
   @Test
@@ -130,7 +146,7 @@ class RecoveryRulesTest {
         .isEqualTo(Errors.FENCED_LEADER_EPOCH);
     group.submit(new MetadataCommand.DisputeLeader(2, epochOf(2), led.id(), led.leaderEpoch()));
     assertThat(set(0).leader()).isEqualTo(NO_LEADER);
-    assertThat(set(0).resetReplicas()).containsExactlyElementsOf(led.isr());
+    assertThat(replicas).map(set(0)::state).containsOnly(RESET);
   }
 
   @Test

@@ -10,10 +10,10 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -125,22 +125,14 @@ final class SimulatedMetadata {
     if (before == null) {
       return record;
     }
-    List<Integer> elr =
-        Stream.concat(before.isr().stream(), before.elr().stream())
-            .filter(node -> !set.isr().contains(node) && set.replicas().contains(node))
-            .toList();
     return new MetadataRecord.ReplicaSetChanged(
-        new ReplicaSetImage(
-            set.id(),
-            set.replicas(),
-            set.addingReplicas(),
-            set.removingReplicas(),
-            set.leader(),
-            set.leaderEpoch(),
-            set.isr(),
-            elr,
-            set.lastKnownElr(),
-            set.partitionEpoch(),
-            set.detached()));
+        set.next()
+            .partitionEpoch(set.partitionEpoch())
+            .states(replica ->
+                replica.state() == ReplicaState.BEHIND
+                        && before.state(replica.nodeId()).isComplete()
+                    ? ReplicaState.ELIGIBLE
+                    : replica.state())
+            .build());
   }
 }

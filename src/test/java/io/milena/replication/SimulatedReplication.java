@@ -593,7 +593,7 @@ final class SimulatedReplication {
       if (old != null && !old.isr().equals(set.isr())) {
         isrChanges++;
       }
-      if (set.replicas().stream().noneMatch(node -> isComplete(set, node))) {
+      if (set.replicas().stream().noneMatch(node -> set.state(node).isComplete())) {
         // Every machine with all committed records crashed, so data may be lost from here on.
         if (fsync) {
           throw new AssertionError(
@@ -661,17 +661,11 @@ final class SimulatedReplication {
 
   private void checkEligible(TopicIdPartition key, ReplicaSetImage set, int from) {
     for (SimulatedNode node : nodes) {
-      if (isComplete(set, node.id) && (fsync || !node.hasLostTail())) {
+      if (set.state(node.id).isComplete() && (fsync || !node.hasLostTail())) {
         checker.checkHasCommitted(
             key, node.toString(), node.log(key).orElseGet(ModelLog::new), from);
       }
     }
-  }
-
-  /** Returns whether the metadata claims that a replica has all committed records. */
-  private static boolean isComplete(ReplicaSetImage set, int node) {
-    return set.isr().contains(node)
-        || (set.eligibleReplicas().contains(node) && !set.resetReplicas().contains(node));
   }
 
   // ---- fault injection

@@ -5,13 +5,13 @@ import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.ForgedLogs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -46,10 +46,7 @@ enum PlantedBug {
     return record instanceof MetadataRecord.ReplicaSetChanged(ReplicaSetImage set)
             && set.lastKnownElr().contains(node)
         ? new MetadataRecord.ReplicaSetChanged(
-            set.next()
-                .elr(Stream.concat(set.elr().stream(), Stream.of(node)).toList())
-                .lastKnownElr(set.lastKnownElr().stream().filter(each -> each != node).toList())
-                .build())
+            set.next().state(node, ReplicaState.ELIGIBLE).build())
         : record;
   }
 

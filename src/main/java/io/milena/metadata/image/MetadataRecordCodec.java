@@ -386,53 +386,47 @@ public final class MetadataRecordCodec {
 
   private static void writeSet(BytesWriter out, ReplicaSetImage set) {
     out.number(set.id());
-    out.ints(set.replicas());
+    out.list(
+        set.members().all,
+        replica -> {
+          out.number(replica.nodeId());
+          out.u8(replica.state().code);
+          out.bool(replica.isOffline());
+          out.bool(replica.isAdding());
+          out.bool(replica.isRemoving());
+          out.bool(replica.isVerified());
+        });
     out.number(set.leader());
     out.number(set.leaderEpoch());
-    out.ints(set.isr());
-    out.ints(set.elr());
-    out.ints(set.lastKnownElr());
     out.number(set.partitionEpoch());
     out.bool(set.detached());
-    out.ints(set.addingReplicas());
-    out.ints(set.removingReplicas());
-    out.ints(set.offline());
     out.number(set.placedLeader());
-    out.ints(set.resetReplicas());
     out.number(set.lossAcceptedEpoch());
-    out.ints(set.verifiedReplicas());
     out.number(set.unconfirmedEpoch());
   }
 
   private static ReplicaSetImage readSet(BytesReader in) {
-    int id = in.int32();
-    List<Integer> replicas = in.ints();
-    int leader = in.int32();
-    int leaderEpoch = in.int32();
-    List<Integer> isr = in.ints();
-    List<Integer> elr = in.ints();
-    List<Integer> lastKnownElr = in.ints();
-    int partitionEpoch = in.int32();
-    boolean detached = in.bool();
-
     return new ReplicaSetImage(
-        id,
-        replicas,
-        in.ints(),
-        in.ints(),
-        leader,
-        leaderEpoch,
-        isr,
-        elr,
-        lastKnownElr,
-        partitionEpoch,
-        detached,
-        in.ints(),
         in.int32(),
-        in.ints(),
+        new ReplicaList(in.list(() -> readReplica(in))),
         in.int32(),
-        in.ints(),
+        in.int32(),
+        in.int32(),
+        in.bool(),
+        in.int32(),
+        in.int32(),
         in.int32());
+  }
+
+  private static ReplicaImage readReplica(BytesReader in) {
+    int nodeId = in.int32();
+    int code = in.u8();
+    for (ReplicaState state : ReplicaState.values()) {
+      if (state.code == code) {
+        return new ReplicaImage(nodeId, state, in.bool(), in.bool(), in.bool(), in.bool());
+      }
+    }
+    throw new UnreadableBytesException("unknown replica state " + code);
   }
 
   private static MetadataRecord readMoves(BytesReader in) {

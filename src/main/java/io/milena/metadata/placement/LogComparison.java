@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
 import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.metadata.placement.LogSummary.Position;
 import java.util.Comparator;
@@ -76,8 +77,7 @@ public final class LogComparison {
     this.responded = set.leaderOrder().stream().filter(responses.logs()::containsKey).toList();
     this.witnesses =
         responded.stream()
-            .filter(
-                node -> set.lastKnownElr().contains(node) && !set.resetReplicas().contains(node))
+            .filter(node -> set.state(node) == ReplicaState.RESTARTED)
             .filter(
                 node -> !set.offline().contains(node) && log(node).condition() == Condition.VALID)
             .toList();

@@ -8,6 +8,8 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
+import io.milena.metadata.image.TestReplicaSets;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
@@ -26,8 +28,9 @@ class ReplicaSetEventsTest {
   }
 
   private static ReplicaSetImage set(int leader, List<Integer> isr, List<Integer> elr) {
-    return new ReplicaSetImage(
-        0, List.of(1, 2, 3), List.of(), List.of(), leader, 0, isr, elr, List.of(), 0, false);
+    return TestReplicaSets.of(0, List.of(1, 2, 3), leader, 0, isr)
+        .states(it -> elr.contains(it.nodeId()) ? ReplicaState.ELIGIBLE : it.state())
+        .build();
   }
 
   private static MetadataImage with(MetadataImage image, ReplicaSetImage set) {

@@ -26,6 +26,8 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MetadataRecordCodecTest {
 
@@ -49,18 +51,12 @@ class MetadataRecordCodecTest {
                   NodeRole.COMBINED)),
           new MetadataRecord.NodeChanged(3, false, true),
           new MetadataRecord.ReplicaSetChanged(
-              new ReplicaSetImage(
-                  1,
-                  List.of(3, 200),
-                  List.of(),
-                  List.of(),
-                  -1,
-                  70,
-                  List.of(),
-                  List.of(3),
-                  List.of(200),
-                  300,
-                  true)),
+              TestReplicaSets.of(1, List.of(3, 200), -1, 70, List.of())
+                  .state(3, ReplicaState.ELIGIBLE)
+                  .state(200, ReplicaState.RESTARTED)
+                  .partitionEpoch(300)
+                  .detached(true)
+                  .build()),
           new MetadataRecord.ReplicaSetRemoved(2),
           new MetadataRecord.TopicCreated("tø", new Uuid(7, 8), true, List.of(0, 1, 0)),
           new MetadataRecord.PartitionsAdded(new Uuid(7, 8), List.of(1)),
@@ -73,79 +69,29 @@ class MetadataRecordCodecTest {
   private static final List<MetadataRecord> REASSIGNMENT =
       List.of(
           new MetadataRecord.ReplicaSetChanged(
-              new ReplicaSetImage(
-                  4,
-                  List.of(5, 3, 200),
-                  List.of(5),
-                  List.of(200),
-                  3,
-                  1,
-                  List.of(3, 200),
-                  List.of(),
-                  List.of(),
-                  2,
-                  true)),
+              TestReplicaSets.of(4, List.of(5, 3, 200), 3, 1, List.of(3, 200))
+                  .replicas(List.of(5, 3, 200), List.of(5), List.of(200))
+                  .partitionEpoch(2)
+                  .detached(true)
+                  .build()),
           new MetadataRecord.PartitionsMoved(new Uuid(7, 8), Map.of(0, 4, 2, 5)),
           new MetadataRecord.NodeUnregistered(300),
           new MetadataRecord.FeatureChanged("f", (short) 7));
 
   private static final MetadataRecord OFFLINE =
       new MetadataRecord.ReplicaSetChanged(
-          new ReplicaSetImage(
-              5,
-              List.of(3, 200),
-              List.of(),
-              List.of(),
-              3,
-              1,
-              List.of(3),
-              List.of(),
-              List.of(),
-              2,
-              true,
-              List.of(200)));
+          TestReplicaSets.of(5, List.of(3, 200), 3, 1, List.of(3))
+              .replica(200, it -> it.withOffline(true))
+              .partitionEpoch(2)
+              .detached(true)
+              .build());
 
   private static final MetadataRecord PLACED =
       new MetadataRecord.ReplicaSetChanged(
-          new ReplicaSetImage(
-              6,
-              List.of(3, 200),
-              List.of(),
-              List.of(),
-              3,
-              1,
-              List.of(3),
-              List.of(),
-              List.of(),
-              2,
-              false,
-              List.of(),
-              200,
-              List.of(),
-              -1,
-              List.of(),
-              -1));
-
-  private static final MetadataRecord RESET =
-      new MetadataRecord.ReplicaSetChanged(
-          new ReplicaSetImage(
-              7,
-              List.of(3, 200),
-              List.of(),
-              List.of(),
-              3,
-              1,
-              List.of(3),
-              List.of(),
-              List.of(),
-              2,
-              false,
-              List.of(),
-              -1,
-              List.of(200),
-              -1,
-              List.of(),
-              -1));
+          TestReplicaSets.of(6, List.of(3, 200), 3, 1, List.of(3))
+              .partitionEpoch(2)
+              .placedLeader(200)
+              .build());
 
   private static final MetadataRecord FEATURES =
       new MetadataRecord.NodeRegistered(
@@ -243,7 +189,7 @@ class MetadataRecordCodecTest {
       Stream.of(
               BASIC,
               REASSIGNMENT,
-              List.of(OFFLINE, PLACED, FEATURES, HEAP, RESET),
+              List.of(OFFLINE, PLACED, FEATURES, HEAP),
               SECURITY,
               BALANCE.stream().<MetadataRecord>map(MetadataRecord.BalanceChanged::new).toList())
           .flatMap(List::stream)
@@ -253,14 +199,17 @@ class MetadataRecordCodecTest {
     return MetadataRecordCodec.encode(records, MetadataRecordCodec.NEWEST);
   }
 
-  @Test
-  void resultsOfElectionsAndVerificationsRoundTrip() {
-    var set = ((MetadataRecord.ReplicaSetChanged) RESET).set().next();
-    List<MetadataRecord> records =
-        List.of(
-            new MetadataRecord.ReplicaSetChanged(
-                set.lossAcceptedEpoch(4).unconfirmedEpoch(7).verifiedReplicas(List.of(3)).build()));
-
+  @ParameterizedTest
+  @EnumSource
+  void everyStateOfAReplicaRoundTrips(ReplicaState state) {
+    ReplicaSetImage set =
+        ReplicaSetImage.builder(7, List.of(3, 200))
+            .state(200, state)
+            .replica(3, replica -> replica.withVerified(true))
+            .lossAcceptedEpoch(4)
+            .unconfirmedEpoch(7)
+            .build();
+    List<MetadataRecord> records = List.of(new MetadataRecord.ReplicaSetChanged(set));
     assertThat(MetadataRecordCodec.decode(encode(records))).isEqualTo(records);
   }
 

@@ -8,6 +8,8 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
+import io.milena.metadata.image.TestReplicaSets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -34,18 +36,10 @@ class LeaderPlacementTest {
   }
 
   private static ReplicaSetImage set(String replicas, String isr, String elr) {
-    return new ReplicaSetImage(
-        0,
-        ids(replicas),
-        List.of(),
-        List.of(),
-        ReplicaSetImage.NO_LEADER,
-        4,
-        ids(isr),
-        ids(elr),
-        List.of(),
-        7,
-        false);
+    return TestReplicaSets.of(0, ids(replicas), ReplicaSetImage.NO_LEADER, 4, ids(isr))
+        .states(it -> ids(elr).contains(it.nodeId()) ? ReplicaState.ELIGIBLE : it.state())
+        .partitionEpoch(7)
+        .build();
   }
 
   @ParameterizedTest

@@ -8,6 +8,8 @@ import static io.milena.metadata.placement.LogComparison.Undecided.LACKS_RECORDS
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.placement.LogComparison.Elected;
 import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.metadata.placement.LogSummary.Position;
@@ -22,26 +24,15 @@ import org.junit.jupiter.api.Test;
 class LogComparisonTest {
 
   private static final ReplicaSetImage LEADERLESS =
-      new ReplicaSetImage(
-          0,
-          List.of(1, 2, 3),
-          List.of(),
-          List.of(),
-          -1,
-          9,
-          List.of(),
-          List.of(),
-          List.of(),
-          0,
-          false);
+      TestReplicaSets.of(0, List.of(1, 2, 3), -1, 9, List.of()).build();
 
   /** Nodes 1 and 3 had all committed records, and both have restarted. */
   private static final ReplicaSetImage RESTARTED =
-      LEADERLESS.next().lastKnownElr(List.of(1, 3)).build();
+      LEADERLESS.next().state(1, ReplicaState.RESTARTED).state(3, ReplicaState.RESTARTED).build();
 
   /** Node 1 alone had all committed records. Node 3 has not restarted, and is down. */
   private static final ReplicaSetImage ONE_DOWN =
-      LEADERLESS.next().lastKnownElr(List.of(1)).elr(List.of(3)).build();
+      LEADERLESS.next().state(1, ReplicaState.RESTARTED).state(3, ReplicaState.ELIGIBLE).build();
 
   /** The logs that the leaders of five epochs have written, with all their prefixes. */
   private static final List<String> HISTORIES =
@@ -115,7 +106,7 @@ class LogComparisonTest {
 
   @Test
   void replicaThatKnowsOfItsLossIsNoWitnessEvenAfterTheTimeout() {
-    ReplicaSetImage set = ONE_DOWN.next().resetReplicas(List.of(1)).build();
+    ReplicaSetImage set = ONE_DOWN.next().state(1, ReplicaState.RESET).build();
     assertThat(decide(set, Map.of(1, log("111|"), 2, log("1|")), true)).isEqualTo(AWAITS_REPLICAS);
   }
 
@@ -128,9 +119,12 @@ class LogComparisonTest {
   /** Node 3 was the last in-sync replica, and may have committed all records of node 1. */
   @Test
   void laterEpochDoesNotWinIfItDivergesFromWhatAnEligibleReplicaHasLeft() {
-    List<Integer> last = List.of(3);
+
     ReplicaSetImage set =
-        LEADERLESS.next().lastKnownElr(last).offline(last).resetReplicas(last).build();
+        LEADERLESS
+            .next()
+            .replica(3, it -> it.withState(ReplicaState.RESET).withOffline(true))
+            .build();
 
     assertThat(decide(set, Map.of(1, log("1|111"), 2, log("1|2"), 3, log("1|1")), false))
         .isEqualTo(new Elected(List.of(1), LOSS_ACCEPTED));
@@ -155,7 +149,7 @@ class LogComparisonTest {
 
   @Test
   void electionIsUnconfirmedIfEitherOfTwoDivergingLogsMayBeCommitted() {
-    ReplicaSetImage oneWitness = LEADERLESS.next().lastKnownElr(List.of(1)).build();
+    ReplicaSetImage oneWitness = LEADERLESS.next().state(1, ReplicaState.RESTARTED).build();
     assertThat(decide(oneWitness, Map.of(1, log("1|"), 2, log("1|2"), 3, log("1|11")), false))
         .isEqualTo(unconfirmed(2));
     assertThat(decide(oneWitness, Map.of(1, log("1|2"), 2, log("1|2"), 3, log("1|11")), false))
@@ -171,7 +165,8 @@ class LogComparisonTest {
   void highWatermarkOfAThirdReplicaDecidesBetweenDivergingLogs() {
     assertThat(decide(RESTARTED, Map.of(1, log("1|11"), 2, log("11|"), 3, log("1|2")), false))
         .isEqualTo(clean(1));
-    ReplicaSetImage crashed = RESTARTED.next().resetReplicas(List.of(1, 3)).build();
+    ReplicaSetImage crashed =
+        RESTARTED.next().state(1, ReplicaState.RESET).state(3, ReplicaState.RESET).build();
     assertThat(decide(crashed, Map.of(1, log("11|"), 2, log("1|11"), 3, log("1|2")), false))
         .isEqualTo(new Elected(List.of(2), LOSS_ACCEPTED));
   }
@@ -214,7 +209,15 @@ class LogComparisonTest {
         continue;
       }
       var elected =
-          (Elected) decide(LEADERLESS.next().lastKnownElr(witnesses).build(), logs, false);
+          (Elected)
+              decide(
+                  LEADERLESS
+                      .next()
+                      .states(it ->
+                          witnesses.contains(it.nodeId()) ? ReplicaState.RESTARTED : it.state())
+                      .build(),
+                  logs,
+                  false);
       for (int node : elected.candidates()) {
         assertThat(logs.values())
             .as("winner %d, witnesses %s, %s", node, witnesses, logs)
@@ -249,18 +252,10 @@ class LogComparisonTest {
   @Test
   void logThatEndsInAFutureEpochLosesUnlessItHasOtherRecords() {
     ReplicaSetImage set =
-        new ReplicaSetImage(
-            0,
-            List.of(1, 3),
-            List.of(),
-            List.of(),
-            -1,
-            2,
-            List.of(),
-            List.of(),
-            List.of(1, 3),
-            0,
-            false);
+        TestReplicaSets.of(0, List.of(1, 3), -1, 2, List.of())
+            .state(1, ReplicaState.RESTARTED)
+            .state(3, ReplicaState.RESTARTED)
+            .build();
     assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|11")), false))
         .isEqualTo(unconfirmed(3));
     assertThat(decide(set, Map.of(1, log("1|1"), 3, log("1|19")), false)).isEqualTo(unconfirmed(1));
@@ -274,15 +269,15 @@ class LogComparisonTest {
 
   @Test
   void longestLogLeadsAfterAllMachinesHaveCrashed() {
-    ReplicaSetImage set = RESTARTED.next().resetReplicas(List.of(1, 3)).build();
+    ReplicaSetImage set =
+        RESTARTED.next().state(1, ReplicaState.RESET).state(3, ReplicaState.RESET).build();
     assertThat(decide(set, Map.of(1, log("1|"), 2, log("1|11"), 3, log("11|")), false))
         .isEqualTo(new Elected(List.of(2), LOSS_ACCEPTED));
   }
 
   @Test
   void knownLossNeedsAnUncleanElectionWhichChoosesTheBestLog() {
-    ReplicaSetImage set =
-        LEADERLESS.next().lastKnownElr(List.of(1)).resetReplicas(List.of(1)).build();
+    ReplicaSetImage set = LEADERLESS.next().state(1, ReplicaState.RESET).build();
     var logs =
         Map.of(
             1, with(log("1"), new Position(5, 1), Condition.VALID), 2, log("11|"), 3, log("111|"));
@@ -293,8 +288,7 @@ class LogComparisonTest {
 
   @Test
   void logWithoutItsStartLosesAgainstAShorterOneWithAllCommittedRecords() {
-    ReplicaSetImage set =
-        LEADERLESS.next().lastKnownElr(List.of(1)).resetReplicas(List.of(1)).build();
+    ReplicaSetImage set = LEADERLESS.next().state(1, ReplicaState.RESET).build();
     var logs =
         Map.of(
             1,
@@ -309,7 +303,7 @@ class LogComparisonTest {
   @Test
   void forkKeepsTheEligibleHistoryWithoutAcceptingALoss() {
     ReplicaSetImage set =
-        LEADERLESS.next().lastKnownElr(List.of(1, 2)).resetReplicas(List.of(1, 2)).build();
+        LEADERLESS.next().state(1, ReplicaState.RESET).state(2, ReplicaState.RESET).build();
     assertThat(decide(set, Map.of(1, log("13|"), 2, log("13|"), 3, log("111|")), false))
         .isEqualTo(clean(1, 2));
   }

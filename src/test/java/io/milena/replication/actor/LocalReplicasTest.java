@@ -24,6 +24,8 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.ReplicaState;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.network.ManualClock;
 import io.milena.node.Await;
@@ -255,9 +257,10 @@ class LocalReplicasTest {
 
   private static ReplicaSetImage set(
       int id, List<Integer> replicas, int leader, int epoch, boolean detached) {
-    return new ReplicaSetImage(
-        id, replicas, List.of(), List.of(), leader, epoch, replicas, List.of(), List.of(), epoch,
-        detached);
+    return TestReplicaSets.of(id, replicas, leader, epoch, replicas)
+        .partitionEpoch(epoch)
+        .detached(detached)
+        .build();
   }
 
   private synchronized void apply(MetadataRecord... records) {
@@ -475,18 +478,10 @@ class LocalReplicasTest {
   @Test
   void leaderDeposedAsMinIsrDecreasesCommitsNothingMore() {
     ReplicaSetImage alone =
-        new ReplicaSetImage(
-            0,
-            List.of(1, 2),
-            List.of(),
-            List.of(),
-            1,
-            3,
-            List.of(1),
-            List.of(2),
-            List.of(),
-            4,
-            false);
+        TestReplicaSets.of(0, List.of(1, 2), 1, 3, List.of(1))
+            .state(2, ReplicaState.ELIGIBLE)
+            .partitionEpoch(4)
+            .build();
     apply(
         new MetadataRecord.ConfigsChanged(TOPIC_CONFIG, Map.of(MINIMUM, Optional.of("2"))),
         new MetadataRecord.ReplicaSetChanged(alone));
@@ -961,19 +956,17 @@ class LocalReplicasTest {
     ReplicaSetImage set = setOfPartition();
     apply(
         new MetadataRecord.ReplicaSetChanged(
-            new ReplicaSetImage(
-                set.id(),
-                set.replicas(),
-                List.of(),
-                List.of(),
-                ReplicaSetImage.NO_LEADER,
-                set.leaderEpoch() + 1,
-                List.of(),
-                List.of(),
-                List.of(2),
-                set.leaderEpoch() + 1,
-                true,
-                List.of(NODE))));
+            TestReplicaSets.of(
+                    set.id(),
+                    set.replicas(),
+                    ReplicaSetImage.NO_LEADER,
+                    set.leaderEpoch() + 1,
+                    List.of())
+                .state(2, ReplicaState.RESTARTED)
+                .replica(NODE, it -> it.withOffline(true))
+                .partitionEpoch(set.leaderEpoch() + 1)
+                .detached(true)
+                .build()));
 
     List<TopicPartitions> partition = List.of(new TopicPartitions(TOPIC, List.of(0)));
     LogSummary summary =
@@ -1000,19 +993,12 @@ class LocalReplicasTest {
     List<Integer> self = List.of(NODE);
     apply(
         new MetadataRecord.ReplicaSetChanged(
-            new ReplicaSetImage(
-                set.id(),
-                self,
-                List.of(),
-                List.of(),
-                ReplicaSetImage.NO_LEADER,
-                set.leaderEpoch() + 1,
-                self,
-                List.of(),
-                List.of(),
-                set.leaderEpoch() + 1,
-                true,
-                self)));
+            TestReplicaSets.of(
+                    set.id(), self, ReplicaSetImage.NO_LEADER, set.leaderEpoch() + 1, self)
+                .replica(NODE, it -> it.withState(ReplicaState.RESET).withOffline(true))
+                .partitionEpoch(set.leaderEpoch() + 1)
+                .detached(true)
+                .build()));
     awaitTrue(() -> replicas.find(PARTITION).view().role() != ReplicaRole.OFFLINE);
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
   }
@@ -1044,8 +1030,7 @@ class LocalReplicasTest {
   }
 
   private static ReplicaSetImage withOnlyThisNodeInSync() {
-    return new ReplicaSetImage(
-        0, List.of(1, 2), List.of(), List.of(), 1, 4, List.of(1), List.of(), List.of(), 4, false);
+    return TestReplicaSets.of(0, List.of(1, 2), 1, 4, List.of(1)).partitionEpoch(4).build();
   }
 
   private void awaitOfflineWithoutLeader() {
@@ -1085,7 +1070,7 @@ class LocalReplicasTest {
     joinAfterRecovery(withOnlyThisNodeInSync());
 
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, setOfPartition().leaderEpoch()));
-    assertThat(setOfPartition().resetReplicas()).isEmpty();
+    assertThat(setOfPartition().leaderEpoch()).as("no election was needed").isEqualTo(4);
     assertThat(replicas.find(PARTITION).view().highWatermark()).isEqualTo(4);
   }
 
@@ -1156,8 +1141,7 @@ class LocalReplicasTest {
     List<Integer> isr = third.equals("shorter log") ? List.of(1, 2) : assigned;
     apply(
         new MetadataRecord.ReplicaSetChanged(
-            new ReplicaSetImage(
-                0, assigned, List.of(), List.of(), 2, 4, isr, List.of(), List.of(), 4, false)),
+            TestReplicaSets.of(0, assigned, 2, 4, isr).partitionEpoch(4).build()),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
     awaitFollower();
     ReplicaHandle replica = (ReplicaHandle) replicas.find(PARTITION);

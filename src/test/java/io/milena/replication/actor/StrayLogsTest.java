@@ -7,7 +7,7 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.RemovedReplicas;
-import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.manifest.ManifestEvent;
@@ -108,9 +108,7 @@ class StrayLogsTest {
   private static MetadataRecord set(int id, Integer... nodes) {
     List<Integer> replicas = List.of(nodes);
     return new MetadataRecord.ReplicaSetChanged(
-        new ReplicaSetImage(
-            id, replicas, List.of(), List.of(), 2, EPOCH, replicas, List.of(), List.of(), 0,
-            false));
+        TestReplicaSets.of(id, replicas, 2, EPOCH, replicas).build());
   }
 
   private void apply(MetadataRecord record) {

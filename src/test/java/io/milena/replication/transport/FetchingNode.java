@@ -13,6 +13,7 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.KafkaServer;
 import io.milena.network.WireServer;
@@ -157,9 +158,7 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
   /** Returns the record of a replica set whose assigned replicas are all in sync. */
   static MetadataRecord led(int setId, List<Integer> nodes, int leader, int epoch) {
     return new MetadataRecord.ReplicaSetChanged(
-        new ReplicaSetImage(
-            setId, nodes, List.of(), List.of(), leader, epoch, nodes, List.of(), List.of(), epoch,
-            false));
+        TestReplicaSets.of(setId, nodes, leader, epoch, nodes).partitionEpoch(epoch).build());
   }
 
   /** Applies records to this node's metadata image. */

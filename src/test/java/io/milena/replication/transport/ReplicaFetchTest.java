@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.metadata.image.MetadataRecord;
-import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.network.KafkaServer;
 import io.milena.network.WireServer;
 import io.milena.network.handler.ConnectionContext;
@@ -252,18 +252,7 @@ class ReplicaFetchTest {
       node.apply(
           led(1, List.of(1, 4), 1, 1),
           new MetadataRecord.ReplicaSetChanged(
-              new ReplicaSetImage(
-                  2,
-                  List.of(4, 1),
-                  List.of(),
-                  List.of(),
-                  1,
-                  1,
-                  List.of(1),
-                  List.of(),
-                  List.of(),
-                  1,
-                  false)),
+              TestReplicaSets.of(2, List.of(4, 1), 1, 1, List.of(1)).partitionEpoch(1).build()),
           new MetadataRecord.TopicCreated("u", new Uuid(6, 6), false, List.of(1, 1, 1, 1, 1, 2)));
     }
     await("four sessions and one that catches up", () -> node(1).leading().sessionCount() == 2 + 5);
@@ -311,18 +300,9 @@ class ReplicaFetchTest {
     for (FetchingNode node : nodes) {
       node.apply(
           new MetadataRecord.ReplicaSetChanged(
-              new ReplicaSetImage(
-                  SET,
-                  List.of(1, 2, 3),
-                  List.of(),
-                  List.of(),
-                  1,
-                  2,
-                  List.of(1, 2),
-                  List.of(),
-                  List.of(),
-                  2,
-                  false)),
+              TestReplicaSets.of(SET, List.of(1, 2, 3), 1, 2, List.of(1, 2))
+                  .partitionEpoch(2)
+                  .build()),
           new MetadataRecord.ConfigsChanged(
               new ConfigResource(ConfigResource.Type.TOPIC, "t"),
               Map.of(setting, Optional.of(replicas))));

@@ -68,15 +68,14 @@ record ReplicaSources(
     return set.replicas().stream()
         .filter(node -> node != nodeId)
         .map(node -> {
-          boolean isInSync = set.isr().contains(node) && !set.offline().contains(node);
+          boolean isInSync = set.isr().contains(node);
           // A follower copies from the leader. Any in-sync replica can succeed a leader.
           boolean isCopied = set.leader() == node || set.leader() == nodeId;
           // Followers cannot join the ISR of a leader whose end is corrupt, but an eligible one has
           // all committed records and can succeed it.
           boolean isEligible =
               set.isr().equals(List.of(nodeId))
-                  && set.eligibleReplicas().contains(node)
-                  && !set.resetReplicas().contains(node)
+                  && set.state(node).isComplete()
                   && !set.offline().contains(node);
           return new Source(node, isInSync, isCopied && (isEligible || (mayLeave && isInSync)));
         })

@@ -12,6 +12,7 @@ import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.NodesImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,18 +71,7 @@ public final class FakeMetadata implements MetadataService {
   }
 
   private static ReplicaSetImage set(int leader, int epoch) {
-    return new ReplicaSetImage(
-        0,
-        List.of(NODE_ID),
-        List.of(),
-        List.of(),
-        leader,
-        epoch,
-        List.of(NODE_ID),
-        List.of(),
-        List.of(),
-        0,
-        false);
+    return TestReplicaSets.of(0, List.of(NODE_ID), leader, epoch, List.of(NODE_ID)).build();
   }
 
   public TopicImage createTopic(String name, int partitionCount) {

@@ -7,6 +7,7 @@ import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.ReplicaConfig;
@@ -147,8 +148,6 @@ class ReplicaLifecycleTest {
   }
 
   private static ReplicaSetImage set(int leader) {
-    List<Integer> none = List.of();
-    return new ReplicaSetImage(
-        0, List.of(1, 2), none, none, leader, 4, List.of(2), none, none, 0, true);
+    return TestReplicaSets.of(0, List.of(1, 2), leader, 4, List.of(2)).detached(true).build();
   }
 }

@@ -7,6 +7,7 @@ import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TestReplicaSets;
 import io.milena.node.Await;
 import io.milena.storage.scrub.RepairSources.Source;
 import java.io.IOException;
@@ -23,18 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ScrubRulesTest {
 
   private static ReplicaSetImage ledByNode1(Integer... isr) {
-    return new ReplicaSetImage(
-        0,
-        List.of(1, 2, 3),
-        List.of(),
-        List.of(),
-        1,
-        0,
-        List.of(isr),
-        List.of(),
-        List.of(),
-        0,
-        false);
+    return TestReplicaSets.of(0, List.of(1, 2, 3), 1, 0, List.of(isr)).build();
   }
 
   @Test
@@ -49,8 +39,9 @@ class ScrubRulesTest {
   void offlineReplicaMayProvideBatchesButIsNeitherAwaitedNorCopied() {
     List<Integer> both = List.of(1, 2);
     ReplicaSetImage set =
-        new ReplicaSetImage(
-            0, both, List.of(), List.of(), 1, 0, both, List.of(), List.of(), 0, false, List.of(2));
+        TestReplicaSets.of(0, both, 1, 0, List.of(1))
+            .replica(2, it -> it.withOffline(true))
+            .build();
     assertThat(ReplicaSources.of(set, 1, 1)).containsExactly(new Source(2, false, false));
   }
 
