@@ -96,17 +96,41 @@ public final class LogComparison {
     if (responded.isEmpty() || !hasEnoughResponses()) {
       return Undecided.AWAITS_REPLICAS;
     }
-    List<Integer> qualified = preferCovering(qualified());
-    int best =
-        qualified.stream()
-            .reduce((one, other) -> compare(one, other) < 0 ? other : one)
-            .orElseThrow();
+    List<Integer> candidates = best(preferCovering(qualified()));
+    int best = candidates.getFirst();
     boolean isComplete = witnesses.size() > 1 || isComplete(best);
     if (!isComplete && !set.awaitsUncleanElection()) {
       return Undecided.LACKS_RECORDS;
     }
-    return new Elected(
-        qualified.stream().filter(node -> compare(node, best) == 0).toList(), completeness(best));
+    return new Elected(candidates, completeness(best));
+  }
+
+  /**
+   * Returns the nodes whose logs lose against no other. If every log loses against one, which a
+   * fork or a future epoch can cause, a total order decides, so that the order of the replicas does
+   * not.
+   */
+  private List<Integer> best(List<Integer> nodes) {
+    List<Integer> unbeaten = unbeaten(nodes, this::compare);
+    return unbeaten.isEmpty()
+        ? unbeaten(
+            nodes,
+            Comparator.comparingLong(this::countContainedEligible)
+                .thenComparing(node -> log(node).end().epoch() <= set.leaderEpoch())
+                .thenComparing(this::compareDiverging))
+        : unbeaten;
+  }
+
+  private static List<Integer> unbeaten(List<Integer> nodes, Comparator<Integer> order) {
+    return nodes.stream()
+        .filter(node -> nodes.stream().noneMatch(other -> order.compare(node, other) < 0))
+        .toList();
+  }
+
+  private long countContainedEligible(int node) {
+    return responded.stream()
+        .filter(other -> isEligible(other) && log(node).contains(log(other).end()))
+        .count();
   }
 
   /**
@@ -220,15 +244,19 @@ public final class LogComparison {
       return byLength;
     }
     if (!first.contains(second.end())) {
-      return Comparator.<Integer>comparingLong(node -> countSuperseded(node, witnesses))
-          .thenComparingInt(node -> log(node).end().epoch())
-          .thenComparingLong(node -> log(node).logEndOffset())
-          .compare(one, other);
+      return compareDiverging(one, other);
     }
     int byCondition = second.condition().compareTo(first.condition());
     return byCondition != 0
         ? byCondition
         : Long.compare(first.logStartOffset(), second.logStartOffset());
+  }
+
+  private int compareDiverging(int one, int other) {
+    return Comparator.<Integer>comparingLong(node -> countSuperseded(node, witnesses))
+        .thenComparingInt(node -> log(node).end().epoch())
+        .thenComparingLong(node -> log(node).logEndOffset())
+        .compare(one, other);
   }
 
   /**

@@ -6,6 +6,7 @@ import static io.milena.metadata.image.Completeness.UNCONFIRMED;
 import static io.milena.metadata.placement.LogComparison.Undecided.AWAITS_REPLICAS;
 import static io.milena.metadata.placement.LogComparison.Undecided.LACKS_RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.ReplicaState;
@@ -15,11 +16,16 @@ import io.milena.metadata.placement.LogSummary.Condition;
 import io.milena.metadata.placement.LogSummary.Position;
 import io.milena.storage.segment.LeaderEpochHistory;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LogComparisonTest {
 
@@ -178,15 +184,122 @@ class LogComparisonTest {
   @Test
   void oneOldCopyNeverCausesAnUnnoticedLoss() {
     for (String committed : HISTORIES) {
-      List<LogSummary> logs = possibleLogs(committed);
-      for (LogSummary first : logs) {
-        for (LogSummary second : logs) {
-          for (LogSummary third : logs) {
-            checkElections(committed, Map.of(1, first, 2, second, 3, third));
+      combinations(possibleLogs(committed)).forEach(logs -> checkElections(committed, logs));
+    }
+  }
+
+  /** The other replicas have any log and any state, or are absent. */
+  @Test
+  @Tag("slow")
+  void winnerHasAllCommittedRecordsIfEveryWitnessIsUndamaged() {
+    int elections = 0;
+    for (String committed : HISTORIES) {
+      Predicate<LogSummary> isComplete =
+          log -> countCommitted(log, committed) == committed.length();
+      Set<Map<Integer, LogSummary>> responses = new HashSet<>();
+      for (var logs : combinations(possibleLogs(committed))) {
+        responses.addAll(
+            List.of(
+                logs,
+                Map.of(1, logs.get(1)),
+                Map.of(1, logs.get(1), 2, logs.get(2)),
+                Map.of(1, logs.get(1), 3, logs.get(3))));
+      }
+      for (var kinds : combinationsOfKinds()) {
+        ReplicaSetImage set = setOf(List.of(1, 2, 3), kinds).build();
+        for (var logs : responses) {
+          if (kinds.get(1) == Kind.WITNESS
+              && logs.keySet().stream()
+                  .allMatch(
+                      node -> kinds.get(node) != Kind.WITNESS || isComplete.test(logs.get(node)))) {
+            var elected = (Elected) decide(set, logs, true);
+            elections++;
+            if (elected.completeness() == LOSS_ACCEPTED
+                || !elected.candidates().stream().map(logs::get).allMatch(isComplete)) {
+              fail("%s with committed records %s, %s and %s", elected, committed, kinds, logs);
+            }
           }
         }
       }
     }
+    assertThat(elections).isGreaterThan(10_000);
+  }
+
+  /** The logs may have forked. With leader epoch 4, some of them end in a future epoch. */
+  @ParameterizedTest
+  @Tag("extended")
+  @ValueSource(ints = {4, 9})
+  void outcomeDoesNotDependOnTheOrderOfTheReplicas(int leaderEpoch) {
+    var histories =
+        combinations(
+            HISTORIES.stream()
+                .flatMap(committed -> possibleLogs(committed).stream())
+                .distinct()
+                .toList());
+    for (var kinds : combinationsOfKinds()) {
+      List<ReplicaSetImage> orders =
+          combinations(List.of(1, 2, 3)).stream()
+              .map(order -> List.copyOf(order.values()))
+              .filter(order -> Set.copyOf(order).size() == 3)
+              .map(order -> setOf(order, kinds).leaderEpoch(leaderEpoch).build())
+              .toList();
+      for (var logs : histories) {
+        var outcomes =
+            orders.stream().map(set -> sorted(decide(set, logs, true))).distinct().toList();
+        if (outcomes.size() > 1) {
+          fail("%s with %s and %s", outcomes, kinds, logs);
+        }
+      }
+    }
+  }
+
+  private static LogComparison.Outcome sorted(LogComparison.Outcome outcome) {
+    return outcome instanceof Elected(var candidates, var completeness)
+        ? new Elected(candidates.stream().sorted().toList(), completeness)
+        : outcome;
+  }
+
+  /** The kinds of replicas that a comparison distinguishes. */
+  private enum Kind {
+    WITNESS,
+    CRASHED,
+    SHORTENED,
+    BEHIND
+  }
+
+  /** Omits the combinations that differ only in the numbering of the nodes. */
+  private static List<Map<Integer, Kind>> combinationsOfKinds() {
+    return combinations(List.of(Kind.values())).stream()
+        .filter(it -> it.get(1).compareTo(it.get(2)) <= 0 && it.get(2).compareTo(it.get(3)) <= 0)
+        .toList();
+  }
+
+  private static ReplicaSetImage.Builder setOf(List<Integer> order, Map<Integer, Kind> kinds) {
+    ReplicaSetImage.Builder set = ReplicaSetImage.builder(0, order).leaderEpoch(9);
+    kinds.forEach((node, kind) ->
+        set.replica(
+            node,
+            replica ->
+                switch (kind) {
+                  case WITNESS -> replica.withState(ReplicaState.RESTARTED);
+                  case CRASHED -> replica.withState(ReplicaState.RESET);
+                  case SHORTENED -> replica.withState(ReplicaState.RESET).withOffline(true);
+                  case BEHIND -> replica;
+                }));
+    return set;
+  }
+
+  /** Returns every assignment of values to the nodes 1 to 3. */
+  private static <T> List<Map<Integer, T>> combinations(List<T> values) {
+    List<Map<Integer, T>> all = new ArrayList<>();
+    for (T first : values) {
+      for (T second : values) {
+        for (T third : values) {
+          all.add(Map.of(1, first, 2, second, 3, third));
+        }
+      }
+    }
+    return all;
   }
 
   /** Returns every log with every high watermark that it can have. */
@@ -247,6 +360,15 @@ class LogComparisonTest {
   void faultyReplicaCannotBlockTwoWitnesses() {
     var logs = Map.of(1, log("11|"), 2, log("1555|"), 3, log("11|"));
     assertThat(decide(RESTARTED, logs, false)).isEqualTo(clean(1, 3));
+  }
+
+  /** Node 1 loses against node 2 by its future epoch, 2 against 3, and 3 against 1. */
+  @Test
+  void logThatContainsMostEligibleLogsWinsIfEachLosesAgainstAnother() {
+    ReplicaSetImage set =
+        LEADERLESS.next().leaderEpoch(2).states(_ -> ReplicaState.RESTARTED).build();
+    assertThat(decide(set, Map.of(1, log("1|19"), 2, log("1|1"), 3, log("1|2")), false))
+        .isEqualTo(clean(1));
   }
 
   @Test
