@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 /** Checks the compiled classes against the dependency and purity rules of docs/architecture.md. */
 @Order(1)
 @TestInstance(Lifecycle.PER_CLASS)
+@Tag("slow")
 class ArchitectureTest {
 
   /** The top-level packages. Each may use only those that precede it. */

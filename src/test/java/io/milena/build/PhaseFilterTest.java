@@ -14,7 +14,7 @@ class PhaseFilterTest {
   @ParameterizedTest
   @CsvSource({
     "io.milena.metadata.TopicRulesTest, test",
-    "io.milena.ArchitectureTest, test",
+    "io.milena.node.RpcCompatibilityTest, test",
     "io.milena.node.JavaClientTest, verify",
     "io.milena.replication.ReplicationSimulationTest, verify"
   })

@@ -29,6 +29,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests slow peers, connection limits, idle connections and shutdown. */
@@ -37,6 +38,7 @@ class BackpressureTest {
       ScriptedHandler.responding(ApiKeys.HEARTBEAT, (_, _) -> new HeartbeatResponseData());
 
   @Test
+  @Tag("slow")
   void aPeerThatDoesNotReadIsNotReadFrom() throws Exception {
     int count = 400;
     AtomicInteger served = new AtomicInteger();
@@ -75,6 +77,7 @@ class BackpressureTest {
   }
 
   @Test
+  @Tag("slow")
   void waitingRequestsOfOneTenantUseOnlyItsShareOfTheHeap() throws Exception {
     CompletableFuture<LeaveGroupResponseData> release = new CompletableFuture<>();
     AtomicInteger started = new AtomicInteger();

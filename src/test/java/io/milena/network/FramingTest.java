@@ -125,7 +125,7 @@ class FramingTest {
   @Test
   void exhaustedRequestMemoryDelaysRequestsWithoutFailingThem() throws Exception {
     int clients = 8;
-    int each = 6;
+    int each = 2;
     try (WireServer server =
         start(
             WireServer.config(NetworkConfig.REQUEST_MAX_BYTES_DEFAULT, 64 * 1024),

@@ -10,11 +10,13 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Runs {@link FramingTest} over TLS connections. */
 @Isolated
+@Tag("slow")
 class TlsFramingTest extends FramingTest {
   private static Map<String, String> ofListener;
   private static TlsContext ofClients;

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -170,6 +171,7 @@ class BootstrapSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void bootstrapsExactlyOneClusterThatAllNodesJoin() {
     int foundedInFaults = 0;
     for (long seed : SEEDS) {

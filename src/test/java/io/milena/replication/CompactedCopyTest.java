@@ -465,6 +465,7 @@ class CompactedCopyTest {
 
   @Test
   @Tag("too-slow-to-mutate")
+  @Tag("slow")
   void replicasConvergeAfterRandomCompactionsRestartsAndUncleanElections() throws Exception {
     for (long seed : Seeds.range(12)) {
       try {

@@ -13,6 +13,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -120,6 +121,7 @@ class AclRulesTest {
    * Compares with a literal implementation of KIP-11, KIP-290 and KIP-679 that checks every rule.
    */
   @Test
+  @Tag("slow")
   void matchesNaiveEvaluationOfEveryRule() {
     int allowed = 0;
     for (int seed = 0; seed < 3_000; seed++) {

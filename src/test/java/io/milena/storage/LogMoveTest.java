@@ -148,6 +148,7 @@ class LogMoveTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
   @Tag("too-slow-to-mutate")
+  @Tag("slow")
   void moveIncludesChangesMadeDuringTheCopy(long seed) throws Exception {
     Random random = new Random(seed);
     append(random.nextInt(100));

@@ -53,6 +53,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -161,6 +162,7 @@ class MetadataQuorumTest {
   }
 
   @Test
+  @Tag("slow")
   void rejectsChangeThatCannotBeReplicatedAndContinues() throws Exception {
     Node node = new Node(0);
     node.startAlone();
@@ -266,6 +268,7 @@ class MetadataQuorumTest {
   }
 
   @Test
+  @Tag("slow")
   void manyEventsAreCompactedInTheSnapshotStore() throws Exception {
     Node node = new Node(0);
     node.startAlone();

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class BalanceSimulationTest {
 
   @Test
+  @Tag("slow")
   void randomClustersConvergeWithinTheirLimits() {
     for (long seed : Seeds.range(20)) {
       try {

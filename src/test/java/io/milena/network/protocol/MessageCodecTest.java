@@ -40,6 +40,7 @@ import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -67,6 +68,7 @@ class MessageCodecTest {
   }
 
   @Test
+  @Tag("slow")
   void decodesEveryVersionOfEveryMessageAsKafkaDoes() throws Exception {
     for (ApiKeys api : ApiKeys.brokerApis()) {
       for (short version : api.allVersions()) {

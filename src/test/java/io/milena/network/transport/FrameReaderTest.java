@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that frames are reassembled however the network fragments them. */
@@ -57,6 +58,7 @@ class FrameReaderTest {
   }
 
   @Test
+  @Tag("slow")
   void framesOfAnySizeInPiecesOfAnySize() throws Exception {
     for (long seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);

@@ -56,12 +56,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replication between two or three nodes over real sockets and real logs. */
 @Timeout(240)
+@Tag("slow")
 class ReplicaFetchTest {
   private static final Uuid TOPIC = new Uuid(5, 5);
   private static final int PARTITIONS = 5;

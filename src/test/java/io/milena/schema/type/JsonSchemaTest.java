@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -172,6 +173,7 @@ class JsonSchemaTest {
   }
 
   @Test
+  @Tag("slow")
   void matchingPatternsCountsTowardTheLimitOfAComparison() throws Exception {
     ParsedSchema writer =
         parse("{'properties':{%s}}".formatted(many("'" + "a".repeat(200) + "%d':{}", 1_000)));
@@ -202,6 +204,7 @@ class JsonSchemaTest {
   /** Each choice doubles the number of paths to compare. */
   @Test
   @Timeout(20)
+  @Tag("slow")
   void exponentialComparisonsTerminate() throws Exception {
     StringBuilder text = new StringBuilder("{'$ref':'#/definitions/d0','definitions':{");
     for (int i = 0; i < 60; i++) {

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -149,6 +150,7 @@ class QuotaManagerTest {
   }
 
   @Test
+  @Tag("slow")
   void evictsIdleClientsFirstAndThenOldest() {
     limit(Map.of("client-id", DEFAULT), PRODUCER_BYTE_RATE, 1);
     client("ana", "first").record(PRODUCER_BYTE_RATE, 1_000, nowMs);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeds;
 import io.milena.share.group.SimulatedCoordinator.Bug;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ShareGroupSimulationTest {
 
   @Test
+  @Tag("slow")
   void groupConvergesAndKeepsItsStateConsistent() {
     for (long seed : Seeds.range(60)) {
       try {

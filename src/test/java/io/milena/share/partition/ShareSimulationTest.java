@@ -18,6 +18,7 @@ class ShareSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("slow")
   void keepsItsInvariants(long seed) {
     new ShareSimulation(seed, Bug.NONE).run();
   }

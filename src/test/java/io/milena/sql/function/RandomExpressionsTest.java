@@ -9,6 +9,7 @@ import io.milena.sql.plan.DirectQuery;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares random filters and expressions with H2. RandomQueriesIT adds aggregates and joins. */
@@ -19,6 +20,7 @@ class RandomExpressionsTest {
               .formatted(RandomQueries.VALUE_COLUMNS));
 
   @Test
+  @Tag("slow")
   void resultsEqualThoseOfAnEmbeddedDatabase() throws Exception {
     for (long seed : Seeds.range(10)) {
       try (Connection reference = RandomQueries.reference()) {

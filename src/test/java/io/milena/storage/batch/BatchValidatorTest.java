@@ -464,6 +464,7 @@ class BatchValidatorTest {
   @ParameterizedTest
   @ValueSource(strings = {"gzip", "lz4", "zstd", "snappy"})
   @Tag("too-slow-to-mutate")
+  @Tag("slow")
   void rejectsBatchThatIsTooLargeWhenDecompressed(String compression) {
     // 272 MiB of zeros compress to between 100 KB and 13 MB.
     SimpleRecord[] zeros = new SimpleRecord[272];

@@ -16,6 +16,7 @@ import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Message;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StreamsGroupSimulationTest {
 
   @Test
+  @Tag("slow")
   void tasksHaveOneActiveOwnerAndGroupsConverge() {
     HeartbeatSimulation.runSeeds(40, seed -> new Simulation(new StreamsDriver(), seed, null));
   }
