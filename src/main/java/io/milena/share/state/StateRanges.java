@@ -24,7 +24,6 @@ final class StateRanges {
   /** The other ranges, by the first offset of each block. */
   private final TreeMap<Long, RangeBlock> blocks = new TreeMap<>();
 
-  private int packedCount;
   private long packedBytes;
   private long startOffset;
 
@@ -47,7 +46,6 @@ final class StateRanges {
     StateRanges copy = new StateRanges(startOffset);
     copy.ranges.addAll(ranges);
     copy.blocks.putAll(blocks);
-    copy.packedCount = packedCount;
     copy.packedBytes = packedBytes;
     return copy;
   }
@@ -63,10 +61,6 @@ final class StateRanges {
 
   long startOffset() {
     return startOffset;
-  }
-
-  int size() {
-    return ranges.size() + packedCount;
   }
 
   /** Returns the approximate size of the ranges in a snapshot. */
@@ -125,7 +119,6 @@ final class StateRanges {
     long from = Objects.requireNonNullElse(blocks.lowerKey(firstOffset), firstOffset);
     Collection<RangeBlock> affected = blocks.subMap(from, true, endOffset, true).values();
     for (RangeBlock block : affected) {
-      packedCount -= block.size;
       packedBytes -= block.bytes.length;
       if (block.firstOffset < firstOffset || block.lastOffset >= endOffset) {
         ranges.addAll(block.unpack());
@@ -151,7 +144,6 @@ final class StateRanges {
 
   private void add(RangeBlock block) {
     blocks.put(block.firstOffset, block);
-    packedCount += block.size;
     packedBytes += block.bytes.length;
   }
 

@@ -60,7 +60,7 @@ class LargeStateTest {
       state.apply(step / 10, List.of(change));
       if (step % 3_000 == 0) {
         List<StateRange> expected = merge(model, step / 10, model.length);
-        assertThat(state.size()).as("seed %d", Seeds.single()).isEqualTo(expected.size());
+        assertThat(state.toList().size()).as("seed %d", Seeds.single()).isEqualTo(expected.size());
         assertThat(state.completeCount()).isEqualTo(StateRange.completeCount(expected));
         List<StateRange> below = merge(model, step / 10, first);
         assertThat(List.copyOf(state.below(first).toList())).isEqualTo(below);
@@ -122,7 +122,7 @@ class LargeStateTest {
               Arrays.stream(delaysMs).filter(each -> each >= 0 && each <= elapsedMs).count());
       state = throughSnapshot(state);
     }
-    assertThat(state.size()).isGreaterThan(400_000);
+    assertThat(state.toList().size()).isGreaterThan(400_000);
   }
 
   /**
