@@ -133,8 +133,8 @@ public final class LogMove {
       return false;
     }
     to.updateCompaction(to.view().compaction().cleanedTo(0));
-    to.continueManifestOf(source);
     to.close();
+    to.continueManifestOf(source);
     source.discard();
     try {
       if (from.sizeBytes() > 0) {
@@ -241,8 +241,8 @@ public final class LogMove {
     to.advanceLogStartOffset(from.logStartOffset());
     to.adoptProducers(owned);
     to.updateCompaction(from.compaction().withGapsUpTo(gapsUpTo(to)));
-    to.continueManifestOf(source);
     to.close();
+    to.continueManifestOf(source);
     rename(future, target);
     PartitionLog reopened;
     try {

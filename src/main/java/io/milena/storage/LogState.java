@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import io.milena.common.Durations;
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.ResourceShortage;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.manifest.ManifestEvent;
 import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
@@ -230,11 +231,22 @@ final class LogState {
     return events;
   }
 
-  /** Advances the log start offset. Does not publish a new view. */
-  void moveLogStart(long offset) throws IOException {
-    manifest.appendOrDefer(new StartAdvanced(offset));
+  /**
+   * Advances the log start offset. Does not publish a new view.
+   *
+   * @param mayDefer whether to proceed on a full disk whose reserve is exhausted, in order to free
+   *     space
+   */
+  void moveLogStart(long offset, boolean mayDefer) throws IOException {
+    try {
+      manifest.appendUsingReserve(new StartAdvanced(offset));
+    } catch (IOException e) {
+      if (!mayDefer || ResourceShortage.of(e) != ResourceShortage.SPACE) {
+        throw e;
+      }
+      manifest.defer(new StartAdvanced(offset));
+    }
     logStartOffset = offset;
-
     producers.onLogStartOffset(offset);
   }
 

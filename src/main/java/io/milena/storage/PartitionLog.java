@@ -477,7 +477,8 @@ public final class PartitionLog implements ReplicatedLog {
       }
       long newStart = log.segments.get(count).baseOffset();
       if (newStart > log.logStartOffset) {
-        log.moveLogStart(newStart);
+        log.moveLogStart(newStart, true);
+        log.publish();
       }
       log.manifest.sync();
       log.removeSegments(0, count, nowMs);
@@ -515,17 +516,17 @@ public final class PartitionLog implements ReplicatedLog {
       throw new IllegalArgumentException(
           "log start offset " + offset + " is beyond the log end offset " + log.logEndOffset);
     }
-    if (offset > log.logStartOffset) {
-      try {
-        log.moveLogStart(offset);
+    boolean isDurable = log.config.durability() == LogConfig.Durability.FSYNC;
+    try {
+      if (offset > log.logStartOffset) {
+        log.moveLogStart(offset, !isDurable);
         log.publish();
-        if (log.config.durability() == LogConfig.Durability.FSYNC) {
-          log.manifest.sync();
-        }
-      } catch (IOException e) {
-        throw LogFailedException.of(
-            log.directory, "deleting the records before offset " + offset, e);
       }
+      if (isDurable) {
+        log.manifest.sync(); // This is also needed if an earlier attempt has failed here.
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "deleting the records before offset " + offset, e);
     }
   }
 
@@ -706,7 +707,7 @@ public final class PartitionLog implements ReplicatedLog {
   /** Prepares this copy to replace a log, whose checkpoint must not make it appear outdated. */
   void continueManifestOf(PartitionLog other) {
     try {
-      log.manifest.continueAfter(other.log.manifest.number());
+      log.manifest.renumberLike(other.log.manifest);
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "writing its manifest", e);
     }

@@ -483,6 +483,50 @@ class LogManifestTest {
   }
 
   @Test
+  void deletionThatMustBeDurableFailsIfTheReserveIsExhausted() throws IOException {
+    log.updateConfig(LogConfig.of(Map.of("durability", "fsync")));
+    log.appendAsLeader(LogFixtures.batch(1, 300, 1), 3, AppendOrigin.CLIENT, 1);
+    LongStream.rangeClosed(1, 100).forEach(log::advanceLogStartOffset);
+    disk.fillWhen(() -> true);
+
+    assertThatThrownBy(() -> LongStream.rangeClosed(101, 300).forEach(log::advanceLogStartOffset))
+        .isInstanceOf(LogFailedException.class);
+
+    assertThat(ForgedLogs.manifest(directory).startOffset())
+        .isEqualTo(log.logStartOffset())
+        .isGreaterThanOrEqualTo(130);
+  }
+
+  @Test
+  void checkpointOfAMovedLogIsAlsoValidForItsOriginal() throws IOException {
+    try (LogDirectory other = LogDirectory.open(disk.root().resolve("other"))) {
+      LogMove move = new LogMove(log, RandomLog.TOPIC_ID, other, new ManualClock());
+      move.copy(_ -> true);
+      assertThat(move.finish(log, 8, _ -> {})).isEqualTo(LogMove.Finished.MOVED);
+
+      assertThat(open(new OpenState(8, log.manifestNumber(), false, false, -1)).faults()).isEmpty();
+    }
+  }
+
+  @Test
+  void retentionCountsTheTimestampOfARepairedRange() throws IOException {
+    log.appendAsLeader(LogFixtures.batch(5_000, 1, 10), 3, AppendOrigin.CLIENT, 1);
+    byte[] valid = Files.readAllBytes(segment(6));
+    log.roll(1);
+    log.close();
+    flip(segment(6), valid.length - 1, 1);
+    int position = (int) open(KILLED).corruptRanges().getFirst().position();
+    log.updateConfig(LogConfig.of(Map.of("retention.ms", "1000")));
+
+    new SegmentSnapshot(log)
+        .segment(3)
+        .overwrite(position, ByteBuffer.wrap(valid).position(position));
+    log.enforceRetention(5_500, 9);
+
+    assertThat(log.logStartOffset()).isEqualTo(6);
+  }
+
+  @Test
   void followerRejectsADecreasingEpoch() {
     MemoryRecords older = Batches.batch().at(8).ofCount(1);
     older.buffer().putInt(BatchLayout.LEADER_EPOCH, 2);

@@ -108,13 +108,13 @@ public final class LogRepair {
     long end = log.logEndOffset();
     Map<Checkpoint.Key, Checkpoint.Entry> logs = new HashMap<>(checkpoint.logs());
     Checkpoint.Entry old = logs.get(key);
-    if (old != null) {
+    if (named != null && old != null) {
       long committed = Math.min(old.highWatermark(), end);
       logs.put(
           key,
           new Checkpoint.Entry(
               end,
-              log.manifestNumber(),
+              old.manifestNumber(),
               committed,
               committed == old.highWatermark() ? old.highWatermarkEpoch() : -1));
       Checkpoint.write(parent, checkpoint.lastRun(), logs);

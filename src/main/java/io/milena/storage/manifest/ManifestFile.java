@@ -208,12 +208,19 @@ public final class ManifestFile {
     append(events, RESERVED_BYTES);
   }
 
+  /** Like {@link #append}, but uses the reserve if the disk is full. */
+  public void appendUsingReserve(ManifestEvent event) throws IOException {
+    if (!LogFailedException.unlessShortage(() -> append(List.of(event), RESERVED_BYTES))) {
+      append(List.of(event), 0);
+    }
+  }
+
   /**
-   * Appends an event that must not fail on a full disk. If the reserve is exhausted too, the event
-   * is written later, and a crash before then is reported as damage.
+   * Appends an event that must not fail for lack of a resource. If it cannot be written now, the
+   * next append writes it, and a crash before then can be reported as damage.
    */
   public void appendOrDefer(ManifestEvent event) throws IOException {
-    if (!LogFailedException.unlessShortage(() -> append(List.of(event), 0))) {
+    if (!LogFailedException.unlessShortage(() -> appendUsingReserve(event))) {
       defer(event);
     }
   }
@@ -293,9 +300,11 @@ public final class ManifestFile {
     sync();
   }
 
-  /** Continues the numbers of the manifest of another copy of the log, which this one replaces. */
-  public void continueAfter(long otherNumber) throws IOException {
-    rewrite(Math.max(number, otherNumber) + 1);
+  /** Takes the number of another copy of the log, so that one checkpoint is valid for both. */
+  public void renumberLike(ManifestFile other) throws IOException {
+    other.sync();
+    rewrite(other.number);
+    syncedNumber = number;
   }
 
   private void rewrite() throws IOException {

@@ -233,21 +233,27 @@ final class SegmentRepair {
             : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
     ByteBuffer stored = SegmentVerifier.storedBytes(segment, corruption.position(), bytes);
     LeaderEpochHistory epochs = log.reader(index).expected().epochs();
-    DamagedRange known = segment.damageAfter(corruption.position());
-    boolean isMissingFromState =
-        !isOffline && known != null && known.position() == corruption.position();
+    boolean isMissingFromState = !isOffline && isRecordedDamage(corruption.position());
     int replaceable =
         RepairRules.replaceableBytes(
             corruption, stored, offer, epochs::epochAt, isMissingFromState);
     return offer.bytes().slice().limit(replaceable);
   }
 
+  private boolean isRecordedDamage(int position) {
+    DamagedRange known = segment.damageAfter(position);
+    return known != null && known.position() == position;
+  }
+
   /** Writes on the owner thread, so that no truncation can intervene, and flushes on this one. */
   private RepairOutcome overwrite(int position, ByteBuffer batches)
       throws IOException, InterruptedException {
     boolean[] isWritten = new boolean[1];
-    writeIfCurrent(_ -> {
+    writeIfCurrent(owned -> {
       if (segment.overwrites() == seenOverwrites) {
+        if (isRecordedDamage(position)) {
+          owned.requireScan(segment.baseOffset()); // The indexes lack these batches.
+        }
         segment.overwrite(position, batches);
         isWritten[0] = true;
       }

@@ -641,7 +641,19 @@ public final class Segment {
 
   /** Restores corrupt batches by writing their original bytes over them. Does not flush. */
   public void overwrite(int position, ByteBuffer batches) throws IOException {
-    List<DamagedRange> remaining = damageWithout(position, batches.slice());
+    int end = position + batches.remaining();
+    long endOffset = baseOffset;
+    for (int at = batches.position();
+        at < batches.limit();
+        at += BatchLayout.sizeBytes(batches, at)) {
+      endOffset = BatchLayout.lastOffset(batches, at) + 1;
+      if (BatchLayout.maxTimestamp(batches, at) > maxTimestamp) {
+        // Recovery has skipped this batch, so retention would delete it too early.
+        maxTimestamp = BatchLayout.maxTimestamp(batches, at);
+        offsetOfMaxTimestamp = Math.max(offsetOfMaxTimestamp, endOffset - 1);
+      }
+    }
+    List<DamagedRange> remaining = damageWithout(position, end, endOffset);
     FileChannel target = channel();
     for (long at = position; batches.hasRemaining(); ) {
       at += target.write(batches, at);
@@ -652,12 +664,7 @@ public final class Segment {
     overwrites = before + 1;
   }
 
-  private List<DamagedRange> damageWithout(int position, ByteBuffer batches) {
-    int end = position + batches.limit();
-    long endOffset = baseOffset;
-    for (int at = 0; at < batches.limit(); at += BatchLayout.sizeBytes(batches, at)) {
-      endOffset = BatchLayout.lastOffset(batches, at) + 1;
-    }
+  private List<DamagedRange> damageWithout(int position, int end, long endOffset) {
     List<DamagedRange> remaining = new ArrayList<>();
     for (DamagedRange range : damage) {
       if (range.position() != position) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
+import io.milena.storage.Checkpoint;
 import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogFixtures;
@@ -258,6 +259,18 @@ class LogCheckTest {
             .hasBinaryContent(Arrays.copyOfRange(bytes, kept, bytes.length));
       }
     }
+  }
+
+  @Test
+  void repairOfACopyLeavesTheCheckpointOfItsOriginalUnchanged() throws Exception {
+    flip(file(0, LogFiles.LOG), 70);
+    Path copy = root.resolve("orders-0.bak");
+    copy(directory, copy);
+    Checkpoint before = Checkpoint.read(root);
+
+    assertThat(LogRepair.repair(LogCheck.check(copy), true)).isNotEmpty();
+
+    assertThat(Checkpoint.read(root)).isEqualTo(before);
   }
 
   @Test

@@ -44,9 +44,10 @@ public sealed interface Damage {
   }
 
   /**
-   * An unexpected exception has occurred. After a backoff, the log is recovered as after a crash.
+   * A bug or a resource shortage has interrupted an operation. After a backoff, the log is
+   * recovered as after a crash.
    */
-  record Defect() implements Damage {}
+  record Interrupted() implements Damage {}
 
   /**
    * The replica stays offline until the node restarts. An I/O error is not retried, because a
@@ -58,7 +59,7 @@ public sealed interface Damage {
   default String remedy() {
     return switch (this) {
       case LostRecords _ -> "It will be repaired once another replica is the leader.";
-      case Defect _ -> TaskFailures.RETRIED;
+      case Interrupted _ -> TaskFailures.RETRIED;
       case LostDirectory _, Unusable _ -> "Repair the disk or its directory and restart the node.";
     };
   }

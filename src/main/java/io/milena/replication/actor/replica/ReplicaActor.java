@@ -238,7 +238,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     if (isListedOffline ? serving != null : handle.state().damage() != null) {
       environment.supervisor().report(handle);
     }
-    if (!(handle.state().damage() instanceof Damage.Defect && isRetryScheduled())) {
+    if (!(handle.state().damage() instanceof Damage.Interrupted && isRetryScheduled())) {
       repairIfPossible();
     }
   }
@@ -296,7 +296,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     long backoffMs = environment.supervisor().onFailure(handle, cause, remedy);
     environment.supervisor().report(handle);
     // The metadata may list the replica as offline already, so that no new role would arrive.
-    retryAfter(next.damage() instanceof Damage.Defect ? backoffMs : RETRY_MS);
+    retryAfter(next.damage() instanceof Damage.Interrupted ? backoffMs : RETRY_MS);
     handle.onFirstResult();
   }
 

@@ -45,7 +45,7 @@ public sealed interface ReplicaLifecycle {
       RepairSource source = RepairSource.of(set, nodeId);
       return switch (damage) {
         case Damage.Unusable _ -> this;
-        case Damage.Defect _ -> new Repairing(damage, RepairSource.NONE, possibleLossEpoch);
+        case Damage.Interrupted _ -> new Repairing(damage, RepairSource.NONE, possibleLossEpoch);
         case Damage.LostRecords _ ->
             source == RepairSource.AWAITED
                 ? this
@@ -84,11 +84,12 @@ public sealed interface ReplicaLifecycle {
    */
   default Damaged onFailure(
       Throwable cause, boolean hasOthers, Function<Condition, LogSummary> remainder) {
-    if (!(cause instanceof LogFailedException failure)) {
-      return new Damaged(new Damage.Defect());
+    if (!(cause instanceof LogFailedException failure)
+        || failure.kind() == LogFailedException.Kind.SHORTAGE) {
+      return new Damaged(new Damage.Interrupted());
     }
     // The metadata relies on the records of a restarting replica, so a repair must not drop any.
-    if (!hasOthers || !failure.isRepairable() || damage() instanceof Damage.Defect) {
+    if (!hasOthers || !failure.isRepairable() || damage() instanceof Damage.Interrupted) {
       return new Damaged(new Damage.Unusable());
     }
     LogSummary summary =

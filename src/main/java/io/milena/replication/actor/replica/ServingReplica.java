@@ -329,9 +329,23 @@ final class ServingReplica {
   }
 
   private void onDeleteRecords(ReplicaCommand.DeleteRecords delete) {
-    if (core.deleteRecords(delete.offset(), delete.reply())) {
+    try {
+      if (core.deleteRecords(delete.offset(), delete.reply())) {
+        publish();
+        core.completeDeletions();
+      }
+    } catch (LogFailedException failure) {
+      requireShortage(failure);
       publish();
-      core.completeDeletions();
+      delete
+          .reply()
+          .completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(failure.getMessage()));
+    }
+  }
+
+  private static void requireShortage(LogFailedException failure) {
+    if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
+      throw failure;
     }
   }
 
@@ -529,9 +543,7 @@ final class ServingReplica {
    * @throws LogFailedException if the failure is not a resource shortage
    */
   private void onNoSpace(LogFailedException failure) {
-    if (failure.kind() != LogFailedException.Kind.SHORTAGE) {
-      throw failure;
-    }
+    requireShortage(failure);
     if (!handle.isDiskFull()) {
       handle.diskFull(true);
       environment.diskSpace().onFull(String.valueOf(failure.getMessage()));
@@ -562,11 +574,16 @@ final class ServingReplica {
     log.expireVerifiedRanges();
     long now = environment.clock().wallClockMs();
     TierPointer tier = handle.tierPointer();
-    if (tier.tiered()) {
-      handle.followTierStart(log);
-      log.enforceLocalRetention(now, Math.min(tier.endOffset(), core.highWatermark()));
-    } else {
-      log.enforceRetention(now, core.highWatermark());
+    try {
+      if (tier.tiered()) {
+        handle.followTierStart(log);
+        log.enforceLocalRetention(now, Math.min(tier.endOffset(), core.highWatermark()));
+      } else {
+        log.enforceRetention(now, core.highWatermark());
+      }
+    } catch (LogFailedException failure) {
+      requireShortage(failure);
+      LOG.warn("Retention is postponed until its next check: {}", failure.getMessage());
     }
     log.removeExpiredProducers(now);
     flushes.wantSealed(core.isFsync() ? flusher : environment.io());

@@ -125,6 +125,21 @@ class ReplicaLifecycleTest {
     assertThat(handle.state()).isEqualTo(new Damaged(new Damage.Unusable()));
   }
 
+  @Test
+  void operationThatAShortageInterruptsCausesARestart() {
+    actor.run(opened());
+
+    actor.run(
+        new ReplicaCommand.ChangeLog(
+            _ -> {
+              throw LogFailedException.of(
+                  directory, "renaming", new IOException("No space left on device"));
+            },
+            new CompletableFuture<>()));
+
+    assertThat(handle.state()).isEqualTo(new Damaged(new Damage.Interrupted()));
+  }
+
   private void loseRecords() {
     actor.run(opened());
     actor.run(new ReplicaCommand.FlushFailed(loss()));
