@@ -1,6 +1,7 @@
 package io.milena.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.milena.InvariantViolation;
 import io.milena.Seeds;
@@ -46,7 +47,22 @@ class ClusterSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
-  private static void assertInvariantsAndRecovery(List<Long> seeds) {
+  @Test
+@Tag("extended")
+@Timeout(value = 10, unit = TimeUnit.HOURS)
+void flippedLeaderEpochsDoNotSpread() {
+List<Long> seeds = Seeds.range(50);
+long damages = 0;
+for (long seed : seeds) {
+ClusterSimulation simulation = new ClusterSimulation(seed, PlantedBug.NONE);
+simulation.faults.targetLeaderEpochs();
+assertThatCode(simulation::run).as("Replay with -Dmilena.seed=%d", seed).doesNotThrowAnyException();
+damages += simulation.faults.damages;
+}
+assertThat(damages).isGreaterThanOrEqualTo(seeds.size() / 2);
+}
+
+private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {
       try {

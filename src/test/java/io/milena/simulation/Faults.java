@@ -1,5 +1,12 @@
 package io.milena.simulation;
 
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.BatchScanner;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import io.milena.storage.segment.LogFiles;
+import java.nio.file.Path;
 import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
@@ -38,7 +45,8 @@ final class Faults {
 
   private final int restartThousandths;
   private final int disturbanceThousandths;
-  private final boolean hasPowerFailures;
+  private boolean hasPowerFailures;
+private boolean flipsEpochs;
   private boolean isRestartingAll;
   private @Nullable DiskDamage damage;
 
@@ -52,7 +60,13 @@ final class Faults {
     this.hasPowerFailures = time.random.nextInt(3) == 0;
   }
 
-  /** Returns the damage of this round, or null. */
+  /** Adds power failures, and makes every damage a flipped bit in the epoch of a log's last batch. */
+void targetLeaderEpochs() {
+hasPowerFailures = true;
+flipsEpochs = true;
+}
+
+/** Returns the damage of this round, or null. */
   @Nullable DiskDamage damage() {
     return damage;
   }
@@ -215,9 +229,9 @@ final class Faults {
     }
 
     List<MemoryDisk> copies = backups.getOrDefault(node.id, List.of());
-    if (cluster.bug != PlantedBug.NONE) {
+    if (cluster.bug != PlantedBug.NONE || flipsEpochs) {
       try {
-        damage = cluster.bug.inflict(node.disk, copies);
+        damage = flipsEpochs ? flipLastEpoch(node.disk) : cluster.bug.inflict(node.disk, copies);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -233,7 +247,30 @@ final class Faults {
     }
   }
 
-  private void fence(SimulatedBroker node) {
+  private @Nullable DiskDamage flipLastEpoch(MemoryDisk disk) throws IOException {
+for (Path file : disk.list().reversed()) {
+if (file.toString().endsWith(LogFiles.LOG) && file.getParent().endsWith(RunSettings.TOPIC + "-0")) {
+long last = -1;
+try (FileChannel channel = FileChannel.open(file)) {
+for (var batches = BatchScanner.headers(channel, 0, channel.size()); batches.next() != null; ) {
+last = batches.position();
+}
+}
+if (last >= 0) {
+// A low bit yields an epoch that the partition can really have had.
+int bit = time.random.nextInt(time.random.nextBoolean() ? 3 : Integer.SIZE);
+int at = (int) last + BatchLayout.LEADER_EPOCH;
+ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+Files.write(file, bytes.putInt(at, bytes.getInt(at) ^ (1 << bit)).array());
+disk.flushAll();
+return new DiskDamage(DiskDamage.Kind.FLIP, file, 8 * (at + 3 - bit / 8) + bit % 8);
+}
+}
+}
+return null;
+}
+
+private void fence(SimulatedBroker node) {
     NodeImage known = cluster.quorum.image().nodes().get(node.id);
     if (known != null && !known.fenced()) {
       cluster.quorum.decide(new MetadataCommand.FenceNode(node.id, known.nodeEpoch()));

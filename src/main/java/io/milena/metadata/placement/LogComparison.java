@@ -107,7 +107,7 @@ public final class LogComparison {
 
   /**
    * Returns the nodes whose logs lose against no other. If every log loses against one, which a
-   * fork or a future epoch can cause, a total order decides, so that the order of the replicas does
+   * fork can cause, a total order decides, so that the order of the replicas does
    * not.
    */
   private List<Integer> best(List<Integer> nodes) {
@@ -116,7 +116,7 @@ public final class LogComparison {
         ? unbeaten(
             nodes,
             Comparator.comparingLong(this::countContainedEligible)
-                .thenComparing(node -> log(node).end().epoch() <= set.leaderEpoch())
+                
                 .thenComparing(this::compareDiverging))
         : unbeaten;
   }
@@ -236,9 +236,6 @@ public final class LogComparison {
     if (!covers(one, other) && isEligible(one) != isEligible(other)) {
       return isEligible(one) ? 1 : -1;
     }
-    if (endsInFutureEpoch(first, second) != endsInFutureEpoch(second, first)) {
-      return endsInFutureEpoch(first, second) ? -1 : 1;
-    }
     int byLength = Boolean.compare(first.contains(second.end()), second.contains(first.end()));
     if (byLength != 0) {
       return byLength;
@@ -259,16 +256,7 @@ public final class LogComparison {
         .compare(one, other);
   }
 
-  /**
-   * Returns whether a log exceeds another only by a leader epoch that the metadata has not reached.
-   * No checksum covers the epoch of the last batch after a machine crash, and a leader would spread
-   * a corrupt one to all replicas.
-   */
-  private boolean endsInFutureEpoch(LogSummary log, LogSummary other) {
-    return log.end().epoch() > set.leaderEpoch()
-        && other.end().epoch() <= set.leaderEpoch()
-        && other.contains(log.validUpTo(log.epochs().getLast().startOffset()).end());
-  }
+
 
   /** Returns whether electing a node gives up no record that is known to be committed. */
   private boolean isComplete(int node) {

@@ -225,11 +225,10 @@ class LogComparisonTest {
     assertThat(elections).isGreaterThan(10_000);
   }
 
-  /** The logs may have forked. With leader epoch 4, some of them end in a future epoch. */
-  @ParameterizedTest
-  @Tag("extended")
-  @ValueSource(ints = {4, 9})
-  void outcomeDoesNotDependOnTheOrderOfTheReplicas(int leaderEpoch) {
+  /** The logs may have forked. */
+@Test
+@Tag("extended")
+  void outcomeDoesNotDependOnTheOrderOfTheReplicas() {
     var histories =
         combinations(
             HISTORIES.stream()
@@ -241,7 +240,7 @@ class LogComparisonTest {
           combinations(List.of(1, 2, 3)).stream()
               .map(order -> List.copyOf(order.values()))
               .filter(order -> Set.copyOf(order).size() == 3)
-              .map(order -> setOf(order, kinds).leaderEpoch(leaderEpoch).build())
+              .map(order -> setOf(order, kinds).build())
               .toList();
       for (var logs : histories) {
         var outcomes =
@@ -362,32 +361,9 @@ class LogComparisonTest {
     assertThat(decide(RESTARTED, logs, false)).isEqualTo(clean(1, 3));
   }
 
-  /** Node 1 loses against node 2 by its future epoch, 2 against 3, and 3 against 1. */
-  @Test
-  void logThatContainsMostEligibleLogsWinsIfEachLosesAgainstAnother() {
-    ReplicaSetImage set =
-        LEADERLESS.next().leaderEpoch(2).states(_ -> ReplicaState.RESTARTED).build();
-    assertThat(decide(set, Map.of(1, log("1|19"), 2, log("1|1"), 3, log("1|2")), false))
-        .isEqualTo(clean(1));
-  }
 
-  @Test
-  void logThatEndsInAFutureEpochLosesUnlessItHasOtherRecords() {
-    ReplicaSetImage set =
-        TestReplicaSets.of(0, List.of(1, 3), -1, 2, List.of())
-            .state(1, ReplicaState.RESTARTED)
-            .state(3, ReplicaState.RESTARTED)
-            .build();
-    assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|11")), false))
-        .isEqualTo(unconfirmed(3));
-    assertThat(decide(set, Map.of(1, log("1|1"), 3, log("1|19")), false)).isEqualTo(unconfirmed(1));
-    assertThat(decide(set, Map.of(1, log("1|19"), 3, log("1|")), false)).isEqualTo(clean(1));
-    assertThat(decide(set, Map.of(1, log("1|12"), 3, log("1|11")), false))
-        .isEqualTo(unconfirmed(1));
-    // Metadata that was restored from a backup is older than the committed records.
-    assertThat(decide(set, Map.of(1, log("119|"), 3, log("1|1")), false)).isEqualTo(clean(1));
-    assertThat(decide(set, Map.of(1, log("8|89"), 3, log("8|8")), false)).isEqualTo(clean(1));
-  }
+
+
 
   @Test
   void longestLogLeadsAfterAllMachinesHaveCrashed() {
