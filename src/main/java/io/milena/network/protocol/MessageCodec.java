@@ -58,6 +58,7 @@ public final class MessageCodec {
         .toArray(Layout.Struct[][]::new);
   }
 
+  @SuppressWarnings("EnumOrdinal") // The arrays are built from ApiKeys.values().
   private static Layout.Struct layout(ApiKeys api, short version, boolean isRequest) {
     Layout.@Nullable Struct[] versions = (isRequest ? REQUESTS : RESPONSES)[api.ordinal()];
     Layout.Struct layout = versions[version];
