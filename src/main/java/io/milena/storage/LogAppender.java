@@ -156,9 +156,12 @@ final class LogAppender {
       if (at > start) {
         append(bytes, start, at, last, maxTimestamp, nowMs);
       }
-    } finally {
+    } catch (LogFailedException e) {
+      // The batches that were appended before the failure are part of the log.
       log.publish();
+      throw e;
     }
+    log.publish();
     return rejection != null
         ? rejection
         : new AppendOutcome.Appended(baseOffset, log.logEndOffset - 1, -1);
