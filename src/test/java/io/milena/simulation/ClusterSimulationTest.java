@@ -48,21 +48,23 @@ class ClusterSimulationTest {
   }
 
   @Test
-@Tag("extended")
-@Timeout(value = 10, unit = TimeUnit.HOURS)
-void flippedLeaderEpochsDoNotSpread() {
-List<Long> seeds = Seeds.range(50);
-long damages = 0;
-for (long seed : seeds) {
-ClusterSimulation simulation = new ClusterSimulation(seed, PlantedBug.NONE);
-simulation.faults.targetLeaderEpochs();
-assertThatCode(simulation::run).as("Replay with -Dmilena.seed=%d", seed).doesNotThrowAnyException();
-damages += simulation.faults.damages;
-}
-assertThat(damages).isGreaterThanOrEqualTo(seeds.size() / 2);
-}
+  @Tag("extended")
+  @Timeout(value = 10, unit = TimeUnit.HOURS)
+  void flippedLeaderEpochsDoNotSpread() {
+    List<Long> seeds = Seeds.range(50);
+    long damages = 0;
+    for (long seed : seeds) {
+      ClusterSimulation simulation = new ClusterSimulation(seed, PlantedBug.NONE);
+      simulation.faults.targetLeaderEpochs();
+      assertThatCode(simulation::run)
+          .as("Replay with -Dmilena.seed=%d", seed)
+          .doesNotThrowAnyException();
+      damages += simulation.faults.damages;
+    }
+    assertThat(damages).isGreaterThanOrEqualTo(seeds.size() / 2);
+  }
 
-private static void assertInvariantsAndRecovery(List<Long> seeds) {
+  private static void assertInvariantsAndRecovery(List<Long> seeds) {
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {
       try {

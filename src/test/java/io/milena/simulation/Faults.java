@@ -1,18 +1,18 @@
 package io.milena.simulation;
 
-import io.milena.storage.batch.BatchLayout;
-import io.milena.storage.segment.BatchScanner;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import io.milena.storage.segment.LogFiles;
-import java.nio.file.Path;
 import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.NodeImage;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class Faults {
   private final int restartThousandths;
   private final int disturbanceThousandths;
   private boolean hasPowerFailures;
-private boolean flipsEpochs;
+  private boolean flipsEpochs;
   private boolean isRestartingAll;
   private @Nullable DiskDamage damage;
 
@@ -60,13 +60,15 @@ private boolean flipsEpochs;
     this.hasPowerFailures = time.random.nextInt(3) == 0;
   }
 
-  /** Adds power failures, and makes every damage a flipped bit in the epoch of a log's last batch. */
-void targetLeaderEpochs() {
-hasPowerFailures = true;
-flipsEpochs = true;
-}
+  /**
+   * Adds power failures, and makes every damage a flipped bit in the epoch of a log's last batch.
+   */
+  void targetLeaderEpochs() {
+    hasPowerFailures = true;
+    flipsEpochs = true;
+  }
 
-/** Returns the damage of this round, or null. */
+  /** Returns the damage of this round, or null. */
   @Nullable DiskDamage damage() {
     return damage;
   }
@@ -248,29 +250,31 @@ flipsEpochs = true;
   }
 
   private @Nullable DiskDamage flipLastEpoch(MemoryDisk disk) throws IOException {
-for (Path file : disk.list().reversed()) {
-if (file.toString().endsWith(LogFiles.LOG) && file.getParent().endsWith(RunSettings.TOPIC + "-0")) {
-long last = -1;
-try (FileChannel channel = FileChannel.open(file)) {
-for (var batches = BatchScanner.headers(channel, 0, channel.size()); batches.next() != null; ) {
-last = batches.position();
-}
-}
-if (last >= 0) {
-// A low bit yields an epoch that the partition can really have had.
-int bit = time.random.nextInt(time.random.nextBoolean() ? 3 : Integer.SIZE);
-int at = (int) last + BatchLayout.LEADER_EPOCH;
-ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-Files.write(file, bytes.putInt(at, bytes.getInt(at) ^ (1 << bit)).array());
-disk.flushAll();
-return new DiskDamage(DiskDamage.Kind.FLIP, file, 8 * (at + 3 - bit / 8) + bit % 8);
-}
-}
-}
-return null;
-}
+    for (Path file : disk.list().reversed()) {
+      if (file.toString().endsWith(LogFiles.LOG)
+          && file.getParent().endsWith(RunSettings.TOPIC + "-0")) {
+        long last = -1;
+        try (FileChannel channel = FileChannel.open(file)) {
+          for (var batches = BatchScanner.headers(channel, 0, channel.size());
+              batches.next() != null; ) {
+            last = batches.position();
+          }
+        }
+        if (last >= 0) {
+          // A low bit yields an epoch that the partition can really have had.
+          int bit = time.random.nextInt(time.random.nextBoolean() ? 3 : Integer.SIZE);
+          int at = (int) last + BatchLayout.LEADER_EPOCH;
+          ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+          Files.write(file, bytes.putInt(at, bytes.getInt(at) ^ (1 << bit)).array());
+          disk.flushAll();
+          return new DiskDamage(DiskDamage.Kind.FLIP, file, 8 * (at + 3 - bit / 8) + bit % 8);
+        }
+      }
+    }
+    return null;
+  }
 
-private void fence(SimulatedBroker node) {
+  private void fence(SimulatedBroker node) {
     NodeImage known = cluster.quorum.image().nodes().get(node.id);
     if (known != null && !known.fenced()) {
       cluster.quorum.decide(new MetadataCommand.FenceNode(node.id, known.nodeEpoch()));

@@ -107,8 +107,7 @@ public final class LogComparison {
 
   /**
    * Returns the nodes whose logs lose against no other. If every log loses against one, which a
-   * fork can cause, a total order decides, so that the order of the replicas does
-   * not.
+   * fork can cause, a total order decides, so that the order of the replicas does not.
    */
   private List<Integer> best(List<Integer> nodes) {
     List<Integer> unbeaten = unbeaten(nodes, this::compare);
@@ -116,7 +115,6 @@ public final class LogComparison {
         ? unbeaten(
             nodes,
             Comparator.comparingLong(this::countContainedEligible)
-                
                 .thenComparing(this::compareDiverging))
         : unbeaten;
   }
@@ -255,8 +253,6 @@ public final class LogComparison {
         .thenComparingLong(node -> log(node).logEndOffset())
         .compare(one, other);
   }
-
-
 
   /** Returns whether electing a node gives up no record that is known to be committed. */
   private boolean isComplete(int node) {

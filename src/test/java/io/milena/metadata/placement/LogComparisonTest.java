@@ -24,8 +24,6 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class LogComparisonTest {
 
@@ -226,8 +224,8 @@ class LogComparisonTest {
   }
 
   /** The logs may have forked. */
-@Test
-@Tag("extended")
+  @Test
+  @Tag("extended")
   void outcomeDoesNotDependOnTheOrderOfTheReplicas() {
     var histories =
         combinations(
@@ -360,10 +358,6 @@ class LogComparisonTest {
     var logs = Map.of(1, log("11|"), 2, log("1555|"), 3, log("11|"));
     assertThat(decide(RESTARTED, logs, false)).isEqualTo(clean(1, 3));
   }
-
-
-
-
 
   @Test
   void longestLogLeadsAfterAllMachinesHaveCrashed() {
