@@ -244,7 +244,13 @@ public final class ManifestFile {
       channel.position(sizeBytes);
       if (channel.size() < sizeBytes + entry.length + reservedBytes) {
         // The space is allocated first, so that a full disk cannot leave a partial entry.
-        LogFiles.writeFully(channel, ByteBuffer.wrap(padded(new byte[entry.length])));
+        long allocatedBytes = channel.size();
+        try {
+          LogFiles.writeFully(channel, ByteBuffer.wrap(padded(new byte[entry.length])));
+        } catch (IOException e) {
+          channel.truncate(allocatedBytes);
+          throw e;
+        }
         channel.position(sizeBytes);
       }
       isOutdated = true;
