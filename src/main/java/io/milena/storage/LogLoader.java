@@ -198,10 +198,11 @@ final class LogLoader implements LogScan.Listener {
       boolean isOrphan = base >= 0 && !files.containsKey(base);
       boolean isSwapped =
           swap != null && base >= swap.compacted().baseOffset() && base < swap.endOffset();
-      if (isOrphan
-          && name.endsWith(LogFiles.LOG + LogFiles.CLEANED)
-          && base >= manifest.startOffset()) {
-        // Only a damaged manifest lacks the swap that has already removed the original.
+      // Only a damaged manifest lacks the swap that has already removed the original.
+      boolean isUnrecordedOutput =
+          name.endsWith(LogFiles.LOG + LogFiles.CLEANED) && base >= manifest.startOffset();
+      boolean isRestored = name.endsWith(LogFiles.LOG) && base < manifest.restartOffset();
+      if (isOrphan && (isUnrecordedOutput || isRestored)) {
         report.faults.add(
             name + " was quarantined in " + LogQuarantine.move(directory.resolve(name), partition));
       } else if (LogListing.isLeftover(name)

@@ -470,6 +470,17 @@ class LogManifestTest {
   }
 
   @Test
+  void segmentThatIsRestoredAfterTheLogHasSkippedItsOffsetsIsQuarantined() throws IOException {
+    byte[] backup = Files.readAllBytes(segment(2));
+    log.truncateFullyAndStartAt(8);
+    log.close();
+    Files.write(segment(2), backup);
+
+    assertThat(open(CLOSED).faults()).singleElement().asString().contains("quarantined");
+    assertThat(Files.readAllBytes(quarantinedSegments().getFirst())).isEqualTo(backup);
+  }
+
+  @Test
   void recoveryMakesADeletionDurableBeforeItRemovesTheSegments() throws IOException {
     log.flush(8);
     disk.flushAll();

@@ -47,6 +47,7 @@ public final class LogManifest {
   private final int partition;
   private final TreeMap<Long, SegmentFlushed> listed = new TreeMap<>();
   private long startOffset;
+  private long restartOffset;
   private LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
   private CompactionState compaction = CompactionState.NONE;
   private DamageRecorded damage = UNDAMAGED;
@@ -81,6 +82,7 @@ public final class LogManifest {
       case RestartPrepared() -> isRestarting = true;
       case Restarted(long offset) -> {
         apply(TruncationStarted.EVERYTHING);
+        restartOffset = offset;
         startOffset = offset;
         epochs = LeaderEpochHistory.EMPTY;
         compaction = CompactionState.NONE;
@@ -118,6 +120,9 @@ public final class LogManifest {
   /** Returns a short sequence of events that turns a new manifest into this one. */
   public List<ManifestEvent> events() {
     List<ManifestEvent> events = new ArrayList<>();
+    if (restartOffset > 0) {
+      events.add(new Restarted(restartOffset));
+    }
     events.add(new StartAdvanced(startOffset));
     events.add(new Compacted(compaction));
     if (!damage.equals(UNDAMAGED)) {
@@ -150,6 +155,14 @@ public final class LogManifest {
   /** Returns the offset below which the records were deleted on purpose. */
   public long startOffset() {
     return startOffset;
+  }
+
+  /**
+   * Returns the offset at which the log last restarted without segments. No crash leaves a segment
+   * below it, so such a file has been restored from elsewhere.
+   */
+  public long restartOffset() {
+    return restartOffset;
   }
 
   /** Returns the leader epochs of all batches from the start offset on, listed or not. */

@@ -87,7 +87,7 @@ public final class LogListing {
         manifest.listedEndOffset() > start
             ? manifest.baseOffsets().floor(start)
             : files.floorKey(start);
-    return first == null ? files : files.tailMap(first, true);
+    return files.tailMap(Math.max(first == null ? 0 : first, manifest.restartOffset()), true);
   }
 
   private static NavigableMap<Long, Path> logFiles(Path directory, Set<String> names) {
