@@ -1,5 +1,6 @@
 package io.milena.broker.group;
 
+import io.milena.broker.group.assignor.EmbeddedProtocol;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -180,7 +181,7 @@ public record GroupStatus(
     try {
       return member.assignment().length == 0
           ? List.of()
-          : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(member.assignment()))
+          : EmbeddedProtocol.deserializeAssignment(ByteBuffer.wrap(member.assignment()))
               .partitions();
     } catch (RuntimeException _) {
       return List.of(); // The coordinator does not validate the bytes that the leader sends.

@@ -2,6 +2,7 @@ package io.milena.http.group;
 
 import akka.actor.Cancellable;
 import akka.actor.typed.Scheduler;
+import io.milena.broker.group.assignor.EmbeddedProtocol;
 import io.milena.common.Durations;
 import io.milena.common.protocol.ClientKeys;
 import io.milena.common.protocol.KeyedLists;
@@ -267,7 +268,7 @@ public final class GroupMember {
         .forEach(member ->
             subscriptions.put(
                 member.memberId(),
-                ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(member.metadata()))));
+                EmbeddedProtocol.deserializeSubscription(ByteBuffer.wrap(member.metadata()))));
     List<String> all =
         subscriptions.values().stream()
             .map(Subscription::topics)
@@ -318,7 +319,7 @@ public final class GroupMember {
           listener.assigned(
               response.assignment().length == 0
                   ? List.of()
-                  : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(response.assignment()))
+                  : EmbeddedProtocol.deserializeAssignment(ByteBuffer.wrap(response.assignment()))
                       .partitions());
           later(heartbeatInterval, this::heartbeat);
         },

@@ -4,6 +4,7 @@ import static io.milena.http.rest.ResourcesV3.segment;
 
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.group.assignor.EmbeddedProtocol;
 import io.milena.broker.monitor.GroupLag;
 import io.milena.broker.operations.PartitionLag;
 import io.milena.http.Blocking;
@@ -237,7 +238,7 @@ public final class GroupsV3 {
   private static List<TopicPartition> assigned(DescribedGroup group, DescribedGroupMember member) {
     return !isOfConsumers(group) || member.memberAssignment().length == 0
         ? List.of()
-        : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(member.memberAssignment()))
+        : EmbeddedProtocol.deserializeAssignment(ByteBuffer.wrap(member.memberAssignment()))
             .partitions();
   }
 

@@ -1,5 +1,6 @@
 package io.milena.link.client;
 
+import io.milena.broker.group.assignor.EmbeddedProtocol;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -51,7 +52,7 @@ final class GroupSubscriptions {
 
   private static Stream<String> subscription(byte[] metadata) {
     try {
-      return ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(metadata)).topics().stream();
+      return EmbeddedProtocol.deserializeSubscription(ByteBuffer.wrap(metadata)).topics().stream();
     } catch (SchemaException emptyOrInvalid) {
       return Stream.empty();
     }

@@ -1,6 +1,7 @@
 package io.milena.broker.group.classic;
 
 import io.milena.broker.coordinator.Effects;
+import io.milena.broker.group.assignor.EmbeddedProtocol;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -306,7 +307,7 @@ final class Membership {
         ByteBuffer metadata = ByteBuffer.wrap(member.metadataOf(protocol));
         ConsumerProtocol.deserializeVersion(metadata);
         metadata.rewind();
-        topics.addAll(ConsumerProtocol.deserializeSubscription(metadata).topics());
+        topics.addAll(EmbeddedProtocol.deserializeSubscription(metadata).topics());
       }
       return Optional.of(topics);
     } catch (RuntimeException unreadable) {

@@ -1,5 +1,6 @@
 package io.milena.broker.group.consumer;
 
+import io.milena.broker.group.assignor.EmbeddedProtocol;
 import io.milena.broker.group.assignor.PartitionId;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
@@ -68,7 +69,7 @@ final class ClassicFormats {
     try {
       return classic.protocols().isEmpty()
           ? null
-          : ConsumerProtocol.deserializeSubscription(
+          : EmbeddedProtocol.deserializeSubscription(
               classic.protocols().getFirst().getValue().duplicate());
     } catch (SchemaException _) {
       return null;
@@ -80,7 +81,7 @@ final class ClassicFormats {
     try {
       return bytes.length == 0
           ? new Assignment(List.of())
-          : ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(bytes));
+          : EmbeddedProtocol.deserializeAssignment(ByteBuffer.wrap(bytes));
     } catch (SchemaException _) {
       return null;
     }
