@@ -239,6 +239,7 @@ final class LogLoader implements LogScan.Listener {
     }
     if (segments.lastKey() == 0
         && segments.firstEntry().getValue().sizeBytes() == 0
+        && !has(0, LogFiles.TRANSACTION_INDEX)
         && manifest.listedEndOffset() == 0) {
       return null; // The log was never written to. A node may have thousands of these.
     }

@@ -19,6 +19,7 @@ import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RegionReader;
+import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -478,6 +479,19 @@ class LogManifestTest {
 
     assertThat(open(CLOSED).faults()).singleElement().asString().contains("quarantined");
     assertThat(Files.readAllBytes(quarantinedSegments().getFirst())).isEqualTo(backup);
+  }
+
+  @Test
+  void transactionIndexThatOutlivesAllRecordsIsEmptied() throws IOException {
+    log.truncateFullyAndStartAt(0);
+    Path file = LogFiles.file(directory, 0, LogFiles.TRANSACTION_INDEX);
+    try (TransactionIndex index = TransactionIndex.create(file)) {
+      index.append(new TransactionIndex.Entry(1, 2, 4, 5));
+    }
+
+    open(OpenState.UNKNOWN);
+
+    assertThat(TransactionIndex.read(file)).isEmpty();
   }
 
   @Test
