@@ -8,12 +8,10 @@ import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -27,7 +25,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -41,10 +38,8 @@ import org.slf4j.LoggerFactory;
  * A log directory, which holds the logs on one disk of a node. {@code log.dirs} may list several.
  *
  * <pre>
- * milena.marker                      marks the directory as Milena's, see DirectoryOwnership
- * meta.properties                    the cluster, node and directory IDs
+ * meta.properties                    its owner and its last use, see DirectoryOwnership
  * checkpoint                         how the last run ended, and what each log has reached
- * registration                       the node epoch of the last start, which reveals an old copy
  * .lock                              locked while a node uses the directory
  * topic-0/ ...                       the logs
  * topic-0.<id>-delete/               a log that was deleted or moved elsewhere
@@ -56,7 +51,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogDirectory implements AutoCloseable {
 
-  static final String META_PROPERTIES = "meta.properties";
   private static final String LOCK = ".lock";
   static final String PROBE = ".probe";
 
@@ -75,12 +69,6 @@ public final class LogDirectory implements AutoCloseable {
     this.lockFile = lockFile;
     this.bootId = bootId;
   }
-
-  /**
-   * The contents of {@code meta.properties}, which identify a directory and its owner (KIP-631,
-   * KIP-858).
-   */
-  public record Meta(String clusterId, int nodeId, Uuid directoryId) {}
 
   /**
    * Opens and locks a directory, creating it if necessary.
@@ -507,39 +495,6 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  /** Reads {@code meta.properties}, or returns empty if the directory is new. */
-  public Optional<Meta> meta() {
-    Path file = path.resolve(META_PROPERTIES);
-    if (!Files.exists(file)) {
-      return Optional.empty();
-    }
-    try (var reader = Files.newBufferedReader(file)) {
-      Properties properties = new Properties();
-      properties.load(reader);
-      return Optional.of(
-          new Meta(
-              properties.getProperty("cluster.id", ""),
-              Integer.parseInt(properties.getProperty("node.id", "-1")),
-              Uuid.fromString(properties.getProperty("directory.id", Uuid.ZERO_UUID.toString()))));
-    } catch (IllegalArgumentException | BufferUnderflowException | CharacterCodingException e) {
-      throw LogFailedException.corrupt(path, META_PROPERTIES + ": " + e.getMessage());
-    } catch (IOException e) {
-      throw LogFailedException.of(path, "reading " + META_PROPERTIES, e);
-    }
-  }
-
-  public void writeMeta(Meta meta) {
-    replace(
-        META_PROPERTIES,
-        "version=1\ncluster.id="
-            + meta.clusterId()
-            + "\nnode.id="
-            + meta.nodeId()
-            + "\ndirectory.id="
-            + meta.directoryId()
-            + "\n");
-  }
-
   /** Releases the lock, so that another process can use the directory. */
   @Override
   public void close() {
@@ -547,14 +502,6 @@ public final class LogDirectory implements AutoCloseable {
       lockFile.close();
     } catch (IOException e) {
       throw LogFailedException.of(path, "releasing its lock", e);
-    }
-  }
-
-  private void replace(String name, String text) {
-    try {
-      AtomicFileWriter.write(path.resolve(name), text);
-    } catch (IOException e) {
-      throw LogFailedException.of(path, "writing " + name, e);
     }
   }
 }

@@ -98,14 +98,6 @@ class LogDirectoryTest {
   }
 
   @Test
-  void recordsItsOwner() {
-    assertThat(directory.meta()).isEmpty();
-    var meta = new LogDirectory.Meta("cluster", 3, Uuid.randomUuid());
-    directory.writeMeta(meta);
-    assertThat(directory.meta()).contains(meta);
-  }
-
-  @Test
   void cannotBeOpenedTwiceConcurrently() {
     assertThatThrownBy(() -> LogDirectory.open(path))
         .isInstanceOf(LogFailedException.class)
