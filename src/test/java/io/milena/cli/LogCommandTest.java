@@ -12,6 +12,7 @@ import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.StringWriter;
@@ -102,6 +103,17 @@ class LogCommandTest {
     assertThat(report.get("lostTo").asLong()).isEqualTo(10);
     assertThat(report.get("endOffset").asLong()).isEqualTo(6);
     assertThat(run("log", "check", directory)).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void reportsALogWhoseDirectoryWasDeleted() throws Exception {
+    Path log = data.resolve("partitions/bad-0");
+    Uuid topicId = ForgedLogs.manifest(log).topicId();
+    LogFiles.deleteRecursively(log);
+
+    assertThat(run("log", "check", "--data", data.toString())).isEqualTo(ExitCode.FAILURE);
+    assertThat(err.toString()).contains("partition 0 of the topic with ID " + topicId);
+    assertThat(run("log", "check", "--data", data.toString(), "good-0")).isEqualTo(ExitCode.OK);
   }
 
   @Test

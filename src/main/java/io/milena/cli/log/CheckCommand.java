@@ -38,9 +38,10 @@ final class CheckCommand implements Callable<Integer> {
     List<Path> logs = targets.logs();
     List<LogCondition> found =
         LogTargets.locked(logs, () -> logs.stream().map(LogCheck::check).toList());
+    List<String> missing = LogTargets.locked(logs, targets::missingLogs);
     var report = Output.array();
     found.forEach(log -> report.add(Findings.json(log)));
-    if (found.isEmpty() && !output.isJson()) {
+    if (found.isEmpty() && missing.isEmpty() && !output.isJson()) {
       output.note("there are no logs");
       return ExitCode.OK;
     }
@@ -48,10 +49,11 @@ final class CheckCommand implements Callable<Integer> {
     if (!output.isJson()) {
       found.forEach(log -> Findings.lines(log).forEach(output::line));
     }
+    missing.forEach(output::note);
     boolean isValid = found.stream().allMatch(LogCondition::isValid);
     if (!isValid) {
       output.note("run 'bin/milena log repair PARTITION' to see the repair options");
     }
-    return isValid ? ExitCode.OK : ExitCode.FAILURE;
+    return isValid && missing.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
   }
 }

@@ -42,6 +42,13 @@ final class LogTargets {
               + " directory. Default: all logs in the data directory.")
   private List<String> named = new ArrayList<>();
 
+  private final Set<Path> wholeDirectories = new LinkedHashSet<>();
+
+  /** Describes the logs that are missing from the log directories that {@link #logs} has listed. */
+  List<String> missingLogs() {
+    return wholeDirectories.stream().map(LogCheck::missingLogsIn).flatMap(List::stream).toList();
+  }
+
   /** Returns the directories of the selected logs. */
   List<Path> logs() {
     Path root = data == null ? DataDirectory.defaultPath() : data;
@@ -73,13 +80,14 @@ final class LogTargets {
     }
   }
 
-  private static List<Path> logsOf(Path directory) {
+  private List<Path> logsOf(Path directory) {
     Path inNode = directory.resolve(PARTITIONS);
     Path holder = Files.isDirectory(inNode) ? inNode : directory;
     if (!Files.isDirectory(holder)) {
       throw new CliException(ExitCode.NOT_FOUND, "no such directory: " + holder);
     }
     rejectOldRelease(holder);
+    wholeDirectories.add(holder);
     return LogCheck.logsIn(holder);
   }
 

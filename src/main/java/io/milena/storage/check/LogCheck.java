@@ -23,6 +23,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -41,6 +42,7 @@ public final class LogCheck implements LogScan.Listener {
   private final Path directory;
   private final Set<String> names;
   private final OpenState state;
+  private final Checkpoint.Entry checkpointed;
   private final boolean hasManifest;
   private final LogManifest manifest;
   private final List<Finding> findings = new ArrayList<>();
@@ -58,10 +60,9 @@ public final class LogCheck implements LogScan.Listener {
     ManifestFile.Content stored = ManifestFile.read(directory);
     LogManifest empty = new LogManifest(Uuid.ZERO_UUID, 0);
     LogManifest found = stored == null ? empty : stored.manifest();
-    this.state =
-        Checkpoint.read(directory.resolve("..").normalize())
-            .openState(
-                new Checkpoint.Key(found.topicId(), found.partition()), directory.getFileSystem());
+    Checkpoint checkpoint = Checkpoint.read(directory.resolve("..").normalize());
+    this.checkpointed = checkpoint.logs().getOrDefault(keyOf(found), Checkpoint.Entry.NONE);
+    this.state = checkpoint.openState(keyOf(found), directory.getFileSystem());
     ManifestStatus status =
         RecoveryTable.classify(
             stored, found.topicId(), found.partition(), LogListing.isUsed(directory, names), state);
@@ -80,6 +81,39 @@ public final class LogCheck implements LogScan.Listener {
       return new LogCheck(directory.toAbsolutePath().normalize()).run();
     } catch (IOException e) {
       throw LogFailedException.of(directory, "checking it", e);
+    }
+  }
+
+  private static Checkpoint.Key keyOf(LogManifest manifest) {
+    return new Checkpoint.Key(manifest.topicId(), manifest.partition());
+  }
+
+  /**
+   * Finds the logs that had records according to the checkpoint of a log directory, and whose
+   * directory or manifest has been deleted or replaced since.
+   *
+   * @return one sentence for each such log
+   * @throws LogFailedException if the directory cannot be read
+   */
+  public static List<String> missingLogsIn(Path directory) {
+    try {
+      Map<Checkpoint.Key, Checkpoint.Entry> missing =
+          new HashMap<>(Checkpoint.read(directory).logs());
+      for (Path log : logsIn(directory)) {
+        ManifestFile.Content stored = ManifestFile.read(log);
+        if (stored != null) {
+          missing.remove(keyOf(stored.manifest()));
+        }
+      }
+      missing.values().removeIf(entry -> entry.recoveryPoint() == 0 && entry.highWatermark() == 0);
+      return missing.keySet().stream()
+          .map(key ->
+              "%s had a log of partition %d of the topic with ID %s, but its directory or manifest is missing"
+                  .formatted(directory, key.partition(), key.topicId()))
+          .sorted()
+          .toList();
+    } catch (IOException e) {
+      throw LogFailedException.of(directory, "comparing its logs with its checkpoint", e);
     }
   }
 
@@ -119,9 +153,12 @@ public final class LogCheck implements LogScan.Listener {
     LogScan scan = new LogScan(manifest, !hasManifest, files, state);
     scan.run(SegmentSummary.empty(startOffset), this);
     long endOffset = Math.max(startOffset, nextOffset);
-    long flushedEnd = Math.max(state.recoveryPoint(), manifest.listedEndOffset());
-    if (Math.max(endOffset, manifest.startOffset()) < flushedEnd) {
-      lost(endOffset, flushedEnd, "they were flushed, but the log ends before them");
+    long knownEnd = Math.max(state.recoveryPoint(), manifest.listedEndOffset());
+    if (!state.mayHaveLostUnflushed()) {
+      knownEnd = Math.max(knownEnd, checkpointed.highWatermark());
+    }
+    if (Math.max(endOffset, manifest.startOffset()) < knownEnd) {
+      lost(endOffset, knownEnd, "they were flushed or committed, but the log ends before them");
     }
     scan.findings().forEach(this::add);
     long sizeBytes = 0;
@@ -139,7 +176,7 @@ public final class LogCheck implements LogScan.Listener {
         directory,
         startOffset,
         Math.min(endOffset, firstCorruptOffset),
-        Math.max(endOffset, flushedEnd),
+        Math.max(endOffset, knownEnd),
         files.size(),
         sizeBytes,
         batches,

@@ -85,6 +85,22 @@ class LogCheckTest {
     assertThat(LogCheck.check(directory).findings()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAMachineCrashExplainsTheLossOfCommittedRecords(boolean hasMachineCrashed)
+      throws Exception {
+    try (LogDirectory logs = LogDirectory.open(root)) {
+      logs.writeCheckpoint(
+          Map.of(new Checkpoint.Key(Uuid.ONE_UUID, 0), new Checkpoint.Entry(END, 0, END + 3, 2)));
+      logs.markInUse();
+    }
+    if (hasMachineCrashed) {
+      ForgedLogs.changeBootId(root);
+    }
+
+    assertThat(LogCheck.check(directory).isValid()).isEqualTo(hasMachineCrashed);
+  }
+
   private void checkpoint(long recoveryPoint) throws IOException {
     ForgedLogs.setRecoveryPoint(directory, recoveryPoint);
   }
