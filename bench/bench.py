@@ -86,8 +86,8 @@ def arguments():
     if options.monitored and (options.previous or options.secure or options.nodes > 1):
         parser.error('--monitored cannot be combined with --previous, --secure or --nodes 3')
     if options.previous or options.monitored:
-        if re.search('http|groups|operations|sql|tier|failover|partitions', options.only):
-            parser.error('--previous and --monitored support only the workloads that produce and consume over the Kafka protocol')
+        if re.search('http|groups|operations|sql|tier', options.only):
+            parser.error('--previous and --monitored do not support the http, groups, operations, sql and tier workloads')
         options.sides, options.only = ['milena', 'previous' if options.previous else 'unmonitored'], options.only or SELF_COMPARISON_WORKLOADS
     elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
         parser.error('--sides must be one or more of milena, kafka and rabbitmq, separated by commas')

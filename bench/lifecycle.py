@@ -1,5 +1,6 @@
 """Measures startup, idle resource use, many partitions and recovery after kill -9, on fresh processes and one system at a time."""
 import os
+import statistics
 import time
 
 import machine
@@ -79,10 +80,12 @@ def many_partitions(side, counts, idle_s):
             machine.await_idle(side.pids)
             figures[label + ': resident memory per node, MiB'] = machine.resident_mib(*side.pids)[0] / len(side.nodes)
             if side.is_cluster:
-                figures[label + ': kill -9 until all respond, s'] = _fail_over(side, topic, count)
+                figures[label + ': kill -9 until all respond, s'] = _fail_over(side, topic, count, wire.await_available)
         figures['open files and sockets per node'] = machine.open_files(*side.pids) / len(side.nodes)
         figures['idle CPU, ms/s'] = machine.idle_cpu_ms_per_s(side.pids, idle_s)
-        if not side.is_cluster:
+        if side.is_cluster:
+            figures['%d fsync partitions: kill -9 until all acknowledge a record, s' % counts[0]] = _fail_over_with_fsync(side, counts[0])
+        else:
             figures['shutdown, s'] = side.stop()
             figures['restart to first acknowledged record, s'] = side.start('second')
             machine.await_idle(side.pids)
@@ -94,14 +97,26 @@ def many_partitions(side, counts, idle_s):
     return {'kind': 'partitions', 'side': side.name, 'figures': {name: round(value, 3) for name, value in figures.items()}}
 
 
-def _fail_over(side, topic, count):
+def _fail_over_with_fsync(side, count):
+    """Returns the median of three failovers, each of which includes the first flush of the new leader epoch."""
+    settings = {'flush.messages': '1'} if side.name == 'kafka' else {'durability': 'fsync'}
+    wire.create_topic(side.endpoint, 'durable', count, settings, timeout_s=PARTITIONS_TIMEOUT_S)
+    seconds = []
+    for _ in range(3):
+        wire.await_writable(side.endpoint, 'durable', count, time.monotonic() + PARTITIONS_TIMEOUT_S)
+        machine.await_idle(side.pids)
+        seconds.append(_fail_over(side, 'durable', count, wire.await_writable))
+    return statistics.median(seconds)
+
+
+def _fail_over(side, topic, count, await_service):
     """Kills the node that leads the most partitions, and returns the seconds until all of them respond. The node is then restarted."""
     wire.await_in_sync(side.endpoint, topic, count, time.monotonic() + PARTITIONS_TIMEOUT_S, len(side.nodes))
     leaders = [partition.leader for partition in wire.describe_partitions(side.endpoint, topic)]
     node = max(side.nodes, key=leaders.count)
     started_at = time.monotonic()
     side.kill(node)
-    wire.await_available(side.endpoint, topic, count, started_at + PARTITIONS_TIMEOUT_S)
+    await_service(side.endpoint, topic, count, started_at + PARTITIONS_TIMEOUT_S)
     seconds = time.monotonic() - started_at
     side.restart_node(node)
     wire.await_in_sync(side.endpoint, topic, count, time.monotonic() + PARTITIONS_TIMEOUT_S, len(side.nodes))

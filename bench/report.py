@@ -259,17 +259,17 @@ def _failover_rows(results):
     def text(gaps):
         return '-' if not gaps else _text(gaps[0]) if len(gaps) == 1 else '%s to %s' % (_text(min(gaps)), _text(max(gaps)))
 
-    rows = ['| %s | %s | %s |' % (fault, text(sides.get('milena')), text(sides.get('kafka'))) for fault, sides in results.gaps.items()]
-    return ['', '| longest gap between acknowledgements, s | Milena | Kafka |', '|---|---|---|', *rows] if rows else []
+    rows = ['| %s | %s | %s |' % (fault, text(sides.get('milena')), text(sides.get(results.sides[1]))) for fault, sides in results.gaps.items()]
+    return ['', '| longest gap between acknowledgements, s | Milena | %s |' % results.sides[1].capitalize(), '|---|---|---|', *rows] if rows else []
 
 
 def _partitions_rows(results):
     rows = []
     for figure, sides in results.partitions.items():
-        milena, kafka = (statistics.median(sides[side]) if side in sides else None for side in ('milena', 'kafka'))
-        ratio = '**%.2f**' % (milena / kafka) if milena is not None and kafka else '-'
-        rows.append('| %s | %s | %s | %s |' % (figure, _text(milena), _text(kafka), ratio))
-    return ['', '| many partitions | Milena | Kafka | ratio |', '|---|---|---|---|', *rows] if rows else []
+        milena, peer = (statistics.median(sides[side]) if side in sides else None for side in results.sides)
+        ratio = '**%.2f**' % (milena / peer) if milena is not None and peer else '-'
+        rows.append('| %s | %s | %s | %s |' % (figure, _text(milena), _text(peer), ratio))
+    return ['', '| many partitions | Milena | %s | ratio |' % results.sides[1].capitalize(), '|---|---|---|---|', *rows] if rows else []
 
 
 def _warm_figure(results, workload, side, figure, combine=statistics.median):

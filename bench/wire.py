@@ -226,13 +226,30 @@ def await_in_sync(endpoint, topic, count, deadline, replicas, **polling):
 
 def await_available(endpoint, topic, count, deadline):
     """Waits until the leader of every partition responds to ListOffsets without an error."""
-    def are_available(partitions):
+    _await_each_leader(endpoint, topic, count, deadline, _lists_offsets, 'respond to ListOffsets')
+
+
+def await_writable(endpoint, topic, count, deadline):
+    """Waits until every partition has acknowledged a record with acks=all."""
+    pending = set(range(count))
+
+    def acknowledges(leader, _, indexes):
+        sent = pending.intersection(indexes)
+        if sent:
+            pending.difference_update(index for index, error in _produce(leader, topic, sent, 30.0).items() if error == NONE)
+        return pending.isdisjoint(indexes)
+
+    _await_each_leader(endpoint, topic, count, deadline, acknowledges, 'acknowledge a record')
+
+
+def _await_each_leader(endpoint, topic, count, deadline, succeeds, description):
+    def all_succeed(partitions):
         indexes = {}
         for partition in partitions:
             indexes.setdefault(partition.leader_address, []).append(partition.index)
-        return None not in indexes and all(_lists_offsets(endpoint._replace(address=leader), topic, led) for leader, led in indexes.items())
+        return None not in indexes and all(succeeds(endpoint._replace(address=leader), topic, led) for leader, led in indexes.items())
 
-    await_partitions(endpoint, topic, count, deadline, are_available, 'respond to ListOffsets')
+    await_partitions(endpoint, topic, count, deadline, all_succeed, description)
 
 
 def _lists_offsets(endpoint, topic, indexes):
@@ -295,11 +312,17 @@ def _single_record_batch(value):
 
 def produce_one(endpoint, topic, timeout_s=10.0):
     """Produces one record to partition 0 with acks=all, and returns the Kafka error code."""
+    return _produce(endpoint, topic, [0], timeout_s)[0]
+
+
+def _produce(endpoint, topic, indexes, timeout_s):
     records = _single_record_batch(b'hello')
-    body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('iii', 1, 0, len(records)).bytes() + records
-    reader = _request(endpoint, PRODUCE, 3, body, timeout_s)
-    reader.take('i'), reader.text(), reader.take('ii')
-    return reader.take('h')
+    body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('i', len(indexes))
+    for index in indexes:
+        body.put('ii%ds' % len(records), index, len(records), records)
+    reader = _request(endpoint, PRODUCE, 3, body.bytes(), timeout_s)
+    reader.take('i'), reader.text()
+    return dict(reader.take('ih16x') for _ in reader.each())
 
 
 def first_record(endpoint, topic, deadline, new_topic=True):
