@@ -64,7 +64,7 @@ public record Checkpoint(Run lastRun, Map<Key, Entry> logs, boolean isCorrupt) {
   public record Key(Uuid topicId, int partition) {}
 
   /**
-   * What a log is known to have reached.
+   * The offsets that a log is known to have reached.
    *
    * @param recoveryPoint the offset below which all records are flushed
    * @param manifestNumber see {@link OpenState#manifestNumber}

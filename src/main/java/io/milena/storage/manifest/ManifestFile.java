@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The events of an entry take effect together. Only the first entry has the identity of the log.
- * The numbers increase over the life of a replica, so a checkpoint that stores {@link
+ * The numbers increase over the lifetime of a replica, so a checkpoint that stores {@link
  * #syncedNumber} exposes an older copy of the file. The zeros reserve space, so that deletions can
  * be recorded on a full disk.
  *

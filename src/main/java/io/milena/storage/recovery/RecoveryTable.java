@@ -38,7 +38,7 @@ public final class RecoveryTable {
     OVERLAPPING
   }
 
-  /** What a log contains from a disagreement on, in increasing order of value. */
+  /** The content of a log from a disagreement on, in increasing order of value. */
   enum Remainder {
     /** No batch has a valid checksum. */
     NOTHING,

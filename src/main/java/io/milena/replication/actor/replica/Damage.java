@@ -55,7 +55,7 @@ public sealed interface Damage {
    */
   record Unusable() implements Damage {}
 
-  /** Returns a sentence that tells the operator how the replica returns to service. */
+  /** Returns a sentence that describes how the replica returns to service. */
   default String remedy() {
     return switch (this) {
       case LostRecords _ -> "It will be repaired once another replica is the leader.";
