@@ -354,6 +354,18 @@ final class LogAppender {
     log.publish();
   }
 
+  /** See {@link PartitionLog#skipTo}. */
+  void skipTo(long offset) {
+    try {
+      log.producers.skipTo(offset);
+      rollAt(offset, log.segments.active().createdMs());
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "continuing at offset " + offset, e);
+    }
+    log.logEndOffset = offset;
+    log.publish();
+  }
+
   /** An index stores an offset as a 32-bit distance from the base offset of its segment. */
   private static boolean fitsSegment(long baseOffset, long lastOffset) {
     return lastOffset - baseOffset <= Integer.MAX_VALUE;

@@ -462,6 +462,7 @@ final class LogLoader implements LogScan.Listener {
           .forEach(each -> manifestFile.defer(new EpochStarted(each.epoch(), each.startOffset())));
     }
     if (status == ManifestStatus.LOST) {
+      report.isManifestRebuilt = true;
       long compacted = Math.max(scan.lastGapEnd(), config.compact() ? segments.lastKey() : 0);
       manifestFile.defer(new Compacted(CompactionState.of(compacted, compacted, 0)));
     }

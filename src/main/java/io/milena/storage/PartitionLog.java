@@ -126,6 +126,17 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
+  /**
+   * Durably continues the log in a new segment, after records that it has lost. Reads fail in the
+   * gap, as they do at any missing segment.
+   *
+   * @param offset the new log end offset, which must be above the current one
+   * @throws LogFailedException if the segment cannot be created; the log must be opened again
+   */
+  public void skipTo(long offset) {
+    appender().skipTo(offset);
+  }
+
   /** Makes recovery scan the log from an offset on when it is next opened. */
   public void requireScan(long offset) throws IOException {
     log.requireScan(offset);

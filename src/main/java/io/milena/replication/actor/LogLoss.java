@@ -65,12 +65,11 @@ record LogLoss(String description, long firstLostOffset, LogSummary summary) {
       summary = summary.validUpTo(firstCorrupt);
     }
     if (missing.isPresent()) {
+      String faults = String.join("; ", opened.report().faults());
       return new LogLoss(
-          "records are missing at offset "
-              + missing.getAsLong()
-              + " ("
-              + String.join("; ", opened.report().faults())
-              + ")",
+          opened.report().isManifestRebuilt()
+              ? faults
+              : "records are missing at offset %d (%s)".formatted(missing.getAsLong(), faults),
           missing.getAsLong(),
           summary);
     }

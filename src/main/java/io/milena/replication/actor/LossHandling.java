@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.LogSummary.Position;
 import io.milena.metadata.placement.RepairSource;
@@ -159,6 +160,9 @@ final class LossHandling {
       return loss;
     }
     accept(opened, loss);
+    if (!handle.hasOthers()) {
+      skipLostEnd(opened.log(), atStart.mayHaveLostUnflushed());
+    }
     return null;
   }
 
@@ -182,19 +186,44 @@ final class LossHandling {
       if (handle.tierPointer().isContinuedBy(log.view())) {
         log.advanceLogStartOffset(tieredEnd);
       }
+    } else if (opened.report().isManifestRebuilt()) {
+      LOG.error(
+          "Rebuilt the manifest of {} from its segments, because it was missing, corrupt or"
+              + " outdated. The log start offset is {}, and the log end offset is {}. Unless you"
+              + " have deleted the manifest, check the disk",
+          handle.partition(),
+          log.logStartOffset(),
+          log.logEndOffset());
     } else if (loss.firstLostOffset() != Long.MAX_VALUE) {
       LOG.error(
-          "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. If you"
-              + " have a backup, restore it while the node is stopped",
+          "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. To"
+              + " restore them from a backup, see docs/operations/recovery.md",
           handle.partition(),
           loss.description());
     }
-    long end = Math.max(handle.offsets().recoveryPoint(), handle.offsets().highWatermark());
-    if (!handle.hasOthers()
-        && log.logStartOffset() == log.logEndOffset()
-        && log.logEndOffset() < end) {
-      // Do not reuse offsets, or consumers that have read up to there would miss new records.
+  }
+
+  /** Avoids reusing offsets, because consumers that have read them would miss new records. */
+  private void skipLostEnd(PartitionLog log, boolean mayHaveLostUnflushed) {
+    Checkpoint.Entry known = handle.offsets();
+    long end = Math.max(known.recoveryPoint(), known.highWatermark());
+    boolean isExplainedByCrash =
+        mayHaveLostUnflushed && log.logEndOffset() >= known.recoveryPoint();
+    boolean wouldStopUploads = !handle.tierPointer().equals(TierPointer.NONE);
+    if (log.logEndOffset() >= end) {
+      return;
+    }
+    if (log.logStartOffset() == log.logEndOffset()) {
       log.truncateFullyAndStartAt(end);
+    } else if (!isExplainedByCrash && !wouldStopUploads) {
+      LOG.error(
+          "Partition {} continues after the lost offsets {} to {}. Consumers get CORRUPT_MESSAGE"
+              + " there until they seek to offset {}",
+          handle.partition(),
+          log.logEndOffset(),
+          end - 1,
+          end);
+      log.skipTo(end);
     }
   }
 
@@ -223,8 +252,8 @@ final class LossHandling {
       RecoveryReport.CorruptRange corruption, TopicPartition partition) {
     LOG.error(
         "Partition {} stays online without some of its records: {}. Consumers get CORRUPT_MESSAGE"
-            + " there until they seek to offset {}. If you have a backup of the file, restore it"
-            + " while the node is stopped",
+            + " there until they seek to offset {}. To restore the file from a backup, see"
+            + " docs/operations/recovery.md",
         partition,
         corruption,
         corruption.nextOffset());

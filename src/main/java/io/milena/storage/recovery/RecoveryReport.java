@@ -25,6 +25,8 @@ import org.apache.kafka.common.TopicPartition;
  *     lost, and can be at or after the log end offset if the last ones are. Like the corrupt
  *     ranges, it is reported each time the log is opened, until the log is truncated at or below it
  *     or the loss is accepted.
+ * @param isManifestRebuilt whether the manifest was lost, so that it is unknown which records the
+ *     log should have
  */
 public record RecoveryReport(
     TopicPartition partition,
@@ -37,7 +39,8 @@ public record RecoveryReport(
     long durationNanos,
     List<String> faults,
     List<CorruptRange> corruptRanges,
-    OptionalLong firstMissingOffset) {
+    OptionalLong firstMissingOffset,
+    boolean isManifestRebuilt) {
 
   public RecoveryReport {
     faults = List.copyOf(faults);
@@ -108,6 +111,7 @@ public record RecoveryReport(
     public int scannedSegments;
     public long scannedBytes;
     public boolean foundSyncRequired;
+    public boolean isManifestRebuilt;
     public long truncatedBytes;
     public int deletedSegments;
     public int rebuiltIndexes;
@@ -135,7 +139,8 @@ public record RecoveryReport(
           durationNanos,
           faults,
           corruptRanges,
-          firstMissingOffset);
+          firstMissingOffset,
+          isManifestRebuilt);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.replication.actor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -44,6 +45,7 @@ import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.replication.actor.scrub.Scrubber;
 import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
+import io.milena.storage.LogFixtures;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -51,9 +53,13 @@ import io.milena.storage.batch.LogConfig;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestEvent;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -80,6 +86,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -1011,6 +1018,63 @@ class LocalReplicasTest {
       assertThat(logged.contains("records are missing at offset 0")).isTrue();
     }
     assertThat(replicas.find(PARTITION).view().log().logEndOffset()).isEqualTo(8);
+  }
+
+  private void restartAlone(int leaderEpoch, WhileDown whileDown) throws IOException {
+    restart(whileDown);
+    joinAfterRecovery(set(0, List.of(1), 1, leaderEpoch, false));
+    awaitTrue(() -> hasRole(ReplicaRole.LEADER, leaderEpoch));
+  }
+
+  private void appendInEpoch(int leaderEpoch) throws Exception {
+    ((ReplicaHandle) replicas.find(PARTITION))
+        .onActor(log ->
+            log.appendAsLeader(LogFixtures.batch(1, 1, 10), leaderEpoch, AppendOrigin.CLIENT, 1));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"deleted, 4", "emptied, 4", "halved, 5", "all deleted, 0"})
+  void onlyReplicaKeepsTheOffsetsOfItsLostEndFreeForARestore(String loss, long firstLost)
+      throws Exception {
+    appendSealedSegment();
+    restartAlone(4, () -> {});
+    appendInEpoch(4);
+    appendInEpoch(4);
+    Path first = directory.resolve(LOG_FILE);
+    Path last = LogFiles.file(first.getParent(), 4, LogFiles.LOG);
+    byte[] firstBackup = Files.readAllBytes(first);
+    byte[] lastBackup = Files.readAllBytes(last);
+
+    restartAlone(
+        5,
+        () -> {
+          Files.delete(last);
+          switch (loss) {
+            case "emptied" -> Files.createFile(last);
+            case "halved" -> Files.write(last, Arrays.copyOf(lastBackup, lastBackup.length / 2));
+            case "all deleted" -> Files.delete(first);
+            default -> {}
+          }
+        });
+    restartAlone(6, () -> {});
+    LogView withGap = replicas.find(PARTITION).view().log();
+    assertThat(withGap.logEndOffset()).isEqualTo(6);
+    assertThatThrownBy(() -> withGap.readVerified(firstLost, 1, 6, true, new CheckBudget()))
+        .isInstanceOf(
+            firstLost == 0 ? OffsetOutOfRangeException.class : CorruptSegmentException.class);
+    appendInEpoch(6);
+
+    try (LogCapture logged = LogCapture.of(LossHandling.class)) {
+      restartAlone(
+          7,
+          () -> {
+            Files.write(first, firstBackup);
+            Files.write(last, lastBackup);
+            Files.delete(last.resolveSibling(ManifestFile.NAME));
+          });
+      assertThat(logged.contains("Rebuilt the manifest of t-0")).isTrue();
+    }
+    assertThat(LogFixtures.readAll(replicas.find(PARTITION).view().log(), 0, 7, 1_000)).hasSize(7);
   }
 
   /** Restarts the last in-sync replica with an empty log, of which no record had been flushed. */
