@@ -64,12 +64,19 @@ final class Fuzzer implements AutoCloseable {
 
   /**
    * The cost of a request that exceeds a budget is measured again, because the first measurement
-   * includes class loading, and work such as creating a topic that is done only once.
+   * includes class loading, and work such as creating a topic that is done only once. On a busy
+   * machine, the code also runs in the interpreter for several attempts.
    */
-  private static final int ATTEMPTS = 3;
+  private static final int ATTEMPTS = 6;
 
   /** How long a valid request may wait, because later requests need the state that it creates. */
   private static final int PLAIN_WAIT_MS = 10_000;
+
+  /**
+   * How long any other request may wait. It is abandoned afterwards, so a shorter time would let
+   * the speed of the machine decide how much of it is executed.
+   */
+  private static final int WAIT_MS = 1_000;
 
   /** A SQL query is planned, compiled and run as a Flink job, so its fixed cost is higher. */
   private static final int QUERY_FACTOR = 25;
@@ -255,7 +262,7 @@ final class Fuzzer implements AutoCloseable {
     Cost cost = Cost.ZERO;
     try {
       // A GET request may be an endless stream.
-      long waitMs = isPlain && !request.api().startsWith("GET ") ? PLAIN_WAIT_MS : POLL_MS;
+      long waitMs = isPlain && !request.api().startsWith("GET ") ? PLAIN_WAIT_MS : WAIT_MS;
       long deadline = System.nanoTime() + SECONDS.toNanos(STALL_SECONDS);
       for (boolean isBusy = true; isBusy; waitMs = POLL_MS) {
         try {

@@ -57,7 +57,13 @@ final class KafkaRequests {
   private static final String USUALLY_NULL =
       ".*instance_id|.*regex|.*_pattern|rack_id|cluster_id|protocol_name|owner_.*";
 
-  private final Random random;
+  /**
+   * Each request has its own seed. Its choices therefore do not depend on how often earlier
+   * requests were retried, or on what was learned from their responses.
+   */
+  private final Random seeds;
+
+  private final Random random = new Random();
   private final Uuid topicId;
   private final Map<String, Object> learned = new HashMap<>();
   private final ByteBuffer out = ByteBuffer.allocate(8 * FuzzRequest.BYTES_MAX);
@@ -72,8 +78,8 @@ final class KafkaRequests {
 
   private int entryIndex;
 
-  KafkaRequests(Random random, Uuid topicId) {
-    this.random = random;
+  KafkaRequests(Random seeds, Uuid topicId) {
+    this.seeds = seeds;
     this.topicId = topicId;
   }
 
@@ -89,6 +95,7 @@ final class KafkaRequests {
       KafkaConnection connection,
       boolean isAuthenticated,
       boolean isPlain) {
+    random.setSeed(isPlain ? 0 : seeds.nextLong());
     Schema schema = api.messageType.requestSchemas()[version];
     Map<Kind, List<String>> fields = new EnumMap<>(Kind.class);
     collect("", schema, fields);
@@ -270,7 +277,7 @@ final class KafkaRequests {
   }
 
   private String plausibleText(String path, String name) {
-    if (learned.get(family + name) instanceof String known && !isUnusual()) {
+    if (!isUnusual() && learned.get(family + name) instanceof String known) {
       return known;
     }
     if (path.matches(".*configs\\[]/name|.*configuration_keys.*")) {
@@ -296,7 +303,7 @@ final class KafkaRequests {
 
   private long plausibleNumber(String name) {
     String learnedName = name.replaceAll("v3_and_below_|_or_member_epoch", "");
-    if (learned.get(family + learnedName) instanceof Number known && !isUnusual()) {
+    if (!isUnusual() && learned.get(family + learnedName) instanceof Number known) {
       return known.longValue();
     }
     if (name.matches("(session|rebalance|transaction)_timeout_ms")
