@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
+import io.milena.LogCapture;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.IOException;
@@ -121,7 +122,12 @@ class SegmentsTest {
     Await.until(
         () -> metric("milena_corruptions_found_total") == 1, "the download starts a repair");
 
-    assertThatThrownBy(() -> http.bytes(http.request(batches))).isInstanceOf(IOException.class);
+    try (LogCapture log = LogCapture.ofAll()) {
+      assertThatThrownBy(() -> http.bytes(http.request(batches))).isInstanceOf(IOException.class);
+      assertThat(log.messages())
+          .anyMatch(line -> line.startsWith("Aborted the response to GET " + batches));
+      assertThat(log.stackTraces()).noneMatch(line -> line.contains(batches));
+    }
   }
 
   @Test

@@ -1,7 +1,6 @@
 package io.milena.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.node.Await;
@@ -254,8 +253,8 @@ class SharedStreamsTest {
     String stream = "/stream?topics=watched&group=watchers&follow=false&session.timeout.ms=";
     assertThat(http.get(stream + "10000").statusCode()).isEqualTo(200);
     assertThat(http.get(stream + "1000").statusCode()).isEqualTo(400);
-    // This exceeds the coordinator's limit, so the join is rejected and the stream is aborted.
-    assertThatThrownBy(() -> http.get(stream + "70000")).isInstanceOf(IOException.class);
+    // This exceeds the coordinator's limit, so the join is rejected.
+    assertThat(http.get(stream + "70000").body()).contains("error_code", "session timeout");
   }
 
   @Test

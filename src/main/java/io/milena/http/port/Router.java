@@ -17,6 +17,7 @@ import io.milena.http.KafkaApis;
 import io.milena.http.RequestMeter;
 import io.milena.http.RequestTexts;
 import io.milena.http.Responses;
+import io.milena.http.StreamFailures;
 import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpAuthenticator;
 import io.milena.http.schema.SchemaRequest;
@@ -177,6 +178,8 @@ final class Router {
                 found,
                 principal,
                 framingFailure(socket).map(Throwable.class::cast).orElse(failure)))
+        .thenApply(
+            response -> found == null ? response : StreamFailures.abortOnFailure(found, response))
         .thenApply(response -> socket.isLastResponse() ? Responses.closing(response) : response)
         .thenApply(response -> {
           if (found != null) {

@@ -16,6 +16,7 @@ import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
+import io.milena.http.StreamFailures;
 import io.milena.http.transport.ClosingFrame;
 import io.milena.http.transport.HttpSocket;
 import io.milena.metadata.image.TopicImage;
@@ -68,7 +69,8 @@ public final class ProduceSocket {
                 () -> new HttpFailure(426, 426, "this endpoint requires a WebSocket upgrade"));
     return topics
         .toWrite(exchange, name, TOPIC_NOT_FOUND)
-        .thenApply(topic -> upgrade.handleMessagesWith(receipts(exchange, topic)));
+        .thenApply(
+            topic -> StreamFailures.closeOnFailure(exchange, upgrade, receipts(exchange, topic)));
   }
 
   private Flow<Message, Message, NotUsed> receipts(Exchange exchange, TopicImage topic) {

@@ -228,7 +228,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
                 @Override
                 public void rejected(HttpFailure failure) {
                   LOG.debug("Closing a stream of group {}: {}", plan.group(), failure.getMessage());
-                  failStage(failure);
+                  end(failure);
                 }
               });
       shared = sharing;
@@ -395,6 +395,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Sends the error as soon as there is demand, then completes. */
     private void end(HttpFailure failure) {
+      if (isEnding) {
+        return;
+      }
       isEnding = true;
       T last = encoder.end(failure);
       if (last != null) {

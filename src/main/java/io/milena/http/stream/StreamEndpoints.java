@@ -20,6 +20,7 @@ import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
+import io.milena.http.StreamFailures;
 import io.milena.http.StreamingResponse;
 import io.milena.http.group.GroupMembers;
 import io.milena.http.schema.RecordDecoder;
@@ -94,7 +95,7 @@ public final class StreamEndpoints {
           Source.fromGraph(
                   new RecordSource<>(context, plan, socket, () -> new MessageEncoder(json, socket)))
               .mapConcat(each -> each);
-      return upgrade.get().handleMessagesWith(untilDisconnect(messages));
+      return StreamFailures.closeOnFailure(exchange, upgrade.get(), untilDisconnect(messages));
     }
     ContentType type;
     Supplier<Encoder<ByteString>> encoder;

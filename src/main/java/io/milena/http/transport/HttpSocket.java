@@ -498,6 +498,11 @@ public final class HttpSocket {
     signal(Signal.ENDING);
   }
 
+  /** Closes the connection after the current write, which leaves the response incomplete. */
+  public void abort() {
+    signal(Signal.ENDING);
+  }
+
   /** Removes and returns the final bytes to send, or null if there are none. */
   @Nullable ByteString takeLast() {
     ByteString last = lastBytes;
