@@ -88,14 +88,20 @@ export default function Topic({ name, query }) {
   const live = useLive(path`/live/topics/${name}`, { offset: query.offset });
   const resource = v3(path`/topics/${name}`);
   const more = live.view?.topic.partitions + 1;
+  const stores = live.view?.stores;
+  const addPartitions = html`
+    <${Action} label="Add partitions" onSubmit=${({ all }) => requestJson('PATCH', resource, { body: { partitions_count: Number(all) } })}>
+      <${Field} label="Total number of partitions" name="all" type="number" min=${more} value=${more} required
+        hint="This cannot be undone, and it changes which partition each key maps to." />
+    <//>`;
+  const deletion = html`
+    <${Delete} kind="topic" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/topics'))}>All records in this topic will be permanently deleted.<//>`;
   return html`
     <${TopicHeader} name=${name} tab="" live=${live}>
-      <${Action} label="Add partitions" onSubmit=${({ all }) => requestJson('PATCH', resource, { body: { partitions_count: Number(all) } })}>
-        <${Field} label="Total number of partitions" name="all" type="number" min=${more} value=${more} required
-          hint="This cannot be undone, and it changes which partition each key maps to." />
-      <//>
+      ${!stores && addPartitions}
       ${live.view && session.may_describe_cluster && html`<${ChangeReplicationFactor} of=${live.view.topic} />`}
-      <${Delete} kind="topic" name=${name} onDelete=${() => requestJson('DELETE', resource).then(() => navigate('#/topics'))}>All records in this topic will be permanently deleted.<//>
+      ${!stores && deletion}
     <//>
+    ${stores && html`<p>This topic stores ${stores}, so the console does not delete it or add partitions to it.</p>`}
     ${live.view && html`<${Details} view=${live.view} />`}`;
 }

@@ -9,7 +9,6 @@ import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.GroupConfigDefinitions;
-import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -22,6 +21,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -99,7 +99,12 @@ final class ConfigRules {
       after.remove(GroupConfigDefinitions.DLQ_CONFIGURED_BY);
     }
     DefaultMinIsr.check(resource, after, context);
-    checkSchemaTopicIsCompacted(resource, before, after);
+    String policy = after.get(TopicConfig.CLEANUP_POLICY_CONFIG);
+    if (resource.type() == ConfigResource.Type.TOPIC
+        && !TopicConfig.CLEANUP_POLICY_COMPACT.equals(policy)
+        && !Objects.equals(policy, before.get(TopicConfig.CLEANUP_POLICY_CONFIG))) {
+      ProtectedTopics.check(draft.image(), context, resource.name(), "changing its cleanup.policy");
+    }
     DefaultReplicationFactor.check(resource, before, after);
     validate(draft.image(), resource, after, context);
     Map<String, Optional<String>> difference = difference(before, after);
@@ -141,22 +146,6 @@ final class ConfigRules {
                 + " is down and may not have flushed its latest records. Change the durability"
                 + " after the node is back, or unregister the node.");
       }
-    }
-  }
-
-  /**
-   * Keeps the schema topic compacted. Records in other topics are unreadable without their schemas.
-   */
-  private static void checkSchemaTopicIsCompacted(
-      ConfigResource resource, Map<String, String> before, Map<String, String> after) {
-    String policy = TopicConfig.CLEANUP_POLICY_CONFIG;
-    if (resource.equals(new ConfigResource(ConfigResource.Type.TOPIC, SchemaValidation.TOPIC))
-        && TopicConfig.CLEANUP_POLICY_COMPACT.equals(before.get(policy))
-        && !TopicConfig.CLEANUP_POLICY_COMPACT.equals(after.get(policy))) {
-      throw new Rejection(
-          Errors.INVALID_CONFIG,
-          "Topic %s stores the schema registry's schemas, so its %s must remain compact."
-              .formatted(resource.name(), policy));
     }
   }
 

@@ -86,6 +86,7 @@ final class TopicRules {
         if (mirror != null && !mirror.state().acceptsWrites()) {
           throw new Rejection(Errors.POLICY_VIOLATION, mirror.whyReadOnly(more.topic()));
         }
+        ProtectedTopics.check(image, context, more.topic(), "adding partitions");
         creation.addPartitions(more);
         results.add(new MetadataReply.ItemResult<>(more.topic(), Errors.NONE, ""));
       } catch (Rejection e) {
@@ -125,6 +126,10 @@ final class TopicRules {
                   + " ("
                   + topic.id()
                   + ") was already named in the request.");
+        }
+        Mirror mirror = image.topics().mirror(topic.name());
+        if (mirror == null || mirror.state().acceptsWrites()) { // A read-only mirror is a copy.
+          ProtectedTopics.check(image, context, topic.name(), "deleting it");
         }
         draft.add(new MetadataRecord.TopicDeleted(topic.id()));
         results.add(

@@ -145,9 +145,6 @@ class RestV3Test {
     assertThat(again.statusCode()).isEqualTo(400);
     assertThat(json(again).path("error_code").asInt()).isEqualTo(40002);
     assertThat(http.send("DELETE", cluster + "/topics/life", JSON, "").statusCode()).isEqualTo(204);
-    assertThat(http.send("DELETE", cluster + "/topics/__consumer_offsets", JSON, "").statusCode())
-        .as("not by mistake")
-        .isEqualTo(403);
     HttpResponse<String> gone = http.get(cluster + "/topics/life");
     assertThat(gone.statusCode()).isEqualTo(404);
     assertThat(json(gone).path("error_code").asInt()).isEqualTo(40403);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.Commands;
+import io.milena.cli.ExitCode;
 import io.milena.network.WireClient;
 import io.milena.node.TestNode;
 import java.io.InputStream;
@@ -267,6 +269,20 @@ class SchemaRegistryTest {
     assertThat(get("/schemas/ids/2")).isEqualTo("200 " + more + body(V2).substring(1));
     assertThat(get("/subjects/a/metadata?key=owner&value=ana")).contains("\"version\":2");
     assertCode(get("/subjects/a/metadata?key=owner&value=eva"), 40403);
+  }
+
+  @Test
+  void theTopicOfTheSchemasIsProtected() throws Exception {
+    send("POST", "/subjects/a/versions", body(V1));
+    String cluster =
+        Responses.JSON.readTree(http.get("/session").body()).path("cluster_id").asText();
+    assertThat(send("DELETE", "/v3/clusters/" + cluster + "/topics/_schemas", ""))
+        .startsWith("403");
+    assertThat(
+            Commands.run(
+                ExitCode.FAILURE, "topics", "delete", "_schemas", "--bootstrap", node.bootstrap()))
+        .contains("stores all registered schemas", "internal.topic.protection.enable=false");
+    assertThat(get("/live/topics/_schemas?follow=false")).contains("\"stores\":");
   }
 
   @Test

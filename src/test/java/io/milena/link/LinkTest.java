@@ -56,7 +56,9 @@ class LinkTest {
 
   @BeforeAll
   static void start() throws Exception {
-    sourceNode = TestNode.start(directory.resolve("source"));
+    sourceNode =
+        TestNode.start(
+            directory.resolve("source"), Map.of("internal.topic.protection.enable", "false"));
     node =
         TestNode.start(
             directory.resolve("mirror"),

@@ -101,4 +101,13 @@ class LinkRulesTest {
     assertThat(cluster.image().topics().links().byName()).isEmpty();
     assertThat(cluster.image().topic("t")).isNotNull();
   }
+
+  @Test
+  void aReadOnlyMirrorOfTheSchemasIsDeletedWithItsLink() {
+    cluster.submit(
+        new MetadataCommand.CreateMirror(MetadataFixture.topic("_schemas", 1, 2), MIRROR));
+    var mirrors = List.of(cluster.image().topic("t").id(), cluster.image().topic("_schemas").id());
+    cluster.submit(new MetadataCommand.DeleteLink("old", mirrors));
+    assertThat(cluster.image().topicsByName()).isEmpty();
+  }
 }

@@ -1,6 +1,9 @@
 package io.milena.metadata;
 
+import static io.milena.metadata.MetadataFixture.nodeResource;
+import static io.milena.metadata.MetadataFixture.set;
 import static io.milena.metadata.MetadataFixture.topic;
+import static io.milena.metadata.MetadataFixture.topicResource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.command.MetadataCommand;
@@ -15,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -23,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicRulesTest {
 
@@ -360,6 +365,32 @@ class TopicRulesTest {
             Errors.INVALID_REQUEST,
             Errors.INVALID_REQUEST);
     assertThat(group.image().topicsByName()).containsOnlyKeys("u");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"__consumer_offsets", "__transaction_state", "__share_group_state", "_schemas"})
+  void topicWithClusterStateIsProtectedUnlessASettingAllowsTheChange(String name) {
+    MetadataFixture group = MetadataFixture.withNodes(1);
+    Uuid id = group.create(topic(name, 1, 1)).topicId().orElseThrow();
+    var resource = topicResource(name);
+    assertThat(group.alter(resource, set("segment.ms", "60000")).error()).isEqualTo(Errors.NONE);
+    assertThat(group.alter(resource, set("cleanup.policy", "compact")).error())
+        .isEqualTo(Errors.NONE);
+    var resetAll =
+        new MetadataCommand.AlterConfigs(
+            List.of(new MetadataCommand.ConfigChanges(resource, List.of(), true)), false);
+    Supplier<List<Errors>> changes =
+        () ->
+            List.of(
+                group.alter(resource, set("cleanup.policy", "compact,delete")).error(),
+                group.submit(resetAll).results().getFirst().error(),
+                more(group, new MorePartitions(name, 2, List.of())).error(),
+                delete(group, byId(id)).getFirst().error());
+
+    assertThat(changes.get()).containsOnly(Errors.POLICY_VIOLATION);
+    group.alter(nodeResource(""), set("internal.topic.protection.enable", "false"));
+    assertThat(changes.get()).containsOnly(Errors.NONE);
   }
 
   @Test

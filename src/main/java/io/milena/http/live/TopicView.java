@@ -9,6 +9,7 @@ import io.milena.http.Client;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
 import io.milena.http.Responses;
+import io.milena.metadata.ProtectedTopics;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -47,6 +48,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
         snapshot.uses().stream().filter(use -> use.user().topic().equals(name)).toList();
     ObjectNode view = Responses.object();
     view.set("topic", TopicRow.of(snapshot, topic, uses).json(snapshot.image()));
+    ProtectedTopics.contents(name).ifPresent(contents -> view.put("stores", contents));
     TierImage tier = snapshot.image().tier();
     if (!tier.ofTopic(topic.id()).isEmpty()) {
       long pointMs = tier.state().lastPointMs();

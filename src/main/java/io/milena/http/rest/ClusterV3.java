@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -286,14 +285,6 @@ public final class ClusterV3 {
   private CompletionStage<HttpResponse> delete(Exchange exchange) {
     var _ = in(exchange);
     String name = exchange.path("topic_name");
-    if (Topic.isInternal(name)) {
-      throw new HttpFailure(
-          403,
-          403,
-          name
-              + " is an internal topic, and deleting it can lose the offsets of all groups: to"
-              + " delete it anyway, use 'bin/milena topics delete'");
-    }
     var _ = named(exchange);
     DeleteTopicsRequestData request =
         new DeleteTopicsRequestData()

@@ -48,6 +48,7 @@ public final class RegisteredSettings {
           "auto.replica.rebalance.enable",
           "default.replication.factor",
           "delete.topic.enable",
+          "internal.topic.protection.enable",
           "log.cleanup.policy",
           "log.local.retention.bytes",
           "log.local.retention.ms",
