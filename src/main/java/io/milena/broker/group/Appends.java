@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -53,13 +54,17 @@ final class Appends {
   /** Returns the partitions with an offset commit in flight. A deletion must cover these too. */
   Set<TopicPartition> partitionsBeingStored() {
     Set<TopicPartition> partitions = new HashSet<>();
+    forEachOffset((partition, _) -> partitions.add(partition));
+    return partitions;
+  }
+
+  void forEachOffset(BiConsumer<TopicPartition, CommittedOffset> action) {
     for (Pending append : inFlight.values()) {
       for (GroupRecord record : append.records()) {
         if (record instanceof GroupRecord.OffsetStored stored) {
-          partitions.add(stored.partition());
+          action.accept(stored.partition(), stored.offset());
         }
       }
     }
-    return partitions;
   }
 }

@@ -2,6 +2,8 @@ package io.milena.broker.group;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.TopicImage;
 import java.util.OptionalLong;
 import org.apache.kafka.common.Uuid;
 
@@ -24,6 +26,17 @@ public record CommittedOffset(
     long commitTimestampMs,
     OptionalLong expireTimestampMs,
     Uuid topicId) {
+
+  /**
+   * Returns whether this offset was committed for a topic that has since been deleted. It must not
+   * apply to a new topic with the same name.
+   */
+  public boolean isOfDeletedTopic(String name, MetadataImage image) {
+    TopicImage current = image.topic(name);
+    return current == null
+        ? image.topics().isDeleted(topicId)
+        : !topicId.equals(Uuid.ZERO_UUID) && !topicId.equals(current.id());
+  }
 
   /** A node's report has only the offset and its time, because the metadata can be large. */
   @JsonValue

@@ -54,7 +54,7 @@ public final class Group implements CoordinatorStateMachine {
     this.groupId = groupId;
     this.kind = kind;
     log = new MembershipLog(groupId, appends, this::rollBack);
-    offsets = new OffsetRules(groupId, kind.environment().config(), appends);
+    offsets = new OffsetRules(groupId, kind.environment(), appends);
     protocol = kind.factory(GroupType.CLASSIC).create(context);
   }
 

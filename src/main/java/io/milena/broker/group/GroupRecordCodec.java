@@ -6,14 +6,16 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes the records of {@code __consumer_offsets} in Kafka's formats. It writes the same
- * versions as Kafka 4.4 and reads all earlier versions too. The values of membership records are
+ * Serializes the records of {@code __consumer_offsets} in Kafka's formats. It writes the latest
+ * versions of Kafka 4.4 and reads all earlier versions too. The values of membership records are
  * defined by their {@link RecordType}.
  *
  * <pre>
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *        0, 2: offset int64, metadata string, commit timestamp int64
  *        1:    as 0, then expire timestamp int64
  *        3:    offset int64, leader epoch int32, metadata string, commit timestamp int64
- *        4:    as 3 with a compact string and tagged fields (0: topic id)
+ *        4:    as 3 with a compact string and tagged fields (0: topic ID, 10000: expire timestamp)
  * </pre>
  */
 public final class GroupRecordCodec {
@@ -32,14 +34,15 @@ public final class GroupRecordCodec {
   private static final short OFFSET_KEY_0 = 0;
   private static final short OFFSET_KEY = 1;
 
-  /**
-   * The version used for offsets with a client-specified expiration time, because later versions
-   * have no such field.
-   */
   private static final short OFFSET_VALUE_WITH_EXPIRY = 1;
-
   private static final short OFFSET_VALUE = 4;
   private static final int TOPIC_ID_TAG = 0;
+
+  /**
+   * Kafka ignores this tag. It writes an offset that has an expiration time in version 1, which
+   * lacks the topic ID.
+   */
+  private static final int EXPIRY_TAG = 10_000;
 
   private final Map<Integer, RecordType> types;
 
@@ -146,23 +149,19 @@ public final class GroupRecordCodec {
   }
 
   private static ByteBuffer offsetValue(CommittedOffset committed) {
-    RecordWriter out = new RecordWriter();
-    if (committed.expireTimestampMs().isPresent()) {
-      return out.int16(OFFSET_VALUE_WITH_EXPIRY)
-          .int64(committed.offset())
-          .string(committed.metadata())
-          .int64(committed.commitTimestampMs())
-          .int64(committed.expireTimestampMs().getAsLong())
-          .toBuffer();
+    Map<Integer, Consumer<RecordWriter>> tagged = new TreeMap<>();
+    if (!committed.topicId().equals(Uuid.ZERO_UUID)) {
+      tagged.put(TOPIC_ID_TAG, field -> field.uuid(committed.topicId()));
     }
-    out.int16(OFFSET_VALUE)
+    committed.expireTimestampMs().ifPresent(ms -> tagged.put(EXPIRY_TAG, field -> field.int64(ms)));
+    return new RecordWriter()
+        .int16(OFFSET_VALUE)
         .int64(committed.offset())
         .int32(committed.leaderEpoch())
         .compactString(committed.metadata())
-        .int64(committed.commitTimestampMs());
-    return committed.topicId().equals(Uuid.ZERO_UUID)
-        ? out.noTaggedFields().toBuffer()
-        : out.taggedField(TOPIC_ID_TAG, field -> field.uuid(committed.topicId())).toBuffer();
+        .int64(committed.commitTimestampMs())
+        .taggedFields(tagged)
+        .toBuffer();
   }
 
   private static CommittedOffset readOffset(RecordReader in, short version) {
@@ -171,8 +170,10 @@ public final class GroupRecordCodec {
     int leaderEpoch = version >= 3 ? in.int32() : -1;
     String metadata = flexible ? in.compactString() : in.string();
     long commitTimestampMs = in.int64();
-    long expireMs = version == OFFSET_VALUE_WITH_EXPIRY ? in.int64() : -1;
-    RecordReader topicId = flexible ? in.taggedFields().get(TOPIC_ID_TAG) : null;
+    Map<Integer, RecordReader> tagged = flexible ? in.taggedFields() : Map.of();
+    RecordReader expiry = version == OFFSET_VALUE_WITH_EXPIRY ? in : tagged.get(EXPIRY_TAG);
+    long expireMs = expiry == null ? -1 : expiry.int64();
+    RecordReader topicId = tagged.get(TOPIC_ID_TAG);
     return new CommittedOffset(
         offset,
         leaderEpoch,

@@ -2,8 +2,6 @@ package io.milena.broker.group;
 
 import io.milena.broker.coordinator.CoordinatorRequest;
 import io.milena.broker.coordinator.Effects;
-import java.util.function.Predicate;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
@@ -91,12 +89,8 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
    * @param data the group's part of the request, with topics identified by name. Null topics select
    *     all offsets.
    * @param requireStable whether to withhold an offset that an open transaction may change
-   * @param isDeletedTopic selects the IDs of topics whose offsets are not returned. A group keeps
-   *     the offsets of a topic that was deleted while it had no coordinator, and they must not
-   *     apply to a new topic with the same name.
    */
-  record FetchOffsets(
-      OffsetFetchRequestGroup data, boolean requireStable, Predicate<Uuid> isDeletedTopic)
+  record FetchOffsets(OffsetFetchRequestGroup data, boolean requireStable)
       implements GroupRequest<OffsetFetchResponseGroup> {
     @Override
     public String groupId() {

@@ -1,5 +1,6 @@
 package io.milena.broker.group;
 
+import io.milena.metadata.image.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +51,8 @@ final class OffsetResponses {
    * without a committed offset has offset -1. If the request requires stable offsets, one that an
    * open transaction may change has the error UNSTABLE_OFFSET_COMMIT (KIP-447).
    */
-  static OffsetFetchResponseGroup fetched(GroupRequest.FetchOffsets fetch, OffsetTable offsets) {
+  static OffsetFetchResponseGroup fetched(
+      GroupRequest.FetchOffsets fetch, OffsetTable offsets, MetadataImage image) {
     OffsetFetchRequestGroup request = fetch.data();
     OffsetFetchResponseGroup response =
         new OffsetFetchResponseGroup().setGroupId(request.groupId());
@@ -60,8 +62,8 @@ final class OffsetResponses {
           .forEach((topic, ofTopic) -> {
             List<OffsetFetchResponsePartitions> partitions = new ArrayList<>(ofTopic.size());
             for (Map.Entry<Integer, CommittedOffset> entry : ofTopic.entrySet()) {
-              if (!isOfDeletedTopic(entry.getValue(), fetch)) {
-                partitions.add(lookUp(topic, entry.getKey(), fetch, offsets));
+              if (!entry.getValue().isOfDeletedTopic(topic, image)) {
+                partitions.add(lookUp(topic, entry.getKey(), fetch, offsets, image));
               }
             }
             if (!partitions.isEmpty()) {
@@ -75,7 +77,7 @@ final class OffsetResponses {
     for (OffsetFetchRequestTopics topic : request.topics()) {
       List<OffsetFetchResponsePartitions> partitions = new ArrayList<>();
       for (int partition : topic.partitionIndexes()) {
-        partitions.add(lookUp(topic.name(), partition, fetch, offsets));
+        partitions.add(lookUp(topic.name(), partition, fetch, offsets, image));
       }
       response
           .topics()
@@ -89,17 +91,18 @@ final class OffsetResponses {
   }
 
   private static OffsetFetchResponsePartitions lookUp(
-      String topic, int partition, GroupRequest.FetchOffsets fetch, OffsetTable offsets) {
+      String topic,
+      int partition,
+      GroupRequest.FetchOffsets fetch,
+      OffsetTable offsets,
+      MetadataImage image) {
     if (fetch.requireStable() && offsets.isPending(new TopicPartition(topic, partition))) {
       return partition(partition, null).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
     }
     CommittedOffset committed = offsets.find(topic, partition);
     return partition(
-        partition, committed == null || isOfDeletedTopic(committed, fetch) ? null : committed);
-  }
-
-  private static boolean isOfDeletedTopic(CommittedOffset offset, GroupRequest.FetchOffsets fetch) {
-    return fetch.isDeletedTopic().test(offset.topicId());
+        partition,
+        committed == null || committed.isOfDeletedTopic(topic, image) ? null : committed);
   }
 
   private static OffsetFetchResponsePartitions partition(

@@ -8,11 +8,15 @@ import io.milena.broker.group.GroupRequest.DeleteOffsets;
 import io.milena.broker.group.GroupRequest.FetchOffsets;
 import io.milena.common.Durations;
 import io.milena.common.protocol.KeyedLists;
+import io.milena.metadata.image.MetadataImage;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -38,12 +42,14 @@ final class OffsetRules {
 
   private final String groupId;
   private final GroupConfig config;
+  private final Supplier<MetadataImage> image;
   private final Appends appends;
   private final OffsetTable offsets = new OffsetTable();
 
-  OffsetRules(String groupId, GroupConfig config, Appends appends) {
+  OffsetRules(String groupId, GroupEnvironment environment, Appends appends) {
     this.groupId = groupId;
-    this.config = config;
+    this.config = environment.config();
+    this.image = environment.metadata();
     this.appends = appends;
   }
 
@@ -173,7 +179,7 @@ final class OffsetRules {
     out.reply(
         requestId,
         error == Errors.NONE
-            ? OffsetResponses.fetched(request, offsets)
+            ? OffsetResponses.fetched(request, offsets, image.get())
             : request.errorResponse(error));
   }
 
@@ -245,32 +251,51 @@ final class OffsetRules {
     return records;
   }
 
-  /** Returns tombstones for the offsets of deleted topics. */
+  /**
+   * Returns tombstones for the offsets of deleted topics. A partition is skipped if the group has
+   * already committed an offset for a new topic with the same name.
+   */
   List<GroupRecord> tombstonesForTopics(Set<String> topics) {
+    Set<TopicPartition> recreated = new HashSet<>();
+    BiConsumer<TopicPartition, CommittedOffset> check =
+        (partition, offset) -> {
+          if (topics.contains(partition.topic()) && image.get().topic(offset.topicId()) != null) {
+            recreated.add(partition);
+          }
+        };
+    offsets.forEach(check);
+    offsets.forEachPending(check);
+    appends.forEachOffset(check);
     List<GroupRecord> records = new ArrayList<>();
     for (GroupRecord record : tombstonesForAll()) {
       if (record instanceof GroupRecord.OffsetTombstone forgotten
-          && topics.contains(forgotten.partition().topic())) {
+          && topics.contains(forgotten.partition().topic())
+          && !recreated.contains(forgotten.partition())) {
         records.add(record);
       }
     }
     return records;
   }
 
-  /** Returns tombstones for the expired offsets of topics that are not subscribed (KIP-211). */
+  /**
+   * Returns tombstones for the expired offsets of topics that are not subscribed (KIP-211), and for
+   * those of topics that were deleted while the group had no coordinator.
+   */
   List<GroupRecord> expired(GroupProtocol protocol, long nowMs) {
     List<GroupRecord> records = new ArrayList<>();
     Set<TopicPartition> beingStored = appends.partitionsBeingStored();
     offsets.forEach((partition, offset) -> {
       OptionalLong retainedSinceMs = protocol.retainedSinceMs(offset);
-      if (retainedSinceMs.isPresent()
-          && nowMs
-              >= offset
-                  .expireTimestampMs()
-                  .orElse(retainedSinceMs.getAsLong() + config.offsetsRetentionMs())
+      boolean isExpired =
+          retainedSinceMs.isPresent()
+              && nowMs
+                  >= offset
+                      .expireTimestampMs()
+                      .orElse(retainedSinceMs.getAsLong() + config.offsetsRetentionMs())
+              && !protocol.isSubscribed(partition.topic());
+      if ((isExpired || image.get().topics().isDeleted(offset.topicId()))
           && !beingStored.contains(partition)
-          && !offsets.isPending(partition)
-          && !protocol.isSubscribed(partition.topic())) {
+          && !offsets.isPending(partition)) {
         records.add(new GroupRecord.OffsetTombstone(groupId, partition));
       }
     });

@@ -73,6 +73,10 @@ final class OffsetTable {
             (partition, offset) -> action.accept(new TopicPartition(topic, partition), offset)));
   }
 
+  void forEachPending(BiConsumer<TopicPartition, CommittedOffset> action) {
+    pending.forEach((partition, all) -> all.forEach(it -> action.accept(partition, it.offset())));
+  }
+
   /** Returns the estimated heap of the committed and pending offsets. */
   long heapBytes() {
     return heapBytes;

@@ -49,7 +49,7 @@ class GroupRecordCodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"1", "4", "4-without-topic-id"})
+  @ValueSource(strings = {"4", "4-without-topic-id"})
   void anOffsetIsWrittenAsKafkaWritesIt(String name) {
     String golden = VALUES.get("offset-commit-value-v" + name);
     GroupRecord record = KIND.decode(offsetKey(), bytes(golden));
@@ -110,6 +110,14 @@ class GroupRecordCodecTest {
       assertThat(hex(GroupRecordCodec.encodeKey(record))).as(line[1]).isEqualTo(line[2]);
       assertThat(hex(GroupRecordCodec.encodeValue(record))).as(line[1]).isEqualTo(line[3]);
     }
+  }
+
+  @Test
+  void anOffsetWithAnExpirationTimeKeepsItsTopicId() {
+    GroupRecord record =
+        new GroupRecord.OffsetStored(
+            "g", PARTITION, new CommittedOffset(40, -1, "", 1, OptionalLong.of(2), new Uuid(3, 4)));
+    assertThat(KIND.decode(offsetKey(), GroupRecordCodec.encodeValue(record))).isEqualTo(record);
   }
 
   @Test

@@ -96,8 +96,7 @@ public final class OffsetFetchHandler implements ApiHandler {
   private CompletionStage<OffsetFetchResponseGroup> fetch(
       RequestContext context, OffsetFetchRequestGroup group, boolean requireStable, boolean byId) {
     MetadataImage image = metadata.image();
-    GroupRequest.FetchOffsets request =
-        new GroupRequest.FetchOffsets(group, requireStable, image.topics()::isDeleted);
+    GroupRequest.FetchOffsets request = new GroupRequest.FetchOffsets(group, requireStable);
     Errors rejection = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId());
     if (rejection != Errors.NONE) {
       return CompletableFuture.completedFuture(request.errorResponse(rejection));

@@ -356,7 +356,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
     }
     for (int index = assignedCount; index < topic.partitions().size(); index++) {
       CommittedOffset existing = committed.get(index);
-      if (existing == null || context.metadata().topics().isDeleted(existing.topicId())) {
+      if (existing == null || existing.isOfDeletedTopic(topic.name(), context.metadata())) {
         context.writeOffset(
             new TopicPartition(topic.name(), index),
             new CommittedOffset(0, -1, "", now.wallClockMs(), OptionalLong.empty(), topicId));

@@ -399,9 +399,7 @@ class PartitionActorTest {
                         .setPartitionIndexes(List.of(0))));
     StateMachineActor.Serve<OffsetFetchResponseGroup> serve =
         new StateMachineActor.Serve<>(
-            "ana",
-            new GroupRequest.FetchOffsets(requested, false, _ -> false),
-            new CompletableFuture<>());
+            "ana", new GroupRequest.FetchOffsets(requested, false), new CompletableFuture<>());
     partition.tell(new PartitionActor.Route(serve));
     OffsetFetchResponseGroup response = get(serve.future());
     return response.errorCode() == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()

@@ -205,8 +205,7 @@ public final class CoordinatorFixture implements AutoCloseable {
                         new OffsetFetchRequestTopics()
                             .setName(topic)
                             .setPartitionIndexes(List.of(0)))),
-            false,
-            _ -> false));
+            false));
   }
 
   /**

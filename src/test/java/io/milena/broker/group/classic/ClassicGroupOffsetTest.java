@@ -6,8 +6,11 @@ import io.milena.broker.coordinator.CoordinatorEvent;
 import io.milena.broker.group.GroupConfig;
 import io.milena.broker.group.GroupRecord;
 import io.milena.broker.group.GroupRequest;
+import io.milena.metadata.MetadataFixture;
+import io.milena.metadata.command.MetadataCommand;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -21,6 +24,8 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Committing, reading, deleting and expiring offsets; deleting groups. */
 class ClassicGroupOffsetTest {
@@ -137,8 +142,7 @@ class ClassicGroupOffsetTest {
     OffsetFetchRequestGroup all = new OffsetFetchRequestGroup().setGroupId("g").setTopics(null);
     OffsetFetchResponseGroup response =
         it.response(
-            OffsetFetchResponseGroup.class,
-            it.send(new GroupRequest.FetchOffsets(all, true, _ -> false)));
+            OffsetFetchResponseGroup.class, it.send(new GroupRequest.FetchOffsets(all, true)));
     assertThat(response.topics().getFirst().name()).isEqualTo("topic");
     assertThat(response.topics().getFirst().partitions().getFirst().committedOffset())
         .isEqualTo(42);
@@ -332,5 +336,48 @@ class ClassicGroupOffsetTest {
     it.run(it.group.onEvent(new CoordinatorEvent.TopicsDeleted(Set.of("topic")), it.now()));
     assertThat(it.committed()).isEqualTo(-1);
     assertThat(it.sync(members.get(0), 1, Map.of())).isNotNegative();
+  }
+
+  /** Creates the topic in a cluster, and commits an offset with its ID. */
+  private void createTopicAndCommit(MetadataFixture cluster) {
+    var data = GroupHarness.commitData("", -1, 42);
+    data.topics()
+        .getFirst()
+        .setTopicId(cluster.create(MetadataFixture.topic("topic", 1, 1)).topicId().orElseThrow());
+    it.image = cluster.image();
+    it.send(new GroupRequest.CommitOffsets(data, (short) 9));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lateDeletionEventKeepsOffsetOfRecreatedTopic(boolean isInFlight) {
+    it.holdAppends = isInFlight;
+    createTopicAndCommit(MetadataFixture.withNodes(1));
+    assertThat(it.group.isAffectedBy(new CoordinatorEvent.TopicsDeleted(Set.of("topic"))))
+        .isFalse();
+  }
+
+  @Test
+  void offsetOfAnotherTopicIdIsHiddenEvenIfItsDeletionIsNotRecorded() {
+    createTopicAndCommit(MetadataFixture.withNodes(1));
+    assertThat(it.committed()).isEqualTo(42);
+    MetadataFixture restored = MetadataFixture.withNodes(1);
+    restored.create(MetadataFixture.topic("takes-the-first-id", 1, 1));
+    restored.create(MetadataFixture.topic("topic", 1, 1));
+    it.image = restored.image();
+    assertThat(it.committed()).isEqualTo(-1);
+    assertThat(it.group.hasSomethingToExpire(it.now())).isFalse();
+  }
+
+  @Test
+  void offsetExpiresIfTheDeletionEventWasMissed() {
+    MetadataFixture cluster = MetadataFixture.withNodes(1);
+    createTopicAndCommit(cluster);
+    cluster.submit(
+        new MetadataCommand.DeleteTopics(
+            List.of(new MetadataCommand.TopicReference(Optional.of("topic"), Optional.empty()))));
+    it.image = cluster.image();
+    it.run(it.group.expire(it.now()));
+    assertThat(it.group.exists()).isFalse();
   }
 }

@@ -8,6 +8,8 @@ import io.milena.broker.group.GroupRecord;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.GroupState;
 import io.milena.broker.group.TestGroups;
+import io.milena.metadata.config.group.EffectiveGroupConfig;
+import io.milena.metadata.image.MetadataImage;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -48,6 +50,7 @@ final class GroupHarness {
   final List<GroupRecord> log = new ArrayList<>();
   final Deque<Effects.Append> heldAppends = new ArrayDeque<>();
   private final Map<Long, Message> replies = new HashMap<>();
+  MetadataImage image = MetadataImage.EMPTY;
   Group group;
   boolean holdAppends;
   private long nowMs = 1_000_000;
@@ -56,7 +59,8 @@ final class GroupHarness {
 
   GroupHarness(GroupConfig config) {
     this.config = config;
-    this.group = TestGroups.kind(config).create(GROUP);
+    this.group =
+        TestGroups.kind(config, () -> image, _ -> EffectiveGroupConfig.DEFAULT).create(GROUP);
   }
 
   static GroupHarness create() {
@@ -128,7 +132,7 @@ final class GroupHarness {
 
   /** Simulates a coordinator move, which loses all state that was only in memory. */
   void restart() {
-    group = TestGroups.kind(config).create(GROUP);
+    group = TestGroups.kind(config, () -> image, _ -> EffectiveGroupConfig.DEFAULT).create(GROUP);
     log.forEach(group::replay);
     heldAppends.clear();
     run(group.resume(now()));
@@ -295,7 +299,7 @@ final class GroupHarness {
                         .setPartitionIndexes(List.of(partition.partition()))));
     return response(
             org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup.class,
-            send(new GroupRequest.FetchOffsets(request, false, _ -> false)))
+            send(new GroupRequest.FetchOffsets(request, false)))
         .topics()
         .getFirst()
         .partitions()

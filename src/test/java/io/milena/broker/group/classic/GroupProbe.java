@@ -24,8 +24,7 @@ final class GroupProbe {
                     new OffsetFetchRequestTopics()
                         .setName(partition.topic())
                         .setPartitionIndexes(List.of(partition.partition()))));
-    Effects effects =
-        group.handle(0, new GroupRequest.FetchOffsets(request, false, _ -> false), now);
+    Effects effects = group.handle(0, new GroupRequest.FetchOffsets(request, false), now);
     OffsetFetchResponseGroup response =
         (OffsetFetchResponseGroup) effects.replies().getFirst().response();
     return response.topics().getFirst().partitions().getFirst().committedOffset();

@@ -171,7 +171,7 @@ class ConsumerGroupTest {
                   .setMemberId(memberId)
                   .setMemberEpoch(epoch);
           return Errors.forCode(
-              driver.call(new GroupRequest.FetchOffsets(data, false, _ -> false)).errorCode());
+              driver.call(new GroupRequest.FetchOffsets(data, false)).errorCode());
         };
     assertThat(fetch.apply("a", 1)).isEqualTo(Errors.NONE);
     assertThat(fetch.apply("a", 3)).isEqualTo(Errors.STALE_MEMBER_EPOCH);
