@@ -458,8 +458,8 @@ public final class PartitionLog implements ReplicatedLog {
   public int enforceRetention(long nowMs, long highWatermark) {
     LogConfig config = log.config;
     return config.delete()
-        ? deleteOldSegments(config.retentionMs(), config.retentionBytes(), nowMs, highWatermark)
-        : deleteOldSegments(-1, -1, nowMs, highWatermark);
+        ? deleteOldSegments("", config.retentionMs(), config.retentionBytes(), nowMs, highWatermark)
+        : deleteOldSegments("", -1, -1, nowMs, highWatermark);
   }
 
   /**
@@ -469,10 +469,15 @@ public final class PartitionLog implements ReplicatedLog {
    */
   public int enforceLocalRetention(long nowMs, long endOffset) {
     return deleteOldSegments(
-        log.config.localRetentionMs(), log.config.localRetentionBytes(), nowMs, endOffset);
+        "local.",
+        log.config.localRetentionMs(),
+        log.config.localRetentionBytes(),
+        nowMs,
+        endOffset);
   }
 
-  private int deleteOldSegments(long retentionMs, long retentionBytes, long nowMs, long endOffset) {
+  private int deleteOldSegments(
+      String prefix, long retentionMs, long retentionBytes, long nowMs, long endOffset) {
     deleteExpiredFiles(nowMs);
     try {
       LogFailedException.unlessShortage(log.manifest::maintain);
@@ -487,6 +492,7 @@ public final class PartitionLog implements ReplicatedLog {
         return 0;
       }
       long newStart = log.segments.get(count).baseOffset();
+      long oldStart = log.logStartOffset;
       if (newStart > log.logStartOffset) {
         log.moveLogStart(newStart, true);
         log.publish();
@@ -494,6 +500,13 @@ public final class PartitionLog implements ReplicatedLog {
       log.manifest.sync();
       log.removeSegments(0, count, nowMs);
       log.publish();
+      Retention.logDeletion(
+          partition(),
+          oldStart,
+          newStart,
+          retentionBytes >= 0 && log.view.sizeBytes() >= retentionBytes
+              ? prefix + "retention.bytes=" + retentionBytes
+              : prefix + "retention.ms=" + retentionMs);
       return count;
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "deleting old segments", e);

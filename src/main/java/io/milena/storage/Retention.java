@@ -1,7 +1,9 @@
 package io.milena.storage;
 
+import io.milena.common.EventLog;
 import io.milena.storage.segment.Segment;
 import java.io.IOException;
+import org.apache.kafka.common.TopicPartition;
 
 /** Determines which segments exceed a topic's retention limits, following Kafka's rules. */
 public final class Retention {
@@ -42,6 +44,21 @@ public final class Retention {
       count = Math.max(count, i + 1);
     }
     return count;
+  }
+
+  /**
+   * Logs that retention has advanced a log start offset, if it has.
+   *
+   * @param limit the setting that was exceeded, with its value
+   */
+  public static void logDeletion(
+      TopicPartition partition, long oldStart, long newStart, String limit) {
+    if (newStart > oldStart) {
+      EventLog.log(
+          "topic " + partition.topic(),
+          "Deleted offsets %d to %d of %s because of %s"
+              .formatted(oldStart, newStart - 1, partition, limit));
+    }
   }
 
   private static boolean isExpired(Segment segment, long retentionMs, long nowMs)

@@ -74,7 +74,7 @@ class PeerLogTest {
     assertThat(later).as("one summary, however many").hasSize(1);
     endInterval();
     assertThat(messages().getLast())
-        .isEqualTo("bad frame 24 (the last of 4 suppressed warnings about 10.0.0.1 in 10 s)");
+        .isEqualTo("bad frame 24 (the last of 4 suppressed messages about 10.0.0.1 in 10 s)");
   }
 
   @Test

@@ -2,17 +2,22 @@ package io.milena.broker.configs;
 
 import io.milena.broker.AuditLog;
 import io.milena.broker.Stages;
+import io.milena.common.notation.Excerpts;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.ConfigDefinitions;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -187,6 +192,7 @@ final class ConfigAlteration {
         requested.stream()
             .map(item -> GroupConfigCheck.withIdentity(context, item.toChanges(replaceAll)))
             .toList();
+    MetadataImage before = metadata.image();
     return metadata
         .submit(context.tenant(), new MetadataCommand.AlterConfigs(resources, validateOnly))
         .handle((reply, failure) -> {
@@ -196,7 +202,8 @@ final class ConfigAlteration {
             if (failure == null) {
               ItemResult<ConfigResource> result = reply.results().get(i);
               if (result.isDone() && !validateOnly) {
-                AuditLog.changed(context, describeChanges(result.key(), item.changes()));
+                AuditLog.changed(
+                    context, describeChanges(resources.get(i), before.overrides(result.key())));
               }
               all.add(new Result(item.type(), item.name(), result.error(), result.message()));
             } else {
@@ -213,15 +220,30 @@ final class ConfigAlteration {
    * Describes changes for the audit log. Values are shown only for known settings that are not
    * passwords.
    */
-  private static String describeChanges(ConfigResource resource, List<ConfigChange> changes) {
+  private static String describeChanges(ConfigChanges request, Map<String, String> before) {
+    ConfigResource resource = request.resource();
+    List<ConfigChange> changes = new ArrayList<>(request.changes());
+    if (request.replaceAll()) {
+      Set<String> omitted = new TreeSet<>(before.keySet());
+      changes.forEach(change -> omitted.remove(change.name()));
+      omitted.forEach(name ->
+          changes.add(new ConfigChange(name, ConfigChange.Operation.DELETE, Optional.empty())));
+    }
     return changes.stream()
         .map(change -> {
           ConfigKey key = ConfigDefinitions.definition(resource.type(), change.name());
           boolean isShown = key != null && key.type != ConfigDef.Type.PASSWORD;
+          Optional<String> previous = Optional.ofNullable(before.get(change.name()));
+          Optional<String> next =
+              change.value().filter(_ -> change.operation() != ConfigChange.Operation.DELETE);
+          boolean showsPrevious = isShown && !previous.equals(next);
           return change.operation()
               + " "
               + change.name()
-              + change.value().map(value -> "=" + (isShown ? value : "[hidden]")).orElse("");
+              + next.map(value -> "=" + (isShown ? value : "[hidden]")).orElse("")
+              + (showsPrevious
+                  ? " (was " + previous.map(Excerpts::quote).orElse("not set") + ")"
+                  : "");
         })
         .collect(
             Collectors.joining(

@@ -12,6 +12,7 @@ import io.milena.broker.group.GroupRequest.CommitOffsets;
 import io.milena.broker.group.GroupRequest.Delete;
 import io.milena.broker.group.GroupRequest.DeleteOffsets;
 import io.milena.broker.group.GroupRequest.FetchOffsets;
+import io.milena.common.notation.Excerpts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.image.MetadataImage;
 import java.util.ArrayList;
@@ -219,7 +220,8 @@ public final class Group implements CoordinatorStateMachine {
     }
     switch (request) {
       case ProtocolRequest<?> it -> route(requestId, it, now, out);
-      case CommitOffsets it -> offsets.commit(requestId, it, protocol, exists(), now, out);
+      case CommitOffsets it ->
+          offsets.commit(requestId, it, protocol, exists(), !log.isEmpty(), now, out);
       case FetchOffsets it -> offsets.fetch(requestId, it, protocol, out);
       case DeleteOffsets it -> {
         protocol.onTimer(now, out); // Expired members must not block this if the timer is late.
@@ -371,6 +373,7 @@ public final class Group implements CoordinatorStateMachine {
     Effects out = new Effects();
     if (!isStopped && !isDeleting) {
       List<GroupRecord> expired = offsets.expired(protocol, now.wallClockMs());
+      logExpiration(expired);
       if (isUnused() && expired.size() == offsets.tombstonesForAll().size()) {
         appendDeletion(Effects.NO_REQUEST, new Delete(groupId), out);
       } else {
@@ -378,6 +381,20 @@ public final class Group implements CoordinatorStateMachine {
       }
     }
     return out;
+  }
+
+  private void logExpiration(List<GroupRecord> tombstones) {
+    if (!tombstones.isEmpty()) {
+      String group = "group " + Excerpts.quote(groupId);
+      List<TopicPartition> partitions =
+          tombstones.stream().map(it -> ((GroupRecord.OffsetTombstone) it).partition()).toList();
+      kind.environment()
+          .events()
+          .accept(
+              group,
+              "Deleting offsets of %s that have expired (offsets.retention.minutes) or whose topic was deleted: %s"
+                  .formatted(group, Excerpts.list(partitions)));
+    }
   }
 
   @Override
@@ -533,6 +550,15 @@ public final class Group implements CoordinatorStateMachine {
       keysInDeletionOrder().forEach(key -> log.write(key, null));
       records.forEach(log::write);
       start(type, now, out);
+    }
+
+    @Override
+    public void logRebalance(String cause) {
+      kind.environment()
+          .events()
+          .accept(
+              "rebalances",
+              "Group %s is rebalancing because %s".formatted(Excerpts.quote(groupId), cause));
     }
 
     @Override

@@ -83,6 +83,9 @@ public interface GroupContext {
    */
   void convert(GroupType type, Map<RecordKey, RecordValue> records, Moment now, Effects out);
 
+  /** Logs the start of a rebalance. */
+  void logRebalance(String cause);
+
   /** Returns the error message for a request that expects another type of group. */
   String wrongTypeMessage(GroupType expected);
 }

@@ -4,6 +4,7 @@ import io.milena.broker.coordinator.CoordinatorTask;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.metadata.image.MetadataImage;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -14,9 +15,11 @@ import java.util.function.Supplier;
  * @param metadata supplies the latest cluster metadata without blocking
  * @param groupConfigs supplies the current configuration of each group without blocking
  * @param tasks starts the tasks that groups request, and returns their results
+ * @param events logs an event, given the subject of its rate limit and the message
  */
 public record GroupEnvironment(
     GroupConfig config,
     Supplier<MetadataImage> metadata,
     GroupConfigLookup groupConfigs,
-    Function<CoordinatorTask, CompletableFuture<?>> tasks) {}
+    Function<CoordinatorTask, CompletableFuture<?>> tasks,
+    BiConsumer<String, String> events) {}

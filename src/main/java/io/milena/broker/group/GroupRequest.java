@@ -2,6 +2,7 @@ package io.milena.broker.group;
 
 import io.milena.broker.coordinator.CoordinatorRequest;
 import io.milena.broker.coordinator.Effects;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
@@ -47,13 +48,22 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
    * @param data the request, with the name and, if known, the ID of each topic populated
    * @param version the request version
    * @param producer the transactional producer for TxnOffsetCommit, and otherwise null
+   * @param onReset receives a description of the offsets that the request has reset, if any
    */
   record CommitOffsets(
-      OffsetCommitRequestData data, short version, Effects.@Nullable Producer producer)
+      OffsetCommitRequestData data,
+      short version,
+      Effects.@Nullable Producer producer,
+      Consumer<String> onReset)
       implements GroupRequest<OffsetCommitResponseData> {
 
     public CommitOffsets(OffsetCommitRequestData data, short version) {
       this(data, version, null);
+    }
+
+    public CommitOffsets(
+        OffsetCommitRequestData data, short version, Effects.@Nullable Producer producer) {
+      this(data, version, producer, _ -> {});
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.milena.broker.group.GroupRequest.CommitOffsets;
 import io.milena.broker.group.GroupRequest.DeleteOffsets;
 import io.milena.broker.group.GroupRequest.FetchOffsets;
 import io.milena.common.Durations;
+import io.milena.common.notation.Excerpts;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.metadata.image.MetadataImage;
 import java.util.ArrayList;
@@ -96,6 +97,7 @@ final class OffsetRules {
       CommitOffsets request,
       GroupProtocol protocol,
       boolean groupExists,
+      boolean hasHadMembers,
       Moment now,
       Effects out) {
     OffsetCommitRequestData data = request.data();
@@ -142,18 +144,45 @@ final class OffsetRules {
     if (records.isEmpty()) {
       out.reply(requestId, response);
     } else {
+      List<String> resets =
+          request.isAnonymous() && !request.isTransactional()
+              ? resets(records, hasHadMembers)
+              : List.of();
       appends.begin(
           new Appends.Pending(
               records,
               request.producer(),
-              (outcome, _, effects) ->
-                  effects.reply(
-                      requestId,
-                      outcome == Errors.NONE
-                          ? response
-                          : request.errorResponse(toCommitError(outcome)))),
+              (outcome, _, effects) -> {
+                if (!resets.isEmpty() && WriteErrors.isInLog(outcome)) {
+                  request.onReset().accept(Excerpts.list(resets));
+                }
+                effects.reply(
+                    requestId,
+                    outcome == Errors.NONE
+                        ? response
+                        : request.errorResponse(toCommitError(outcome)));
+              }),
           out);
     }
+  }
+
+  /**
+   * Describes the offsets that a client outside the group moves. A consumer with manually assigned
+   * partitions sends the same request as an administrator, so only a move backward counts in a
+   * group that has never had members.
+   */
+  private List<String> resets(List<GroupRecord> records, boolean hasHadMembers) {
+    List<String> resets = new ArrayList<>();
+    for (GroupRecord record : records) {
+      if (record instanceof GroupRecord.OffsetStored(_, var partition, var next)) {
+        CommittedOffset previous = offsets.find(partition.topic(), partition.partition());
+        long from = previous == null ? -1 : previous.offset();
+        if (hasHadMembers ? next.offset() != from : next.offset() < from) {
+          resets.add(partition + " from " + from + " to " + next.offset());
+        }
+      }
+    }
+    return resets;
   }
 
   private static Errors toCommitError(Errors failure) {

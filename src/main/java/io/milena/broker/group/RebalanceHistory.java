@@ -9,8 +9,15 @@ public final class RebalanceHistory {
 
   private List<GroupStatus.Cause> causes = List.of();
 
-  /** Records the start of a rebalance, with a cause such as "billing-1 at 10.0.0.7 joined". */
-  public void add(String cause, Moment now) {
+  /**
+   * Logs and records the start of a rebalance, with a cause such as "billing-1 at 10.0.0.7 joined".
+   */
+  public void add(GroupContext group, String cause, Moment now) {
+    group.logRebalance(cause);
+    prepend(cause, now);
+  }
+
+  private void prepend(String cause, Moment now) {
     causes =
         Stream.concat(Stream.of(new GroupStatus.Cause(now.wallClockMs(), cause)), causes.stream())
             .limit(GroupStatus.REBALANCE_HISTORY_SIZE)
@@ -20,7 +27,7 @@ public final class RebalanceHistory {
   /** Replaces the latest cause, because another change has become part of the same rebalance. */
   public void amend(String cause, Moment now) {
     causes = causes.stream().skip(1).toList();
-    add(cause, now);
+    prepend(cause, now);
   }
 
   /** Returns the causes, newest first. */

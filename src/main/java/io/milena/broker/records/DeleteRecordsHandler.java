@@ -1,5 +1,6 @@
 package io.milena.broker.records;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.Stages;
 import io.milena.broker.TopicLists;
@@ -11,6 +12,7 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
@@ -76,6 +78,7 @@ public final class DeleteRecordsHandler implements ApiHandler {
       RequestContext context, DeleteRecordsRequestData request) {
     DeleteRecordsResponseData response = new DeleteRecordsResponseData();
     List<CompletableFuture<?>> pending = new ArrayList<>();
+    List<CompletableFuture<Optional<String>>> ranges = new ArrayList<>();
     for (DeleteRecordsTopic topic : request.topics()) {
       DeleteRecordsTopicResult topicResult = new DeleteRecordsTopicResult().setName(topic.name());
       KeyedLists.add(response.topics(), topicResult);
@@ -88,22 +91,34 @@ public final class DeleteRecordsHandler implements ApiHandler {
         KeyedLists.add(topicResult.partitions(), result);
         if (error == Errors.NONE) {
           pending.add(
-              delete(context, topic.name(), partition, Math.max(0, request.timeoutMs()), result));
+              delete(
+                  context,
+                  topic.name(),
+                  partition,
+                  Math.max(0, request.timeoutMs()),
+                  result,
+                  ranges));
         } else {
           result.setErrorCode(error.code());
         }
       }
     }
+    Stages.all(ranges)
+        .thenAccept(all ->
+            AuditLog.changed(
+                context, "deleted records", all.stream().flatMap(Optional::stream).toList()));
     return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
         .thenApply(_ -> response);
   }
 
+  /** Deletes records of a partition, and adds their range for the audit log to {@code ranges}. */
   private CompletableFuture<Void> delete(
       RequestContext context,
       String topic,
       DeleteRecordsPartition partition,
       int timeoutMs,
-      DeleteRecordsPartitionResult result) {
+      DeleteRecordsPartitionResult result,
+      List<CompletableFuture<Optional<String>>> ranges) {
     Replica replica = lookup.find(topic, partition.partitionIndex());
     ReplicaView view = replica == null ? null : replica.view();
     Errors error = lookup.check(topic, partition.partitionIndex(), replica, view, -1);
@@ -115,6 +130,7 @@ public final class DeleteRecordsHandler implements ApiHandler {
       result.setErrorCode(error.code());
       return CompletableFuture.completedFuture(null);
     }
+    long before = replica.clientView().log().logStartOffset();
     CompletionStage<Deleted> deleted =
         replica
             .deleteRecords(partition.offset())
@@ -122,12 +138,22 @@ public final class DeleteRecordsHandler implements ApiHandler {
                 failure == null
                     ? new Deleted(Errors.NONE, lowWatermark)
                     : new Deleted(Stages.errorOf(failure), NO_OFFSET));
+    ranges.add(deleted.thenApply(_ -> deletedSince(replica, before)).toCompletableFuture());
     // The request can time out waiting for the ISR, but the records are still deleted.
     return Stages.within(
             context, timeoutMs, deleted, () -> new Deleted(Errors.REQUEST_TIMED_OUT, NO_OFFSET))
         .thenAccept(deletion ->
             result.setErrorCode(deletion.error().code()).setLowWatermark(deletion.lowWatermark()))
         .toCompletableFuture();
+  }
+
+  /** Checks the log, because a request can also fail after the leader has deleted the records. */
+  private static Optional<String> deletedSince(Replica replica, long previousStart) {
+    long start = replica.clientView().log().logStartOffset();
+    return start > previousStart
+        ? Optional.of(
+            "offsets %d to %d of %s".formatted(previousStart, start - 1, replica.partition()))
+        : Optional.empty();
   }
 
   private record Deleted(Errors error, long lowWatermark) {}

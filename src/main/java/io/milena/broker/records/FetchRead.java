@@ -1,9 +1,11 @@
 package io.milena.broker.records;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.monitor.TopicTraffic;
 import io.milena.broker.monitor.TopicTraffic.Measure;
 import io.milena.common.DiskTasks;
+import io.milena.common.notation.Excerpts;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
@@ -407,6 +409,7 @@ final class FetchRead implements Runnable {
       if (error == Errors.OFFSET_OUT_OF_RANGE && view != null) {
         data.setHighWatermark(reportedOffset(view, view.highWatermark()))
             .setLogStartOffset(view.log().logStartOffset());
+        logMissedRecords(state, view.log().logStartOffset());
       }
       return data;
     }
@@ -536,6 +539,22 @@ final class FetchRead implements Runnable {
       return Errors.OFFSET_OUT_OF_RANGE;
     }
     return Errors.NONE;
+  }
+
+  /** A running consumer resets its position at once, so its group's metrics may not show a loss. */
+  private void logMissedRecords(FetchPartitionState state, long logStartOffset) {
+    if (state.fetchOffset >= 0 && state.fetchOffset < logStartOffset) {
+      AuditLog.routine(
+          context,
+          "fetches of " + context.tenant(),
+          "missed the deleted offsets %d to %d of %s-%d with client ID %s"
+              .formatted(
+                  state.fetchOffset,
+                  logStartOffset - 1,
+                  state.topic,
+                  state.key.partition(),
+                  Excerpts.quote(context.clientId())));
+    }
   }
 
   /** Authorizes the fetch. A request with a replica ID requires CLUSTER_ACTION instead of READ. */

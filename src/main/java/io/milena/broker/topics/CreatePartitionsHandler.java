@@ -1,5 +1,6 @@
 package io.milena.broker.topics;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.Stages;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.MorePartitions;
@@ -78,11 +79,22 @@ public final class CreatePartitionsHandler implements ApiHandler {
             .submit(
                 context.tenant(),
                 new MetadataCommand.CreatePartitions(requested, request.validateOnly()))
-            .handle((reply, failure) ->
-                failure == null
-                    ? response(rejected, reply.results())
-                    : rejectAll(
-                        rejected, requested, Stages.errorOf(failure), Stages.reasonOf(failure)));
+            .handle((reply, failure) -> {
+              if (failure != null) {
+                return rejectAll(
+                    rejected, requested, Stages.errorOf(failure), Stages.reasonOf(failure));
+              }
+              if (!request.validateOnly()) {
+                AuditLog.changed(
+                    context,
+                    "added partitions to topics",
+                    reply.results().stream()
+                        .filter(ItemResult::isDone)
+                        .map(ItemResult::key)
+                        .toList());
+              }
+              return response(rejected, reply.results());
+            });
     return Stages.within(
         context,
         request.timeoutMs(),

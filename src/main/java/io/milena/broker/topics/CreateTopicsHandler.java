@@ -1,5 +1,6 @@
 package io.milena.broker.topics;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.Stages;
 import io.milena.common.protocol.KeyedLists;
@@ -104,6 +105,7 @@ public final class CreateTopicsHandler implements ApiHandler {
               if (failure != null) {
                 return allRejected.apply(Stages.errorOf(failure), Stages.reasonOf(failure));
               }
+              AuditLog.created(context, "created topics", reply.topics());
               Map<String, CreatableTopicResult> all = new LinkedHashMap<>(results);
               for (int i = 0; i < requested.size(); i++) {
                 TopicCreated created = reply.topics().get(i);

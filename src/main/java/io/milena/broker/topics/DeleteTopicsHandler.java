@@ -1,5 +1,6 @@
 package io.milena.broker.topics;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.Stages;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.metadata.command.MetadataCommand;
@@ -153,10 +154,19 @@ public final class DeleteTopicsHandler implements ApiHandler {
     CompletionStage<DeleteTopicsResponseData> decided =
         metadata
             .submit(context.tenant(), new MetadataCommand.DeleteTopics(requested))
-            .handle((reply, failure) ->
-                failure == null
-                    ? response(version, reply.topics())
-                    : rejectAll(requested, Stages.errorOf(failure), Stages.reasonOf(failure)));
+            .handle((reply, failure) -> {
+              if (failure != null) {
+                return rejectAll(requested, Stages.errorOf(failure), Stages.reasonOf(failure));
+              }
+              AuditLog.changed(
+                  context,
+                  "deleted topics",
+                  reply.topics().stream()
+                      .filter(topic -> topic.error() == Errors.NONE)
+                      .flatMap(topic -> topic.name().stream())
+                      .toList());
+              return response(version, reply.topics());
+            });
     return Stages.within(
         context,
         request.timeoutMs(),

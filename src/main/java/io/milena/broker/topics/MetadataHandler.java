@@ -122,7 +122,7 @@ public final class MetadataHandler implements ApiHandler {
     return Stages.within(
             context,
             AUTO_CREATION_WAIT_MS,
-            autoCreation.create(context.tenant(), missing),
+            autoCreation.create(context, missing),
             () -> inCreation(missing))
         .thenApply(created -> {
           outcomes.putAll(created);

@@ -1,5 +1,6 @@
 package io.milena.broker.topics;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.NodeIdentity;
 import io.milena.common.budget.SharedBudget;
 import io.milena.metadata.command.MetadataCommand;
@@ -9,6 +10,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.network.handler.Caller;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -68,7 +70,8 @@ public final class TopicAutoCreation {
    * @return for each name, NONE once the topic is in this node's image, LEADER_NOT_AVAILABLE if the
    *     client should retry, or the error that prevents its creation. The stage never fails.
    */
-  public CompletionStage<Map<String, Errors>> create(String tenant, Collection<String> names) {
+  public CompletionStage<Map<String, Errors>> create(Caller caller, Collection<String> names) {
+    String tenant = caller.tenant();
     MetadataImage image = metadata.image();
     Map<String, CompletableFuture<Errors>> outcomes = new HashMap<>();
     List<NewTopic> requested = new ArrayList<>();
@@ -90,7 +93,7 @@ public final class TopicAutoCreation {
       queriedOutcomes.forEach((name, mine) -> settle(name, mine, Errors.LEADER_NOT_AVAILABLE));
     } else if (!requested.isEmpty()) {
       queriedOutcomes.values().forEach(mine -> mine.thenRun(() -> budget.release(tenant, 1)));
-      submit(tenant, requested, queriedOutcomes);
+      submit(caller, requested, queriedOutcomes);
     }
     return CompletableFuture.allOf(outcomes.values().toArray(CompletableFuture[]::new))
         .thenApply(_ -> {
@@ -101,11 +104,12 @@ public final class TopicAutoCreation {
   }
 
   private void submit(
-      String tenant, List<NewTopic> requested, Map<String, CompletableFuture<Errors>> outcomes) {
+      Caller caller, List<NewTopic> requested, Map<String, CompletableFuture<Errors>> outcomes) {
     metadata
-        .submit(tenant, new MetadataCommand.CreateTopics(requested, false))
+        .submit(caller.tenant(), new MetadataCommand.CreateTopics(requested, false))
         .whenComplete((reply, failure) -> {
           if (failure == null) {
+            AuditLog.created(caller, "created topics automatically", reply.topics());
             for (TopicCreated topic : reply.topics()) {
               CompletableFuture<Errors> outcome = outcomes.get(topic.name());
               if (topic.error() == Errors.POLICY_VIOLATION

@@ -2,7 +2,9 @@ package io.milena.common.notation;
 
 import java.nio.CharBuffer;
 import java.util.Collection;
+import java.util.List;
 import java.util.NavigableSet;
+import java.util.StringJoiner;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,21 @@ public final class Excerpts {
     return input.length() <= CHARACTERS_MAX
         ? input
         : input.substring(0, boundary(input, CHARACTERS_MAX)) + ELLIPSIS;
+  }
+
+  /** Returns the excerpt of an input in single quotes, which the input cannot close. */
+  public static String quote(String input) {
+    return "'" + of(input).replace("\\", "\\\\").replace("'", "\\'") + "'";
+  }
+
+  /** Joins items with commas. Those beyond the length limit of a message are only counted. */
+  public static String list(List<?> items) {
+    StringJoiner text = new StringJoiner(", ");
+    int listed = 0;
+    while (listed < items.size() && text.length() < MESSAGE_CHARACTERS_MAX) {
+      text.add(items.get(listed++).toString());
+    }
+    return text + (listed < items.size() ? " and " + (items.size() - listed) + " more" : "");
   }
 
   /** Replaces each long input in a message with its {@linkplain #of excerpt}. */

@@ -2,6 +2,8 @@ package io.milena.http.schema;
 
 import akka.http.javadsl.model.HttpResponse;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.broker.AuditLog;
+import io.milena.common.notation.Excerpts;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.Exchange;
@@ -296,6 +298,7 @@ final class SubjectEndpoints {
         .change(
             exchange.client(),
             registry -> new Administration(registry).deleteSubject(subject, forGood))
+        .thenApply(versions -> deleted(exchange, subject, forGood, versions))
         .thenApply(SchemaJson::response);
   }
 
@@ -313,7 +316,20 @@ final class SubjectEndpoints {
             schemas.change(
                 exchange.client(),
                 registry -> new Administration(registry).deleteVersion(subject, number, forGood)))
+        .thenApply(number -> deleted(exchange, subject, forGood, number))
         .thenApply(SchemaJson::response);
+  }
+
+  /** Logs the deletion of one or more versions, and returns them. */
+  private static <T> T deleted(Exchange exchange, String subject, boolean isPermanent, T versions) {
+    AuditLog.changed(
+        exchange.client(),
+        "%s schema versions of subject %s: %s"
+            .formatted(
+                isPermanent ? "permanently deleted" : "soft-deleted",
+                Excerpts.quote(subject),
+                Excerpts.of(String.valueOf(versions))));
+    return versions;
   }
 
   private CompletionStage<HttpResponse> test(Exchange exchange, String subject, Submission sent) {

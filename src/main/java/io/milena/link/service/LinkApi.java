@@ -89,8 +89,8 @@ final class LinkApi extends RpcHandler<LinkRequest, LinkResponse> {
       caller.requireOnCluster(AclOperation.ALTER);
       caller.requireOnCluster(AclOperation.ALTER_CONFIGS);
     }
-    discardedTopics(request)
-        .forEach(topic -> caller.require(AclOperation.DELETE, ResourceType.TOPIC, topic));
+    List<String> discarded = discardedTopics(request);
+    discarded.forEach(topic -> caller.require(AclOperation.DELETE, ResourceType.TOPIC, topic));
     if (!Set.of(Action.STATUS, Action.VERIFY, Action.ASSESS).contains(request.action())) {
       AuditLog.changed(
           caller,
@@ -100,6 +100,9 @@ final class LinkApi extends RpcHandler<LinkRequest, LinkResponse> {
                   GroupStatus.truncate(request.topics()),
                   GroupStatus.truncate(request.link()))
               .replaceAll("\\p{Cntrl}", "?"));
+    }
+    if (request.action() == Action.DELETE_WITH_MIRRORS) {
+      AuditLog.changed(caller, "requested the deletion of mirrors", discarded);
     }
     return route(request);
   }

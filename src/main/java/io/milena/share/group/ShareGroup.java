@@ -453,7 +453,8 @@ public final class ShareGroup implements GroupProtocol {
     if (cause != null || hash != roster.epoch().metadataHash()) {
       context.write(ShareRecords.EPOCH.key(), new Epoch(epoch() + 1, hash));
       if (cause != null || held.isEmpty()) {
-        history.add(Objects.requireNonNullElse(cause, "the subscribed partitions changed"), now);
+        history.add(
+            context, Objects.requireNonNullElse(cause, "the subscribed partitions changed"), now);
       }
       sinceMs = isEmpty() ? now.wallClockMs() : sinceMs;
     }

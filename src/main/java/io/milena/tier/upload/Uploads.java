@@ -12,6 +12,7 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.Retention;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.tier.format.Bucket;
@@ -373,6 +374,14 @@ public final class Uploads {
             before.endOffset(),
             localStart - 1,
             led.replica.partition());
+      }
+      if (checks && after.tiered()) {
+        Retention.logDeletion(
+            led.replica.partition(),
+            before.tiered() ? before.startOffset() : localStart,
+            after.startOffset(),
+            "retention.ms=%d or retention.bytes=%d"
+                .formatted(policy.log().retentionMs(), policy.log().retentionBytes()));
       }
       if (after.tiered() && after.startOffset() > localStart) {
         led.replica.wakeReaders();

@@ -21,7 +21,8 @@ public final class TestGroups {
   public static GroupKind kind(
       GroupConfig config, Supplier<MetadataImage> metadata, GroupConfigLookup groupConfigs) {
     return new GroupKind(
-        new GroupEnvironment(config, metadata, groupConfigs, _ -> new CompletableFuture<>()),
+        new GroupEnvironment(
+            config, metadata, groupConfigs, _ -> new CompletableFuture<>(), (_, _) -> {}),
         Features.groupTypes(Features.ALL));
   }
 }

@@ -13,6 +13,9 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.Endpoint;
+import io.milena.network.handler.Caller;
+import io.milena.security.Authorizer;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +32,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 
 class MetadataHandlerTest {
@@ -328,18 +332,25 @@ class MetadataHandlerTest {
     TopicAutoCreation creation = new TopicAutoCreation(slow, new NodeIdentity(1, NODE_1));
     var _ =
         creation.create(
-            "eve",
+            user("eve"),
             IntStream.range(0, TopicAutoCreation.IN_CREATION_COUNT_MAX)
                 .mapToObj(i -> "t" + i)
                 .toList());
 
-    var rejected = creation.create("eve", List.of("more"));
-    var admitted = creation.create("ana", List.of("small"));
+    var rejected = creation.create(user("eve"), List.of("more"));
+    var admitted = creation.create(user("ana"), List.of("small"));
     decided.complete(null);
 
     assertThat(rejected).isCompletedWithValue(Map.of("more", Errors.LEADER_NOT_AVAILABLE));
     assertThat(admitted).isCompletedWithValue(Map.of("small", Errors.NONE));
-    assertThat(creation.create("eve", List.of("more")))
+    assertThat(creation.create(user("eve"), List.of("more")))
         .isCompletedWithValue(Map.of("more", Errors.NONE));
+  }
+
+  private static Caller user(String name) {
+    record User(KafkaPrincipal principal, Authorizer authorizer, InetSocketAddress clientAddress)
+        implements Caller {}
+    return new User(
+        new KafkaPrincipal("User", name), Authorizer.NONE, new InetSocketAddress("127.0.0.1", 1));
   }
 }

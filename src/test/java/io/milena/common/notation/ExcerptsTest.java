@@ -2,6 +2,7 @@ package io.milena.common.notation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -39,5 +40,12 @@ class ExcerptsTest {
     String input = "a" + "\uD83D\uDE00".repeat(100);
     assertThat(Utf8.requireWellFormed(Excerpts.of(input))).hasSize(99 + "...".length());
     assertThat(new Excerpts(List.of(input)).shorten(input)).isEqualTo(Excerpts.of(input));
+  }
+
+  @Test
+  void aLongListEndsWithTheNumberOfOmittedItems() {
+    assertThat(Excerpts.list(Collections.nCopies(100_000, "orders-0")))
+        .startsWith("orders-0, orders-0")
+        .endsWith("orders-0 and 99599 more");
   }
 }

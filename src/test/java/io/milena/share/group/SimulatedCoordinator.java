@@ -91,7 +91,11 @@ final class SimulatedCoordinator {
     kind =
         new GroupKind(
             new GroupEnvironment(
-                GroupConfig.DEFAULT, () -> image, _ -> config, _ -> new CompletableFuture<>()),
+                GroupConfig.DEFAULT,
+                () -> image,
+                _ -> config,
+                _ -> new CompletableFuture<>(),
+                (_, _) -> {}),
             Features.groupTypes(Features.ALL));
     stateKind = new ShareStateKind(kind.settings(), () -> image);
     group = kind.create(GROUP);

@@ -15,6 +15,7 @@ import io.milena.broker.group.classic.ClassicGroup;
 import io.milena.broker.group.consumer.ConsumerGroup;
 import io.milena.broker.group.streams.StreamsGroup;
 import io.milena.common.Clock;
+import io.milena.common.EventLog;
 import io.milena.common.TaskFailures;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigLookup;
@@ -60,7 +61,8 @@ public final class GroupCoordinator {
     this.config = config;
     GroupKind kind =
         new GroupKind(
-            new GroupEnvironment(config, metadata::image, groupConfigs, task -> tasks.apply(task)),
+            new GroupEnvironment(
+                config, metadata::image, groupConfigs, task -> tasks.apply(task), EventLog::log),
             types);
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
   }

@@ -1,8 +1,10 @@
 package io.milena.broker.group.api;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.Stages;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.common.notation.Excerpts;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
@@ -62,6 +64,13 @@ public final class DeleteGroupsHandler implements ApiHandler {
     }
     return Stages.all(responses)
         .thenApply(results -> {
+          AuditLog.changed(
+              context,
+              "deleted groups",
+              results.stream()
+                  .filter(result -> result.errorCode() == Errors.NONE.code())
+                  .map(result -> Excerpts.quote(result.groupId()))
+                  .toList());
           DeletableGroupResultCollection collection = new DeletableGroupResultCollection();
           KeyedLists.addAll(collection, results);
           return new DeleteGroupsResponseData().setResults(collection);

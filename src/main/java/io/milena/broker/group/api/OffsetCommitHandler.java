@@ -1,7 +1,9 @@
 package io.milena.broker.group.api;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.common.notation.Excerpts;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletionStage;
@@ -49,6 +51,16 @@ public final class OffsetCommitHandler implements ApiHandler {
         context.apiVersion() >= FIRST_VERSION_WITH_TOPIC_IDS,
         commit ->
             coordinator.submit(
-                context.tenant(), new GroupRequest.CommitOffsets(commit, context.apiVersion())));
+                context.tenant(),
+                new GroupRequest.CommitOffsets(
+                    commit,
+                    context.apiVersion(),
+                    null,
+                    offsets -> logReset(context, data.groupId(), offsets))));
+  }
+
+  private static void logReset(RequestContext context, String groupId, String offsets) {
+    String group = "group " + Excerpts.quote(groupId);
+    AuditLog.routine(context, group, "reset offsets of " + group + ": " + offsets);
   }
 }

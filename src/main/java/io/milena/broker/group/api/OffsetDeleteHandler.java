@@ -1,7 +1,9 @@
 package io.milena.broker.group.api;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.common.notation.Excerpts;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataImage;
@@ -9,9 +11,11 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
@@ -78,10 +82,23 @@ public final class OffsetDeleteHandler implements ApiHandler {
         .submit(context.tenant(), new GroupRequest.DeleteOffsets(checked))
         .thenApply(response -> {
           if (response.errorCode() == Errors.NONE.code()) {
+            AuditLog.changed(
+                context,
+                "deleted offsets of group " + Excerpts.quote(data.groupId()),
+                deleted(response));
             addRejected(context, image, data, response);
           }
           return response;
         });
+  }
+
+  private static List<TopicPartition> deleted(OffsetDeleteResponseData response) {
+    return response.topics().stream()
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .filter(partition -> partition.errorCode() == Errors.NONE.code())
+                .map(partition -> new TopicPartition(topic.name(), partition.partitionIndex())))
+        .toList();
   }
 
   private static Errors check(

@@ -265,7 +265,7 @@ final class Rebalance {
 
   /** Starts a rebalance, which requires all members to rejoin. */
   void prepare(String cause, Moment now, Effects out) {
-    history.add(cause, now);
+    history.add(context, cause, now);
     if (state == GroupState.COMPLETING_REBALANCE) {
       resetAssignments(Errors.REBALANCE_IN_PROGRESS, now, out);
     }

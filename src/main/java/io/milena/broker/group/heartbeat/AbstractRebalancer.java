@@ -275,7 +275,7 @@ public abstract class AbstractRebalancer<M extends Member, T> {
     if (isRebalancing) {
       history.amend(what, now);
     } else {
-      history.add(what, now);
+      history.add(context, what, now);
     }
     isRebalancing = true;
     cause = null;

@@ -1,6 +1,8 @@
 package io.milena.share.group.api;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.common.notation.Excerpts;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.TopicImage;
@@ -45,6 +47,12 @@ final class AlterShareGroupOffsetsHandler extends ShareGroupHandler {
               || (valid.isEmpty() && response.errorCode() == Errors.GROUP_ID_NOT_FOUND.code())) {
             response.setErrorCode(Errors.NONE.code()).setErrorMessage(null);
             KeyedLists.addAll(response.responses(), results);
+            AuditLog.changed(
+                context,
+                "reset offsets of share group " + Excerpts.quote(data.groupId()),
+                valid.entrySet().stream()
+                    .map(it -> it.getKey().topicPartition() + " to " + it.getValue())
+                    .toList());
           }
           return response;
         });

@@ -1,6 +1,8 @@
 package io.milena.share.group.api;
 
+import io.milena.broker.AuditLog;
 import io.milena.broker.group.actor.GroupCoordinator;
+import io.milena.common.notation.Excerpts;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.RequestContext;
@@ -50,6 +52,13 @@ final class DeleteShareGroupOffsetsHandler extends ShareGroupHandler {
     return submit(
             context, AclOperation.DELETE, new ShareRequest.DeleteOffsets(data.groupId(), valid))
         .thenApply(response -> {
+          AuditLog.changed(
+              context,
+              "deleted offsets of share group " + Excerpts.quote(data.groupId()),
+              response.responses().stream()
+                  .filter(topic -> topic.errorCode() == Errors.NONE.code())
+                  .map(DeleteShareGroupOffsetsResponseTopic::topicName)
+                  .toList());
           if (response.errorCode() != Errors.GROUP_AUTHORIZATION_FAILED.code()) {
             response.responses().addAll(rejected);
           }
