@@ -102,6 +102,11 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaConsumerGroupLagUnknown", alertstate="firing"})', eval_time: 31m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_group_missed_records{group="g"}', values: 0x4 990 0x9}
+    alert_rule_test: [{alertname: MilenaConsumerGroupMissedRecords, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaConsumerGroupMissedRecords", alertstate="firing"})', eval_time: 9m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'milena_share_paused{group="g", reason="memory_limit"}', values: 1x9}
       - {series: 'milena_share_paused{group="g", reason="lock_limit"}', values: 1x9}
     alert_rule_test: [{alertname: MilenaShareGroupPaused, eval_time: 4m, exp_alerts: []}]

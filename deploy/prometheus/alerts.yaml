@@ -156,6 +156,14 @@ groups:
           summary: "The lag of consumer group {{ $labels.group }} is unknown in {{ $value }} partitions"
           description: "These partitions hold records but have no committed offset, or have no leader. See 'bin/milena groups describe {{ $labels.group }}'."
           runbook_url: docs/operations/runbook.md#milenaconsumergrouplagunknown
+      - alert: MilenaConsumerGroupMissedRecords
+        # The metric returns to 0 when the group commits again, so the alert remembers it.
+        expr: max by (namespace, milena_cluster, group) (max_over_time(milena_group_missed_records[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} records were deleted before consumer group {{ $labels.group }} committed them"
+          description: "Raise the topic's retention.ms, or add consumers."
+          runbook_url: docs/operations/runbook.md#milenaconsumergroupmissedrecords
       - alert: MilenaShareGroupPaused
         expr: max by (namespace, milena_cluster, group, reason) (milena_share_paused{reason!="lock_limit"}) > 0
         for: 5m

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -142,6 +143,24 @@ class GroupLagTest {
     assertThat(get(groups + "at-100/lag-summary").path("total_lag").isNull()).isTrue();
     assertThat(describe("at-100")).contains("lag unknown in 1 partition");
     String metric = "milena_group_lag_unknown_partitions{group=\"at-100\"} 1";
+    Await.until(() -> http.get("/metrics").body().contains(metric), metric);
+  }
+
+  @Test
+  void recordsThatWereDeletedBeforeTheirConsumptionAreCounted() throws Exception {
+    TopicPartition partition = new TopicPartition("expired", 0);
+    try (Admin admin = node.admin();
+        var producer = node.producer(Map.of())) {
+      for (int i = 0; i < 5; i++) {
+        producer.send(new ProducerRecord<>("expired", 0, null, "v")).get();
+      }
+      admin
+          .alterConsumerGroupOffsets("late", Map.of(partition, new OffsetAndMetadata(2)))
+          .all()
+          .get();
+      admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(5))).all().get();
+    }
+    String metric = "milena_group_missed_records{group=\"late\"} 3";
     Await.until(() -> http.get("/metrics").body().contains(metric), metric);
   }
 

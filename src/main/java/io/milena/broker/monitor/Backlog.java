@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  *     transaction markers remain
  * @param oldestMs the timestamp of the oldest unconsumed batch in milliseconds since the epoch, or
  *     {@link #NONE}
+ * @param missed the number of records that were deleted before the group consumed them
  */
-public record Backlog(long records, long oldestMs) {
+public record Backlog(long records, long oldestMs, long missed) {
 
   /** The timestamp that means that there is no such batch. */
   public static final long NONE = -1;
@@ -21,6 +22,11 @@ public record Backlog(long records, long oldestMs) {
   public static final Backlog EMPTY = new Backlog(0, NONE);
 
   private static final int MARKERS_MAX = 64;
+
+  /** Creates the backlog of a group that has missed no records. */
+  public Backlog(long records, long oldestMs) {
+    this(records, oldestMs, 0);
+  }
 
   /**
    * Checks whether a lag is small enough that the offsets are worth checking for transaction
@@ -35,7 +41,16 @@ public record Backlog(long records, long oldestMs) {
    *
    * @param committed the offset that the group reads next
    */
-  public record Position(TopicPartition partition, long committed) {}
+  public record Position(TopicPartition partition, long committed) {
+
+    /**
+     * Returns the number of offsets that were deleted before the group consumed them. A single
+     * offset does not count, because it may have been the marker of the last transaction.
+     */
+    public long missed(long logStartOffset) {
+      return committed >= 0 && logStartOffset - committed > 1 ? logStartOffset - committed : 0;
+    }
+  }
 
   /** Returns the seconds since the oldest batch was written, or null if that is unknown. */
   public @Nullable Double ageSeconds(long nowMs) {

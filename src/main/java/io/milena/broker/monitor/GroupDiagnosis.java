@@ -202,7 +202,10 @@ public record GroupDiagnosis(
       NodeReport.Partition led = led(position);
       if (led != null && position.committed() < led.logStartOffset()) {
         return finding(
-            group.readers().containsKey(position.partition()) ? Severity.WARNING : Severity.NOTE,
+            position.missed(led.logStartOffset()) > 0
+                    || group.readers().containsKey(position.partition())
+                ? Severity.WARNING
+                : Severity.NOTE,
             group,
             "has missed records of " + position.partition(),
             "Its committed offset is %d, but all records before offset %d have been deleted."

@@ -213,7 +213,8 @@ final class GroupLags implements MultiCollector {
       if (backlog != null && backlog.records() > 0 && uncommitted.contains(reading)) {
         discovered.remove(reading);
       } else if (backlog != null) {
-        discovered.put(reading, new Lag(backlog, now));
+        discovered.put(
+            reading, new Lag(uncommitted.contains(reading) ? Backlog.EMPTY : backlog, now));
       }
     });
     reports.forEach((group, report) -> {
@@ -239,6 +240,7 @@ final class GroupLags implements MultiCollector {
         new Samples(
             "milena_group_lag_seconds",
             "Age of the oldest batch that a group has not committed or completed yet");
+    Map<String, Long> missedByGroup = new HashMap<>();
     long nowMs = node.clock().wallClockMs();
     long nowNanos = node.clock().monotonicNanos();
     lags.forEach((reading, lag) -> {
@@ -252,6 +254,7 @@ final class GroupLags implements MultiCollector {
                 "partition",
                 Integer.toString(reading.partition().partition()));
         records.add(lag.backlog().records(), labels);
+        missedByGroup.merge(reading.group(), lag.backlog().missed(), Long::sum);
         Double age = lag.backlog().ageSeconds(nowMs);
         if (age != null) {
           seconds.add(age, labels);
@@ -269,6 +272,13 @@ final class GroupLags implements MultiCollector {
                 .filter(lag -> lag == null || !lag.isRetained(nowNanos))
                 .count(),
             Labels.of("group", group)));
-    return MetricSnapshots.of(records.gauge(), seconds.gauge(), unknown.gauge());
+    Samples missed =
+        new Samples(
+            "milena_group_missed_records",
+            "Records after the committed offsets of a consumer group that have been deleted");
+    missedByGroup.keySet().removeAll(shareGroups.keySet());
+    missedByGroup.forEach(
+        (group, count) -> missed.add(count.longValue(), Labels.of("group", group)));
+    return MetricSnapshots.of(records.gauge(), seconds.gauge(), unknown.gauge(), missed.gauge());
   }
 }

@@ -97,6 +97,8 @@ class GroupDiagnosisTest {
     assertThat(at(1_000, group(GroupState.STABLE, 1, 15, 0))).isEmpty();
     assertThat(at(1_000, group(GroupState.STABLE, 1, 14, 0)))
         .contains("WARNING", "all records before offset 15 have been deleted");
+    assertThat(at(1_000, group(GroupState.EMPTY, 1, 13, 0))).contains("WARNING", "has missed");
+    assertThat(at(1_000, group(GroupState.EMPTY, 1, 14, 0))).as("a marker").contains("NOTE");
   }
 
   @Test

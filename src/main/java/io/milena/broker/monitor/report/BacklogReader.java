@@ -57,7 +57,14 @@ public final class BacklogReader {
       if (replica != null
           && replica.view().role() == ReplicaRole.LEADER
           && position.committed() <= replica.view().log().logEndOffset()) {
-        found.put(position, read(replica.clientView(), position));
+        ReplicaView view = replica.clientView();
+        Backlog retained = read(view, position);
+        found.put(
+            position,
+            new Backlog(
+                retained.records(),
+                retained.oldestMs(),
+                position.missed(view.log().logStartOffset())));
       }
     }
     return found;
