@@ -122,7 +122,7 @@ public final class NodeLogging extends LogbackServiceProvider {
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(context);
     console.setEncoder(encoder);
-    console.addFilter(new EarlyResponseFilter());
+    console.addFilter(new AkkaNoiseFilter());
     console.start();
     context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(new BackgroundAppender(console));
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
@@ -142,17 +142,21 @@ public final class NodeLogging extends LogbackServiceProvider {
     context.start();
   }
 
-  /**
-   * Suppresses Akka HTTP's warning about a response that starts before the request has ended, which
-   * is intended for streams of records.
-   */
-  private static final class EarlyResponseFilter extends Filter<ILoggingEvent> {
+  /** Suppresses messages of Akka that need no action by an operator. */
+  static final class AkkaNoiseFilter extends Filter<ILoggingEvent> {
     @Override
     public FilterReply decide(ILoggingEvent event) {
-      return String.valueOf(event.getFormattedMessage())
-              .startsWith("Sending an 2xx 'early' response")
-          ? FilterReply.DENY
-          : FilterReply.NEUTRAL;
+      String message = String.valueOf(event.getFormattedMessage());
+      // The response to a stream of records is meant to start before the request has ended.
+      boolean isEarlyResponse = message.startsWith("Sending an 2xx 'early' response");
+      // While a node is paused, sharding logs its first timeouts as warnings, which are kept.
+      // It then repeats them as errors every second.
+      boolean isRepeatedTimeout =
+          event.getLevel().equals(Level.ERROR)
+              && event.getLoggerName().endsWith(".DDataShardCoordinator")
+              && message.contains("-state-timeout'")
+              && message.contains("(retrying)");
+      return isEarlyResponse || isRepeatedTimeout ? FilterReply.DENY : FilterReply.NEUTRAL;
     }
   }
 }
