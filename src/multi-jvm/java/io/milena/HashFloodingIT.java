@@ -7,7 +7,6 @@ import io.milena.network.WireClient;
 import io.milena.testing.process.NodeProcess;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -34,11 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class HashFloodingIT {
 
-  private static final int BITS = 16;
-  private static final List<String> NAMES =
-      IntStream.range(1 << BITS, 2 << BITS)
-          .mapToObj(i -> Integer.toBinaryString(i).replace("0", "Aa").replace("1", "BB"))
-          .toList();
+  private static final List<String> NAMES = CollidingNames.of(16);
 
   private static NodeProcess node;
 

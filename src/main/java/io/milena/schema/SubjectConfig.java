@@ -162,9 +162,9 @@ public record SubjectConfig(ObjectNode json) {
       return both;
     }
     if (under instanceof ArrayNode lower && over instanceof ArrayNode upper) {
-      Map<JsonNode, JsonNode> both = new LinkedHashMap<>();
+      Map<String, JsonNode> both = new LinkedHashMap<>();
       Stream.concat(lower.valueStream(), upper.valueStream())
-          .forEach(each -> both.put(each.has("name") ? each.get("name") : each, each));
+          .forEach(each -> both.put((each.has("name") ? each.get("name") : each).toString(), each));
       return lower.arrayNode().addAll(both.values());
     }
     return over == null || over.isNull() ? under : over;

@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -61,5 +63,39 @@ public record CanonicalSchema(JsonNode root, ObjectNode definitions) {
     return value.canConvertToInt() && value.canConvertToExactIntegral()
         ? IntNode.valueOf(number.intValue())
         : DecimalNode.valueOf(number);
+  }
+
+  /**
+   * Returns a text that is equal for equal values, for use in a hash table. Nodes are not
+   * comparable, so a table of nodes takes quadratic time if a client chooses equal hash codes.
+   */
+  static String key(JsonNode value) {
+    StringBuilder key = new StringBuilder();
+    appendKey(value, key);
+    return key.toString();
+  }
+
+  private static void appendKey(JsonNode value, StringBuilder key) {
+    switch (value.getNodeType()) {
+      case OBJECT -> {
+        key.append('{');
+        List<Map.Entry<String, JsonNode>> properties = new ArrayList<>(value.properties());
+        properties.sort(Map.Entry.comparingByKey());
+        for (Map.Entry<String, JsonNode> each : properties) {
+          key.append(each.getKey().length()).append(':').append(each.getKey());
+          appendKey(each.getValue(), key);
+        }
+      }
+      case ARRAY -> {
+        key.append('[');
+        for (JsonNode each : value) {
+          appendKey(each, key);
+        }
+      }
+      case STRING -> key.append(value.asText().length()).append(':').append(value.asText());
+      case NUMBER -> key.append(value.decimalValue().stripTrailingZeros());
+      default -> key.append(value.asText());
+    }
+    key.append(';');
   }
 }

@@ -1,10 +1,12 @@
 package io.milena.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.AbstractKeyword;
 import com.networknt.schema.AnnotationKeyword;
 import com.networknt.schema.AnyOfValidator;
+import com.networknt.schema.BaseJsonValidator;
 import com.networknt.schema.CachedSupplier;
 import com.networknt.schema.ExecutionConfig;
 import com.networknt.schema.ExecutionContext;
@@ -27,11 +29,13 @@ import com.networknt.schema.annotation.JsonNodeAnnotations;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Validates values against a {@link CanonicalSchema} within limits. Thread-safe. */
 public final class SchemaValidator {
@@ -53,6 +57,7 @@ public final class SchemaValidator {
           .keyword(ValidatorTypeCode.CONTENT_ENCODING)
           .keyword(ValidatorTypeCode.CONTENT_MEDIA_TYPE)
           .keyword(new UniqueItems())
+          .keyword(new Enumeration())
           .keyword(new AnyOf())
           // "contains" reads these two. Their own validators reject values that are not arrays.
           .keyword(new AnnotationKeyword("minContains"))
@@ -138,7 +143,10 @@ public final class SchemaValidator {
     }
   }
 
-  /** The library's own keyword also rejects an object in which two properties are equal. */
+  /**
+   * The library's own keyword also rejects an object in which two properties are equal, and takes
+   * quadratic time for items with equal hash codes.
+   */
   private static final class UniqueItems extends AbstractKeyword {
     UniqueItems() {
       super("uniqueItems");
@@ -155,7 +163,57 @@ public final class SchemaValidator {
         @Override
         public Set<ValidationMessage> validate(
             ExecutionContext execution, JsonNode value, JsonNode root, JsonNodePath at) {
-          return value.isArray() ? super.validate(execution, value, root, at) : Set.of();
+          if (!(value instanceof ArrayNode items) || !schemaNode.booleanValue()) {
+            return Set.of();
+          }
+          // The library creates the message from a substitute with at most two items.
+          ArrayNode duplicates = items.arrayNode();
+          Set<String> seen = new HashSet<>();
+          for (JsonNode item : items) {
+            if (!seen.add(CanonicalSchema.key(item))) {
+              duplicates.addNull().addNull();
+              break;
+            }
+          }
+          return super.validate(execution, duplicates, root, at);
+        }
+      };
+    }
+  }
+
+  /** The library's own keyword takes quadratic time for values with equal hash codes. */
+  private static final class Enumeration extends AbstractKeyword {
+    Enumeration() {
+      super("enum");
+    }
+
+    @Override
+    public JsonValidator newValidator(
+        SchemaLocation location,
+        JsonNodePath path,
+        JsonNode keyword,
+        JsonSchema parent,
+        ValidationContext context) {
+      Set<String> allowed =
+          keyword.valueStream().map(CanonicalSchema::key).collect(Collectors.toSet());
+      String listed =
+          keyword.valueStream().map(JsonNode::toString).collect(Collectors.joining(", ", "[", "]"));
+      return new BaseJsonValidator(
+          location, path, keyword, parent, ValidatorTypeCode.ENUM, context) {
+        @Override
+        public Set<ValidationMessage> validate(
+            ExecutionContext execution, JsonNode value, JsonNode root, JsonNodePath at) {
+          Locale locale = execution.getExecutionConfig().getLocale(); // This checks the limits.
+          if (allowed.contains(CanonicalSchema.key(value))) {
+            return Set.of();
+          }
+          return Set.of(
+              message()
+                  .instanceLocation(at)
+                  .arguments(listed)
+                  .locale(locale)
+                  .failFast(execution.isFailFast())
+                  .build());
         }
       };
     }

@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -59,9 +58,10 @@ final class TermGraph {
     writer = term(writerSchema.root(), writerSchema.definitions());
     reader = term(readerSchema.root(), readerSchema.definitions());
     nothing = term(BooleanNode.FALSE, readerSchema.definitions());
-    Map<JsonNode, Integer> labels = new HashMap<>();
+    Map<String, Integer> labels = new HashMap<>();
     for (int i = 0; i < terms.size(); i++) { // Linking appends to the list.
-      terms.get(i).id = labels.computeIfAbsent(link(terms.get(i)), _ -> labels.size());
+      terms.get(i).id =
+          labels.computeIfAbsent(CanonicalSchema.key(link(terms.get(i))), _ -> labels.size());
     }
     int classes = labels.size();
     for (int refined = refine(); refined > classes; refined = refine()) {
@@ -134,7 +134,12 @@ final class TermGraph {
         term.lists.put(keyword, nested.map(each -> term(each, definitions)).toList());
         label.put(keyword, term.list(keyword).size());
       } else if (keyword.equals("enum")) {
-        label.putPOJO(keyword, value.valueStream().collect(Collectors.toSet()));
+        value
+            .valueStream()
+            .map(CanonicalSchema::key)
+            .sorted()
+            .distinct()
+            .forEach(label.putArray(keyword)::add);
       } else {
         label.set(keyword, value);
       }

@@ -2,8 +2,10 @@ package io.milena.schema.type;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.CollidingNames;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +56,8 @@ class JsonValidatorTest {
           {'allOf':[{'anyOf':[{'properties':{'a':{}}},{'properties':{'b':{}}}]}],'unevaluatedProperties':false} ; {'a':1,'b':1} ; {'c':1}
           {'contains':{},'minContains':2,'maxContains':1} ; 1 ; [1]
           {'uniqueItems':true} ; {'a':1,'b':1} ; [1,1.0]
+          {'uniqueItems':true} ; [1,'1',['a','b'],['a,b'],null,'null',[],{}] ; [{'a':1,'b':2},{'b':2,'a':1}]
+          {'enum':[1e10,0.5]} ; 10000000000 ; 0.50000000000000000001
           {'const':{'a':[1]}} ; {'a':[1.0]} ; {'a':[2]}
           {'multipleOf':2} ; 9007199254740994 ; 9007199254740993
           {'type':'integer','maximum':5} ; 5.0 ; 1e30
@@ -83,5 +87,18 @@ class JsonValidatorTest {
             .startsWith(JsonValidator.UNDECIDED);
       }
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void valuesWithEqualHashCodesCostNoMoreThanOthers() {
+    CollidingNames.assertNoExtraCost(names -> {
+      String values = "[[\"" + String.join("\"],[\"", names) + "\"]]";
+      String schema = "{\"uniqueItems\":true,\"items\":{\"enum\":" + values + "}}";
+      assertThat(fault(schema, values)).isEmpty();
+      ParsedSchema reader = ParsedSchema.of("JSON", "{}", List.of(), true);
+      assertThat(reader.incompatibilities(ParsedSchema.of("JSON", schema, List.of(), false)))
+          .isEmpty();
+    });
   }
 }
