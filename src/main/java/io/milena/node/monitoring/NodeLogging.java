@@ -134,6 +134,8 @@ public final class NodeLogging extends LogbackServiceProvider {
     context.getLogger("org.apache.kafka").setLevel(Level.ERROR);
     // Errors in a JSON Schema are reported to the client that uses it.
     context.getLogger("com.networknt").setLevel(Level.OFF);
+    // Avro ignores an invalid logical type, as specified, but warns about each one in every parse.
+    context.getLogger("org.apache.avro").setLevel(Level.ERROR);
     // Certificate problems are reported in a single line by the code that loads the certificates.
     context.getLogger("org.apache.kafka.common.security.ssl").setLevel(Level.OFF);
     // These log about stopped or slow nodes every second or two. The metadata leader reports those.
