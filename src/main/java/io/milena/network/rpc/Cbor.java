@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
@@ -52,6 +53,9 @@ import org.jspecify.annotations.Nullable;
  * has moved since, such as {@code MemoryRecords}.
  */
 final class Cbor {
+
+  /** Limits a client's request and any embedded JSON, in which two bytes can take 100 of heap. */
+  private static final int TOKENS_MAX = 250_000;
 
   private static final CBORMapper MAPPER =
       CBORMapper.builder()
@@ -102,7 +106,11 @@ final class Cbor {
   static <T> T decodeUntrusted(Class<T> type, ByteBuffer body) throws IOException {
     byte[] bytes = Utils.toArray(body);
     try (CBORParser parser = MAPPER.getFactory().createParser(bytes)) {
+      int tokens = 0;
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (++tokens > TOKENS_MAX) {
+          throw new IOException("it has more than " + TOKENS_MAX + " CBOR tokens");
+        }
         // The parser consumes the tags of big numbers itself.
         if (parser.getCurrentTag() != -1
             || (token.isNumeric() && parser.getNumberType().name().startsWith("BIG_"))) {
@@ -213,8 +221,12 @@ final class Cbor {
         Failure.class,
         value -> new Failure(value.error(), value.message()),
         read -> new ApiError(read.error(), read.message()));
+    ObjectMapper json = new ObjectMapper();
+    json.getFactory()
+        .setStreamReadConstraints(
+            StreamReadConstraints.builder().maxTokenCount(TOKENS_MAX).build());
     // By default, Jackson reads null as a NullNode, and accepts values that JSON cannot represent.
-    map(types, JsonNode.class, String.class, JsonNode::toString, new ObjectMapper()::readTree);
+    map(types, JsonNode.class, String.class, JsonNode::toString, json::readTree);
     return types;
   }
 

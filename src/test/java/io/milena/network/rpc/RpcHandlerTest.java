@@ -3,11 +3,14 @@ package io.milena.network.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.management.ThreadMXBean;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateResponse;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -21,6 +24,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RpcHandlerTest {
@@ -67,10 +71,46 @@ class RpcHandlerTest {
     assertThat(echo("828181616101").items()).containsExactly(new Item("a", null));
   }
 
-  @Test
-  void rejectsDeepNesting() {
-    assertThatThrownBy(() -> echo("8280" + "81".repeat(100_000) + "01"))
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "nested arrays, 8280, 81, 01",
+    "nested arrays without a length, 8280, 9f, 01",
+    "nested maps, 8280, a16161, 01",
+    "nested chunks, 8280, 7f, ff",
+    "a chain of tags, 8280, c6, 01",
+    "nested decimals, 8280, c482, 01",
+    "decimals as mantissas, 8280, c48201, 01",
+    "a huge integer, 8280c25a7fffffff, 01, 01",
+    "a huge mantissa, 8280c48201c25a7fffffff, 01, 01",
+    "a huge field name, 8280a17a7ffffff0, 61, 01",
+    "a huge binary field name, 8280a15a7ffffff0, 61, 01",
+    "a huge chunk, 8181817f7a7ffffff0, 61, ff",
+    "a length of 64 bits, 8181817b7fffffffffffffff, 61, 01",
+    "a negative length, 8181817affffffff, 61, 01",
+    "a million items, 819f, 816161, ff"
+  })
+  void rejectsHostileRequestsWithLittleMemory(
+      String attack, String head, String repeated, String tail) throws Exception {
+    byte[] request = HexFormat.of().parseHex(head + repeated.repeat(1_000_000) + tail);
+    echo("8180"); // This loads the classes.
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    assertThatThrownBy(
+            () -> exchange(ECHO, ByteBuffer.wrap(request), CompletableFuture::completedStage))
         .isInstanceOf(MalformedFrameException.class);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).as(attack).isLessThan(32 << 20);
+  }
+
+  @Test
+  void limitsEmbeddedJson() {
+    record Text(String json) {}
+    record Tree(JsonNode json) {}
+    byte[] request = Cbor.encode(Text.class, new Text("[" + "{},".repeat(1_000_000) + "1]"));
+
+    assertThatThrownBy(() -> Cbor.decodeUntrusted(Tree.class, ByteBuffer.wrap(request)))
+        .hasMessageContaining("Token count");
   }
 
   @Test
