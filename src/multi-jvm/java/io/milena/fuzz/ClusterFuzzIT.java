@@ -78,6 +78,20 @@ class ClusterFuzzIT {
     }
   }
 
+  @Test
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void collidingNamesCostNoMoreThanTheirSizeSuggests() throws Exception {
+    try (FuzzCluster cluster = new FuzzCluster()) {
+      cluster.start(directory, 1);
+      try (Fuzzer fuzzer = new Fuzzer(cluster, cluster.logs(), List.of(), 0)) {
+        fuzzer.fuzzKafka(TENANT_PREFIX, 1); // Valid requests create the groups and coordinators.
+        cluster.allowClusterOperations(TENANT_PREFIX);
+        fuzzer.sendCollidingNames(TENANT_PREFIX);
+        assertThat(fuzzer.finish()).as("logs in %s", directory).isEmpty();
+      }
+    }
+  }
+
   private void startWorker(WorkerDirectory worker, String bootstrap, String credentials)
       throws Exception {
     Path pipelines = Files.createDirectories(directory.resolve("pipelines"));

@@ -24,6 +24,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
@@ -110,6 +111,20 @@ final class FuzzCluster implements AutoCloseable {
     created.all().get();
     tenantTopicId = created.topicId(TENANT_TOPIC).get();
     clusterId = admin.describeCluster().clusterId().get();
+  }
+
+  /** Lets a user describe and alter the cluster and its settings. */
+  void allowClusterOperations(String user) throws Exception {
+    var cluster =
+        new ResourcePattern(ResourceType.CLUSTER, Resource.CLUSTER_NAME, PatternType.LITERAL);
+    try (Admin admin = administrator.admin()) {
+      for (AclOperation operation : List.of(AclOperation.ALTER, AclOperation.ALTER_CONFIGS)) {
+        admin
+            .createAcls(List.of(acl(cluster, user, operation, AclPermissionType.ALLOW)))
+            .all()
+            .get();
+      }
+    }
   }
 
   private static AclBinding acl(

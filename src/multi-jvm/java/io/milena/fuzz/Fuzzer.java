@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
@@ -179,6 +180,28 @@ final class Fuzzer implements AutoCloseable {
     }
     for (KafkaConnection connection : connections) {
       connection.close();
+    }
+  }
+
+  /**
+   * Sends names with equal hash codes in every text field of every list. It uses the oldest version
+   * of each API as well as the latest, which may have IDs instead of names.
+   */
+  void sendCollidingNames(String user) throws Exception {
+    KafkaRequests requests = new KafkaRequests(random, cluster.tenantTopicId());
+    int port = FuzzCluster.kafkaPort(cluster.nodes().getFirst());
+    try (KafkaConnection connection = new KafkaConnection(http.sslContext(), port, user)) {
+      for (ApiVersion range : apiVersions(probes.getFirst()).apiKeys()) {
+        ApiKeys api = ApiKeys.forId(range.apiKey());
+        short oldest = (short) Math.max(range.minVersion(), api.oldestVersion());
+        if (APIS.matcher(api.name).matches()) {
+          for (short version : new TreeSet<>(List.of(oldest, range.maxVersion()))) {
+            for (FuzzRequest request : requests.withCollidingNames(api, version, connection)) {
+              run(user, request, false);
+            }
+          }
+        }
+      }
     }
   }
 

@@ -104,6 +104,28 @@ final class KafkaRequests {
     }
     mutations = new Mutations(isPlain ? Map.of() : fields, random);
     this.isPlain = isPlain;
+    return encode(api, version, connection, isAuthenticated);
+  }
+
+  /** Returns a request with colliding names for each text field and each list that contains it. */
+  List<FuzzRequest> withCollidingNames(ApiKeys api, short version, KafkaConnection connection) {
+    Map<Kind, List<String>> fields = new EnumMap<>(Kind.class);
+    collect("", api.messageType.requestSchemas()[version], fields);
+    isPlain = true;
+    List<FuzzRequest> requests = new ArrayList<>();
+    for (String list : fields.getOrDefault(Kind.LIST, List.of())) {
+      for (String text : fields.getOrDefault(Kind.TEXT, List.of())) {
+        if (text.startsWith(list + "[]")) {
+          mutations = new Mutations(list, text);
+          requests.add(encode(api, version, connection, true));
+        }
+      }
+    }
+    return requests;
+  }
+
+  private FuzzRequest encode(
+      ApiKeys api, short version, KafkaConnection connection, boolean isAuthenticated) {
     createsOrDeletesTopics = api == ApiKeys.CREATE_TOPICS || api == ApiKeys.DELETE_TOPICS;
     // A group has one type, so each family of APIs gets a group of its own.
     family = api.name.replaceAll("^.*(Share|Streams|ConsumerGroup).*$|^.*$", "$1");
@@ -113,7 +135,7 @@ final class KafkaRequests {
     if (api.requestHeaderVersion(version) >= 2) {
       out.put((byte) 0);
     }
-    write("", "", schema);
+    write("", "", api.messageType.requestSchemas()[version]);
     byte[] frame = Arrays.copyOf(out.putInt(0, out.position() - 4).array(), out.position());
     // A failed authentication ends the connection, and so does a failure with acks=0.
     boolean mayClose =
@@ -217,14 +239,15 @@ final class KafkaRequests {
   private void writeValue(String path, String name, Type type) {
     String kind = type.toString();
     boolean isCompact = kind.startsWith("COMPACT");
+    boolean isKey = unkeyed != null && mutations.mayBeKey(path);
     if (kind.endsWith("STRING")) {
       String text = mutations.text(path, plausibleText(path, name));
       boolean isNull =
           type.isNullable()
               && !mutations.isMutated(path)
-              && unkeyed == null
+              && !isKey
               && name.matches(USUALLY_NULL) != isUnusual();
-      if (unkeyed != null) {
+      if (isKey) {
         text = takeKey().key(text.substring(0, Math.min(text.length(), 32_000)), entryIndex);
       }
       writeLength(isNull ? -1 : text.length(), isCompact, Short.BYTES);
@@ -240,7 +263,7 @@ final class KafkaRequests {
     } else if (type == Type.UUID) {
       Uuid id = learned.get(family + name) instanceof Uuid known ? known : topicId;
 
-      int key = unkeyed == null ? 0 : takeKey().key(0, entryIndex);
+      int key = isKey ? takeKey().key(0, entryIndex) : 0;
       out.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits() ^ key);
     } else if (type == Type.BOOLEAN) {
       // Creating thousands of topics is expensive work that the tenant is allowed to request.
@@ -251,7 +274,7 @@ final class KafkaRequests {
     } else {
       int bits = Integer.parseInt(kind.replaceAll("\\D", ""));
       long number = mutations.number(path, plausibleNumber(name), bits);
-      if (unkeyed != null && bits >= Integer.SIZE) {
+      if (isKey && bits >= Integer.SIZE) {
         number = takeKey().key((int) number, entryIndex);
       }
       for (int shift = bits - Byte.SIZE; shift >= 0; shift -= Byte.SIZE) {
@@ -282,6 +305,9 @@ final class KafkaRequests {
     }
     if (path.matches(".*configs\\[]/name|.*configuration_keys.*")) {
       return "retention.ms";
+    }
+    if (path.endsWith("ops[]/key")) {
+      return "producer_byte_rate";
     }
     return switch (name) {
       case "member_id" -> family.isEmpty() ? "" : new Uuid(1, 1).toString();

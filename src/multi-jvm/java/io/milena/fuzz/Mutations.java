@@ -68,6 +68,7 @@ final class Mutations {
           "", ".", "..", "*", "a\nb", "\0", "\u00c3", "\u00ed\u00a0\u0080", "%s", "(a+)+", "-1");
 
   private static final int[] LIST_SIZES = {0, 40, 1_001, 5_000, 50_000};
+  private static final int COLLIDING_NAMES = 16_384;
   private static final int[] TEXT_BYTES = {250, 1_000, 12_000, 32_000, Short.MAX_VALUE};
 
   /** The number of characters of a long string that no message may quote. */
@@ -75,6 +76,9 @@ final class Mutations {
 
   private final Map<String, Object> values = new HashMap<>();
   private final Map<String, String> descriptions = new TreeMap<>();
+
+  /** The key of the entries of a long list, or null if it is their first field. */
+  private String keyPath;
 
   /** Chooses mutations for some of the given fields. */
   Mutations(Map<Kind, List<String>> fields, Random random) {
@@ -99,6 +103,17 @@ final class Mutations {
       long number = pick(List.of(Long.MIN_VALUE, -2L, -1L, 0L, 1L, 2L, Long.MAX_VALUE), random);
       add(path, number, Long.toString(number));
     }
+  }
+
+  /** Gives a text field colliding values in all entries of one of the lists that contain it. */
+  Mutations(String list, String text) {
+    add(list, new LongList(COLLIDING_NAMES, Keys.COLLIDING), "COLLIDING " + text);
+    keyPath = text;
+  }
+
+  /** Returns whether a field may be the key of the entries of a long list. */
+  boolean mayBeKey(String path) {
+    return keyPath == null || keyPath.equals(path);
   }
 
   private static List<String> choose(List<String> paths, Random random, double one, double two) {
