@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaParameterizedType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -243,6 +245,28 @@ class ArchitectureTest {
         .callMethod(Map.class, "copyOf", Map.class)
         .because("ClientKeys makes the same copies, also of keys whose hash codes collide")
         .check(classes);
+  }
+
+  /** A HashMap takes quadratic time for keys with equal hash codes, unless it can compare them. */
+  @Test
+  void storedKeysWithTheNamesOfClientsAreComparable() {
+    assertThat(
+            classes.stream()
+                .filter(owner ->
+                    owner.getName().matches("io.milena.(broker|http|share|metadata|security)\\..*"))
+                .flatMap(owner -> owner.getFields().stream())
+                .filter(field -> field.getRawType().getName().matches(".*(Map|Set)"))
+                .map(field ->
+                    field.getType() instanceof JavaParameterizedType table
+                        ? table.getActualTypeArguments().getFirst().toErasure()
+                        : field.getRawType())
+                .filter(key -> key.isRecord() && !key.isAssignableTo(Comparable.class))
+                .filter(key ->
+                    Stream.of(key.reflect().getRecordComponents())
+                        .anyMatch(part -> part.getGenericType().getTypeName().contains("String")))
+                .map(JavaClass::getName)
+                .distinct())
+        .isEmpty();
   }
 
   @Test

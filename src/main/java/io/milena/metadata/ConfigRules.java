@@ -15,7 +15,6 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -48,10 +47,8 @@ final class ConfigRules {
   static Decision<MetadataReply.ItemResults<ConfigResource>> alter(
       MetadataImage image, MetadataCommand.AlterConfigs command, DecisionContext context) {
     Draft draft = new Draft(image);
-    Comparator<ConfigResource> order =
-        Comparator.comparing(ConfigResource::type).thenComparing(ConfigResource::name);
-    Set<ConfigResource> seen = new TreeSet<>(order);
-    Set<ConfigResource> twice = new TreeSet<>(order);
+    Set<ConfigResource> seen = new TreeSet<>(MetadataImage.RESOURCE_ORDER);
+    Set<ConfigResource> twice = new TreeSet<>(MetadataImage.RESOURCE_ORDER);
     for (ConfigChanges changes : command.resources()) {
       if (!seen.add(changes.resource())) {
         twice.add(changes.resource());

@@ -1,5 +1,6 @@
 package io.milena.metadata;
 
+import io.milena.common.PartitionOrder;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.AlterReassignments;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
@@ -14,13 +15,13 @@ import io.milena.metadata.image.ReplicaState;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.ReplicaCapacity;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -44,7 +45,7 @@ final class ReassignmentRules {
   static Decision<ItemResults<TopicPartition>> alter(
       MetadataImage image, AlterReassignments command) {
     Draft draft = new Draft(image);
-    Set<TopicPartition> seen = new HashSet<>();
+    Set<TopicPartition> seen = new TreeSet<>(PartitionOrder.BY_TOPIC);
     Map<Move, Map<Uuid, List<Integer>>> moves = new LinkedHashMap<>();
     List<ItemResult<TopicPartition>> results = new ArrayList<>();
     ReplicaCapacity capacity = new ReplicaCapacity(image);

@@ -42,6 +42,12 @@ final class TopicRules {
    */
   static final int NEW_PARTITIONS_MAX = 10_000;
 
+  /**
+   * The maximum number of topics whose names have the same hash code. Nodes and clients keep topics
+   * and partitions in many hash tables, which search such keys linearly.
+   */
+  private static final int EQUAL_HASHES_MAX = 32;
+
   private TopicRules() {}
 
   static Decision<MetadataReply.TopicsCreated> create(
@@ -349,6 +355,16 @@ final class TopicRules {
       }
       if (draft.image().topic(name) != null) {
         throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
+      }
+      if (draft.image().topics().namesByHash().getOrDefault(name.hashCode(), 0)
+          >= EQUAL_HASHES_MAX) {
+        throw new Rejection(
+            Errors.INVALID_TOPIC_EXCEPTION,
+            "The name '"
+                + name
+                + "' has the same hash code as "
+                + EQUAL_HASHES_MAX
+                + " other topics. Choose another name.");
       }
       String other = similarNames.find(name, draft.image().topicsByName());
       if (other != null) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.Envelope;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -18,6 +19,7 @@ import org.pcollections.HashTreePSet;
 import org.pcollections.PMap;
 import org.pcollections.PSet;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * The state of the schema registry at some offset of its log. This class is immutable.
@@ -39,19 +41,23 @@ public record Registry(
   /** The state of an empty log. */
   public static final Registry EMPTY =
       new Registry(
-          TreePMap.empty(),
-          HashTreePMap.empty(),
-          HashTreePMap.empty(),
-          HashTreePMap.empty(),
-          HashTreePMap.empty());
+          TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
 
   /** Identifies a version of a subject. */
-  public record SubjectVersion(String subject, int version) {
+  public record SubjectVersion(String subject, int version) implements Comparable<SubjectVersion> {
+    private static final Comparator<SubjectVersion> ORDER =
+        Comparator.comparing(SubjectVersion::subject).thenComparingInt(SubjectVersion::version);
+
     /** The approximate heap size of a version's objects, in bytes. */
     private static final int BYTES = 300;
 
     private int length() {
       return BYTES + subject.length();
+    }
+
+    @Override
+    public int compareTo(SubjectVersion other) {
+      return ORDER.compare(this, other);
     }
   }
 
@@ -90,7 +96,7 @@ public record Registry(
       RegisteredSchema known = byId.get(version.id());
       SchemaContent content = known == null ? version.content() : known.content();
       UUID guid = known == null ? SchemaGuid.of(content) : known.guid();
-      PSet<SubjectVersion> usages = known == null ? HashTreePSet.empty() : known.usages();
+      PSet<SubjectVersion> usages = known == null ? TreePSet.empty() : known.usages();
       SubjectVersion subjectVersion = new SubjectVersion(version.subject(), version.version());
       return new Ids(
           byId.plus(
@@ -222,7 +228,7 @@ public record Registry(
   }
 
   private Registry withKeySpelling(String key, String asWritten, boolean isThere) {
-    PSet<String> known = spellings.getOrDefault(key, HashTreePSet.empty());
+    PSet<String> known = spellings.getOrDefault(key, TreePSet.empty());
     if (key.equals(asWritten) || known.contains(asWritten) == isThere) {
       return this;
     }

@@ -49,7 +49,9 @@ public final class AclRules {
 
   private final Set<KafkaPrincipal> superUsers;
   private final boolean isAllowedWithoutRule;
-  private final Map<KafkaPrincipal, Map<ResourceType, Rules>> byPrincipal = new HashMap<>();
+
+  /** The rules by the type and the name of a principal, which itself is not comparable. */
+  private final Map<String, Map<String, Map<ResourceType, Rules>>> byPrincipal = new HashMap<>();
 
   /** The rules of all principals together, for {@code allow.everyone.if.no.acl.found}. */
   private final Map<ResourceType, Rules> ofAll = new EnumMap<>(ResourceType.class);
@@ -65,9 +67,10 @@ public final class AclRules {
     this.isAllowedWithoutRule = isAllowedWithoutRule;
     for (Acl acl : acls) {
       Decision.ByRule decision = new Decision.ByRule(acl);
+      KafkaPrincipal principal = Principals.parse(acl.principal());
       byPrincipal
-          .computeIfAbsent(
-              Principals.parse(acl.principal()), _ -> new EnumMap<>(ResourceType.class))
+          .computeIfAbsent(principal.getPrincipalType(), _ -> new HashMap<>())
+          .computeIfAbsent(principal.getName(), _ -> new EnumMap<>(ResourceType.class))
           .computeIfAbsent(acl.type(), _ -> new Rules())
           .add(decision);
       if (isAllowedWithoutRule) {
@@ -127,7 +130,7 @@ public final class AclRules {
     KafkaPrincipal principal = Principals.base(client);
     return !superUsers.contains(principal)
         && Stream.of(principal, WILDCARD_PRINCIPAL)
-            .flatMap(ruled -> byPrincipal.getOrDefault(ruled, Map.of()).values().stream())
+            .flatMap(ruled -> rulesOf(ruled).values().stream())
             .flatMap(rules -> Stream.of(rules.literal, rules.prefixed))
             .flatMap(byName -> byName.values().stream())
             .anyMatch(rules -> mayAllowMore(rules, at, than));
@@ -156,7 +159,7 @@ public final class AclRules {
       InetAddress host,
       AclOperation operation,
       ResourceType type) {
-    Rules rules = byPrincipal.getOrDefault(ruled, Map.of()).get(type);
+    Rules rules = rulesOf(ruled).get(type);
     return rules != null
         && (rules.literal.keySet().stream()
                 .anyMatch(name -> decide(principal, host, operation, type, name).isAllowed())
@@ -171,9 +174,14 @@ public final class AclRules {
       AclOperation operation,
       ResourceType type,
       String name) {
-    Map<ResourceType, Rules> byType = byPrincipal.get(principal);
-    Rules rules = byType == null ? null : byType.get(type);
+    Rules rules = rulesOf(principal).get(type);
     return rules == null ? null : rules.find(host, operation, name);
+  }
+
+  private Map<ResourceType, Rules> rulesOf(KafkaPrincipal principal) {
+    return byPrincipal
+        .getOrDefault(principal.getPrincipalType(), Map.of())
+        .getOrDefault(principal.getName(), Map.of());
   }
 
   /** Returns the decision that takes precedence: DENY over ALLOW, and ALLOW over no match. */

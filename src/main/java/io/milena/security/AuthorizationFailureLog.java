@@ -3,6 +3,7 @@ package io.milena.security;
 import io.milena.common.Clock;
 import io.milena.common.notation.Excerpts;
 import java.net.InetAddress;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,7 +44,18 @@ final class AuthorizationFailureLog {
   private record Minute(
       long beganNanos, Set<Denial> logged, Map<KafkaPrincipal, Integer> linesByPrincipal) {}
 
-  private record Denial(KafkaPrincipal principal, ResourceType type, String name) {}
+  private record Denial(KafkaPrincipal principal, ResourceType type, String name)
+      implements Comparable<Denial> {
+    private static final Comparator<Denial> ORDER =
+        Comparator.comparing(Denial::name)
+            .thenComparing(Denial::type)
+            .thenComparing(denial -> denial.principal.getName());
+
+    @Override
+    public int compareTo(Denial other) {
+      return ORDER.compare(this, other);
+    }
+  }
 
   void logDenied(
       KafkaPrincipal principal,

@@ -6,6 +6,7 @@ import static io.milena.metadata.MetadataFixture.topic;
 import static io.milena.metadata.MetadataFixture.topicResource;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.CollidingNames;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.MorePartitions;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
@@ -152,6 +153,20 @@ class TopicRulesTest {
         .extracting(MetadataReply.TopicCreated::error)
         .containsExactly(
             Errors.NONE, Errors.INVALID_TOPIC_EXCEPTION, Errors.INVALID_TOPIC_EXCEPTION);
+  }
+
+  @Test
+  void limitsTheTopicsWithTheSameHashCode() {
+    MetadataFixture group = MetadataFixture.withNodes(1);
+    List<String> names = CollidingNames.of(6);
+    names.forEach(name -> group.create(topic(name, 1, 1)));
+    assertThat(group.image().topicsByName()).hasSize(32);
+    assertThat(group.create(topic(names.getLast(), 1, 1)).error())
+        .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+
+    var first = new MetadataCommand.TopicReference(Optional.of(names.getFirst()), Optional.empty());
+    group.submit(new MetadataCommand.DeleteTopics(List.of(first)));
+    assertThat(group.create(topic(names.getLast(), 1, 1)).error()).isEqualTo(Errors.NONE);
   }
 
   @Test

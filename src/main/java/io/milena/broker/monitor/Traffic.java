@@ -6,6 +6,7 @@ import io.milena.common.Principals;
 import io.milena.common.budget.SharedBudget;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,10 +27,22 @@ public final class Traffic {
 
   /** A client that produces to a topic if {@code writes} is true, or otherwise fetches from it. */
   public record User(
-      String topic, boolean writes, String clientId, String principal, InetAddress host) {
+      String topic, boolean writes, String clientId, String principal, InetAddress host)
+      implements Comparable<User> {
+    private static final Comparator<User> ORDER =
+        Comparator.comparing(User::topic)
+            .thenComparing(User::writes)
+            .thenComparing(User::clientId)
+            .thenComparing(User::principal)
+            .thenComparing(user -> user.host.getHostAddress());
 
     private String tenant() {
       return Principals.tenant(principal, host);
+    }
+
+    @Override
+    public int compareTo(User other) {
+      return ORDER.compare(this, other);
     }
   }
 

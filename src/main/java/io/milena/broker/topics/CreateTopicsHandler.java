@@ -39,7 +39,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
-import org.pcollections.HashTreePMap;
+import org.pcollections.TreePMap;
 
 /**
  * Handles CreateTopics (KIP-4, KIP-525). The metadata quorum accepts or rejects each topic
@@ -257,7 +257,7 @@ public final class CreateTopicsHandler implements ApiHandler {
     MetadataImage image = metadata.image();
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, requested.name());
     MetadataImage withTopic =
-        image.withConfigs(image.configs().plus(resource, HashTreePMap.from(requested.configs())));
+        image.withConfigs(image.configs().plus(resource, TreePMap.from(requested.configs())));
     List<CreatableTopicConfigs> configs = new ArrayList<>();
     for (EffectiveConfig config :
         EffectiveConfigs.describeTopic(withTopic, node.staticConfig(), requested.name())) {

@@ -7,6 +7,7 @@ import io.milena.broker.monitor.GroupLag;
 import io.milena.broker.monitor.report.ReportClient;
 import io.milena.broker.monitor.share.ShareGroupReport;
 import io.milena.common.Durations;
+import io.milena.common.PartitionOrder;
 import io.milena.http.HttpNode;
 import io.milena.http.group.Groups;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -57,7 +58,17 @@ final class GroupLags implements MultiCollector {
   private volatile Map<String, ShareGroupReport> shareGroups = Map.of();
   private volatile long refreshedNanos;
 
-  private record GroupPartition(String group, TopicPartition partition) {}
+  private record GroupPartition(String group, TopicPartition partition)
+      implements Comparable<GroupPartition> {
+    private static final Comparator<GroupPartition> ORDER =
+        Comparator.comparing(GroupPartition::group)
+            .thenComparing(GroupPartition::partition, PartitionOrder.BY_TOPIC);
+
+    @Override
+    public int compareTo(GroupPartition other) {
+      return ORDER.compare(this, other);
+    }
+  }
 
   /** A backlog and the monotonic time at which it was measured. */
   private record Lag(Backlog backlog, long atNanos) {

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
-import org.pcollections.HashTreePMap;
+import org.pcollections.TreePMap;
 
 /** The rules for the topic settings of tiered storage (KIP-405, KIP-950). */
 public final class TierConfigs {
@@ -90,9 +90,7 @@ public final class TierConfigs {
     }
     MetadataImage changed =
         image.withConfigs(
-            image
-                .configs()
-                .plus(MetadataReplay.topicResource(topic), HashTreePMap.from(overrides)));
+            image.configs().plus(MetadataReplay.topicResource(topic), TreePMap.from(overrides)));
     LogConfig log = LogConfig.of(EffectiveConfigs.effectiveTopicConfig(changed, nodeConfig, topic));
     if (log.compact() || Topic.isInternal(topic)) {
       throw new ConfigException(

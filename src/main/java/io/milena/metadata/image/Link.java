@@ -1,5 +1,6 @@
 package io.milena.metadata.image;
 
+import io.milena.common.protocol.ClientKeys;
 import java.util.Map;
 
 /**
@@ -25,7 +26,7 @@ public record Link(
   public static final long PRODUCER_ID_DISTANCE = 1L << 40;
 
   public Link {
-    clientSettings = Map.copyOf(clientSettings);
+    clientSettings = ClientKeys.mapOf(clientSettings);
   }
 
   /** Returns the bootstrap addresses of the source. */

@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
+import org.pcollections.TreePSet;
 
 /**
  * The keys that changed between two images. The values must be looked up in the images.
@@ -22,7 +23,7 @@ public record MetadataDelta(
     topics = copy(topics);
     replicaSets = copy(replicaSets);
     nodes = copy(nodes);
-    configs = copy(configs);
+    configs = TreePSet.from(MetadataImage.RESOURCE_ORDER, configs);
   }
 
   /** The order of {@link Set#copyOf} differs between JVMs, which breaks simulation replay. */

@@ -2,12 +2,14 @@ package io.milena.metadata.image;
 
 import io.milena.metadata.image.security.SecurityImage;
 import io.milena.metadata.image.tier.TierImage;
+import java.util.Comparator;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
+import org.pcollections.TreePMap;
 
 /**
  * The cluster metadata as of one entry of the metadata log. Images are immutable and share their
@@ -37,6 +39,19 @@ public record MetadataImage(
     BalanceImage balance,
     Next next) {
 
+  /**
+   * The order for sets and maps of resources, whose hash codes a client can choose. It compares the
+   * cached hash codes first, because each Produce request looks up the settings of its topics.
+   */
+  public static final Comparator<ConfigResource> RESOURCE_ORDER =
+      (a, b) -> {
+        int order = Integer.compare(a.name().hashCode(), b.name().hashCode());
+        order = order != 0 ? order : a.type().compareTo(b.type());
+        return order != 0 ? order : a.name().compareTo(b.name());
+      };
+
+  private static final PMap<String, String> NO_OVERRIDES = TreePMap.empty();
+
   /** The image before the first record. */
   public static final MetadataImage EMPTY =
       new MetadataImage(
@@ -45,7 +60,7 @@ public record MetadataImage(
           NodesImage.EMPTY,
           TopicsImage.EMPTY,
           HashTreePMap.empty(),
-          HashTreePMap.empty(),
+          TreePMap.empty(RESOURCE_ORDER),
           HashTreePMap.empty(),
           SecurityImage.EMPTY,
           BalanceImage.EMPTY,
@@ -111,7 +126,7 @@ public record MetadataImage(
   /** Returns the configuration overrides of a resource, which may be empty. */
   public PMap<String, String> overrides(ConfigResource resource) {
     PMap<String, String> overrides = configs.get(resource);
-    return overrides == null ? HashTreePMap.empty() : overrides;
+    return overrides == null ? NO_OVERRIDES : overrides;
   }
 
   /** Returns whether a node is registered, unfenced and not shutting down. */

@@ -1,5 +1,6 @@
 package io.milena.metadata.image;
 
+import io.milena.common.protocol.ClientKeys;
 import io.milena.metadata.image.security.SecurityRecord;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
@@ -90,7 +91,7 @@ public sealed interface MetadataRecord {
   record ConfigsChanged(ConfigResource resource, Map<String, Optional<String>> changes)
       implements MetadataRecord {
     public ConfigsChanged {
-      changes = Map.copyOf(changes);
+      changes = ClientKeys.mapOf(changes);
     }
   }
 

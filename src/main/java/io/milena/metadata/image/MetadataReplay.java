@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.pcollections.PMap;
@@ -48,7 +49,7 @@ public final class MetadataReplay {
     Set<Uuid> topics = new HashSet<>();
     Set<Integer> replicaSets = new HashSet<>();
     Set<Integer> nodes = new HashSet<>();
-    Set<ConfigResource> configs = new HashSet<>();
+    Set<ConfigResource> configs = new TreeSet<>(MetadataImage.RESOURCE_ORDER);
     MetadataImage next = image;
     for (MetadataRecord record : records) {
       switch (record) {
@@ -89,7 +90,8 @@ public final class MetadataReplay {
 
   /** Returns the delta from {@link MetadataImage#EMPTY} to the given image. */
   public static MetadataDelta everything(MetadataImage image) {
-    Set<ConfigResource> configs = new HashSet<>(image.configs().keySet());
+    Set<ConfigResource> configs = new TreeSet<>(MetadataImage.RESOURCE_ORDER);
+    configs.addAll(image.configs().keySet());
     for (Uuid topicId : image.topics().links().mirrors().keySet()) {
       configs.add(topicResource(existing(image, topicId).name()));
     }

@@ -6,6 +6,7 @@ import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
+import org.pcollections.IntTreePMap;
 import org.pcollections.PMap;
 
 /**
@@ -14,6 +15,7 @@ import org.pcollections.PMap;
  *
  * @param byName the topics by name
  * @param byId the same topics by ID
+ * @param namesByHash the number of topic names by hash code
  * @param partitionsBySet the number of partitions by replica set ID; empty sets have no entry
  * @param removed the most recent topic deletions and replica moves
  * @param tier the parts of the topics that are in the bucket
@@ -22,6 +24,7 @@ import org.pcollections.PMap;
 public record TopicsImage(
     PMap<String, TopicImage> byName,
     PMap<Uuid, TopicImage> byId,
+    PMap<Integer, Integer> namesByHash,
     PMap<Integer, Integer> partitionsBySet,
     RemovedReplicas removed,
     TierImage tier,
@@ -32,6 +35,7 @@ public record TopicsImage(
       new TopicsImage(
           HashTreePMap.empty(),
           HashTreePMap.empty(),
+          IntTreePMap.empty(),
           HashTreePMap.empty(),
           RemovedReplicas.EMPTY,
           TierImage.EMPTY,
@@ -42,6 +46,9 @@ public record TopicsImage(
     return new TopicsImage(
         byName.plus(topic.name(), topic),
         byId.plus(topic.id(), topic),
+        byName.containsKey(topic.name())
+            ? namesByHash
+            : added(namesByHash, topic.name().hashCode(), 1),
         counted(byId.get(topic.id()), topic),
         removed,
         tier,
@@ -58,6 +65,7 @@ public record TopicsImage(
     return new TopicsImage(
         byName.plus(topic.name(), topic),
         byId.plus(topic.id(), topic),
+        namesByHash,
         counted(changes),
         newRemoved,
         tier,
@@ -69,6 +77,7 @@ public record TopicsImage(
     return new TopicsImage(
         byName.minus(topic.name()),
         byId.minus(topic.id()),
+        added(namesByHash, topic.name().hashCode(), -1),
         counted(topic, null),
         removed.withDeleted(topic.id()),
         tier.withoutTopic(topic.id()),
@@ -84,7 +93,7 @@ public record TopicsImage(
   }
 
   TopicsImage withTier(TierImage newTier) {
-    return new TopicsImage(byName, byId, partitionsBySet, removed, newTier, links);
+    return new TopicsImage(byName, byId, namesByHash, partitionsBySet, removed, newTier, links);
   }
 
   /** Returns the mirror state of a topic, or null if no link has ever copied it. */
@@ -94,11 +103,12 @@ public record TopicsImage(
   }
 
   TopicsImage with(LinkRecord change) {
-    return new TopicsImage(byName, byId, partitionsBySet, removed, tier, links.with(change));
+    return new TopicsImage(
+        byName, byId, namesByHash, partitionsBySet, removed, tier, links.with(change));
   }
 
   TopicsImage withRemoved(RemovedReplicas newRemoved) {
-    return new TopicsImage(byName, byId, partitionsBySet, newRemoved, tier, links);
+    return new TopicsImage(byName, byId, namesByHash, partitionsBySet, newRemoved, tier, links);
   }
 
   private PMap<Integer, Integer> counted(@Nullable TopicImage before, @Nullable TopicImage after) {
@@ -115,10 +125,13 @@ public record TopicsImage(
   private PMap<Integer, Integer> counted(Map<Integer, Integer> changes) {
     PMap<Integer, Integer> counts = partitionsBySet;
     for (Map.Entry<Integer, Integer> change : changes.entrySet()) {
-      int setId = change.getKey();
-      int count = partitionsBySet.getOrDefault(setId, 0) + change.getValue();
-      counts = count == 0 ? counts.minus(setId) : counts.plus(setId, count);
+      counts = added(counts, change.getKey(), change.getValue());
     }
     return counts;
+  }
+
+  private static PMap<Integer, Integer> added(PMap<Integer, Integer> counts, int key, int change) {
+    int count = counts.getOrDefault(key, 0) + change;
+    return count == 0 ? counts.minus(key) : counts.plus(key, count);
   }
 }

@@ -32,7 +32,8 @@ public record SchemaChoice(
     @Nullable SchemaContent content,
     int id,
     int version,
-    @Nullable String message) {
+    @Nullable String message)
+    implements Comparable<SchemaChoice> {
 
   /** Selects a version of a subject, or registers the content under it if there is any. */
   public static SchemaChoice ofSubject(
@@ -129,5 +130,11 @@ public record SchemaChoice(
 
   private String subject(String topic, Supplier<String> recordName) {
     return Subjects.normal(subject == null ? strategy.subject(topic, isKey, recordName) : subject);
+  }
+
+  /** Only choices with equal hash codes are compared, so the order need not be fast. */
+  @Override
+  public int compareTo(SchemaChoice other) {
+    return equals(other) ? 0 : toString().compareTo(other.toString());
   }
 }

@@ -10,6 +10,7 @@ import io.milena.share.actor.Delivery;
 import io.milena.share.actor.SharePartitions;
 import io.milena.share.actor.Waiter;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,7 +39,11 @@ final class ShareSession {
    * Identifies a session on a node. The principal keeps a client from taking over the locks of
    * another user's member.
    */
-  record Id(String groupId, String memberId, KafkaPrincipal principal) {
+  record Id(String groupId, String memberId, KafkaPrincipal principal) implements Comparable<Id> {
+    private static final Comparator<Id> ORDER =
+        Comparator.comparing(Id::groupId)
+            .thenComparing(Id::memberId)
+            .thenComparing(id -> id.principal.getName());
 
     /**
      * Returns the name under which the member's records are locked. It includes the user, because
@@ -47,6 +52,11 @@ final class ShareSession {
     String ownerId() {
       String user = principal.toString();
       return user.length() + ":" + user + memberId;
+    }
+
+    @Override
+    public int compareTo(Id other) {
+      return ORDER.compare(this, other);
     }
   }
 

@@ -3,6 +3,7 @@ package io.milena.share.api;
 import io.milena.common.Clock;
 import io.milena.common.Durations;
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.protocol.ClientKeys;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.RequestContext;
 import io.milena.share.FailureCause;
@@ -118,7 +119,7 @@ final class ShareSessions {
 
   /** Ends the sessions of members that the group coordinator has removed as unresponsive. */
   void expire(ReleaseLocks expiry) {
-    Set<String> memberIds = Set.copyOf(expiry.memberIds());
+    Set<String> memberIds = ClientKeys.setOf(expiry.memberIds());
     sessions.forEach((id, entry) -> {
       if (id.groupId().equals(expiry.groupId()) && memberIds.contains(id.memberId())) {
         close(entry.session(), FailureCause.TIMED_OUT);

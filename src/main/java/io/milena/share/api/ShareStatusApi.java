@@ -65,7 +65,15 @@ public final class ShareStatusApi
   /** The time for a response to arrive after its node has stopped waiting for partitions. */
   private static final Duration MARGIN = Duration.ofSeconds(1);
 
-  record Key(String group, String topic, int partition) {}
+  record Key(String group, String topic, int partition) implements Comparable<Key> {
+    private static final Comparator<Key> ORDER =
+        Comparator.comparing(Key::group).thenComparing(Key::topic).thenComparingInt(Key::partition);
+
+    @Override
+    public int compareTo(Key other) {
+      return ORDER.compare(this, other);
+    }
+  }
 
   record StatusRequest(List<Key> keys, long timeoutMs) {}
 

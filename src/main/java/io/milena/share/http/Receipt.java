@@ -8,6 +8,7 @@ import io.milena.http.HttpFailure;
 import io.milena.share.SharePartitionKey;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.Comparator;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
@@ -26,7 +27,12 @@ record Receipt(
     SharePartitionKey partition,
     long offset,
     Uuid token,
-    @Nullable ReplyAddress replyTo) {
+    @Nullable ReplyAddress replyTo)
+    implements Comparable<Receipt> {
+  private static final Comparator<Receipt> ORDER =
+      Comparator.comparing(Receipt::partition)
+          .thenComparingLong(Receipt::offset)
+          .thenComparing(Receipt::token);
 
   private static final int VERSION = 0;
 
@@ -87,5 +93,10 @@ record Receipt(
       throw in.corrupt("has a negative partition or offset");
     }
     return receipt;
+  }
+
+  @Override
+  public int compareTo(Receipt other) {
+    return ORDER.compare(this, other);
   }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
@@ -153,15 +154,27 @@ final class Rebalancer extends AbstractRebalancer<MemberMetadata, PartitionId> {
         Comparator.comparingInt(name -> votes.getOrDefault(name, 0)));
   }
 
+  private record SubscriptionKey(Set<String> topics, String regex)
+      implements Comparable<SubscriptionKey> {
+    private static final Comparator<SubscriptionKey> ORDER =
+        Comparator.comparing(SubscriptionKey::regex)
+            .thenComparing(key -> new TreeSet<>(key.topics).toString());
+
+    @Override
+    public int compareTo(SubscriptionKey other) {
+      return ORDER.compare(this, other);
+    }
+  }
+
   private void assign(Moment now) {
-    Map<Map.Entry<Set<String>, String>, Set<Uuid>> subscriptions = new HashMap<>();
+    Map<SubscriptionKey, Set<Uuid>> subscriptions = new HashMap<>();
     List<Subscriber> members = new ArrayList<>();
     state
         .members()
         .forEach((memberId, member) -> {
           Set<Uuid> subscribed =
               subscriptions.computeIfAbsent(
-                  Map.entry(member.topics(), member.regex()), _ -> topics.of(member));
+                  new SubscriptionKey(member.topics(), member.regex()), _ -> topics.of(member));
           members.add(
               new Subscriber(memberId, member.instanceId(), subscribed, state.target(memberId)));
         });

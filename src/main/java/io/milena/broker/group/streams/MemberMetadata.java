@@ -5,6 +5,7 @@ import io.milena.broker.coordinator.RecordWriter;
 import io.milena.broker.group.GroupType;
 import io.milena.broker.group.RecordType;
 import io.milena.broker.group.heartbeat.Member;
+import java.util.Comparator;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,15 @@ record MemberMetadata(
   static final RecordType TYPE = RecordType.named(19, GroupType.STREAMS, (in, _) -> read(in));
 
   /** The address at which an instance serves interactive queries. */
-  record Endpoint(String host, int port) {}
+  record Endpoint(String host, int port) implements Comparable<Endpoint> {
+    private static final Comparator<Endpoint> ORDER =
+        Comparator.comparing(Endpoint::host).thenComparingInt(Endpoint::port);
+
+    @Override
+    public int compareTo(Endpoint other) {
+      return ORDER.compare(this, other);
+    }
+  }
 
   /** Returns whether replacing this metadata with the other would not affect the assignment. */
   boolean isAssignedLike(MemberMetadata other) {

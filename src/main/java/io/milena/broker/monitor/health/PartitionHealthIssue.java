@@ -1,6 +1,7 @@
 package io.milena.broker.monitor.health;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -124,7 +125,17 @@ public record PartitionHealthIssue(
       Map<Replica, ReplicaStallReason> stallReasons,
       Set<Integer> withoutSpace) {
 
-    private record Replica(int node, String topic, int partition) {}
+    private record Replica(int node, String topic, int partition) implements Comparable<Replica> {
+      private static final Comparator<Replica> ORDER =
+          Comparator.comparingInt(Replica::node)
+              .thenComparing(Replica::topic)
+              .thenComparingInt(Replica::partition);
+
+      @Override
+      public int compareTo(Replica other) {
+        return ORDER.compare(this, other);
+      }
+    }
 
     Nodes(Map<Integer, NodeState> states, List<ReplicaStallReason> reported) {
       this(states, new HashMap<>(), new HashSet<>());

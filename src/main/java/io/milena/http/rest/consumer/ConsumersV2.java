@@ -36,6 +36,7 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -195,9 +196,19 @@ public final class ConsumersV2 {
   }
 
   /** The key of an instance. It includes the owner, so that other principals cannot access it. */
-  private record Key(KafkaPrincipal owner, String group, String name) {
+  private record Key(KafkaPrincipal owner, String group, String name) implements Comparable<Key> {
+    private static final Comparator<Key> ORDER =
+        Comparator.comparing(Key::group)
+            .thenComparing(Key::name)
+            .thenComparing(key -> key.owner.getName());
+
     static Key of(Exchange exchange, String name) {
       return new Key(Principals.base(exchange.client().principal()), exchange.path("group"), name);
+    }
+
+    @Override
+    public int compareTo(Key other) {
+      return ORDER.compare(this, other);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.milena.metadata.image.security;
 
+import java.util.Comparator;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -24,7 +25,16 @@ public record Acl(
     String principal,
     String host,
     AclOperation operation,
-    AclPermissionType permission) {
+    AclPermissionType permission)
+    implements Comparable<Acl> {
+  private static final Comparator<Acl> ORDER =
+      Comparator.comparing(Acl::type)
+          .thenComparing(Acl::name)
+          .thenComparing(Acl::pattern)
+          .thenComparing(Acl::principal)
+          .thenComparing(Acl::host)
+          .thenComparing(Acl::operation)
+          .thenComparing(Acl::permission);
 
   public static Acl of(AclBinding binding) {
     ResourcePattern resource = binding.pattern();
@@ -44,5 +54,10 @@ public record Acl(
     return new AclBinding(
         new ResourcePattern(type, name, pattern),
         new AccessControlEntry(principal, host, operation, permission));
+  }
+
+  @Override
+  public int compareTo(Acl other) {
+    return ORDER.compare(this, other);
   }
 }

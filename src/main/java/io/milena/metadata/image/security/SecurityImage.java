@@ -1,20 +1,20 @@
 package io.milena.metadata.image.security;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalDouble;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.HashTreePMap;
-import org.pcollections.HashTreePSet;
 import org.pcollections.PMap;
 import org.pcollections.PSet;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * The security metadata of the cluster. It is immutable, and an unchanged component is the same
- * object in the next image.
+ * object in the next image. The components are sorted, because clients choose their keys.
  *
  * @param acls all ACLs
  * @param scramCredentials the credentials by user and mechanism; users without any have no entry
@@ -29,8 +29,7 @@ public record SecurityImage(
 
   /** The image without any ACLs, credentials, quotas or tokens. */
   public static final SecurityImage EMPTY =
-      new SecurityImage(
-          HashTreePSet.empty(), HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty());
+      new SecurityImage(TreePSet.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
 
   /** Returns a user's credential for a mechanism, or null. */
   public @Nullable ScramCredentialImage scramCredential(String user, ScramMechanism mechanism) {
@@ -65,24 +64,20 @@ public record SecurityImage(
   /** Returns the records that rebuild this image from an empty one, in a deterministic order. */
   public List<SecurityRecord> toRecords() {
     List<SecurityRecord> records = new ArrayList<>();
-    acls.stream()
-        .sorted(Comparator.comparing(Acl::toString))
-        .forEach(acl -> records.add(new SecurityRecord.AclAdded(acl)));
-    new TreeMap<>(scramCredentials)
-        .forEach((user, credentials) ->
-            new TreeMap<>(credentials)
-                .forEach((mechanism, credential) ->
-                    records.add(
-                        new SecurityRecord.ScramCredentialSet(user, mechanism, credential))));
-    quotas.entrySet().stream()
-        .sorted(Comparator.comparing(quota -> new TreeMap<>(quota.getKey().names()).toString()))
+    acls.forEach(acl -> records.add(new SecurityRecord.AclAdded(acl)));
+    scramCredentials.forEach((user, credentials) ->
+        new TreeMap<>(credentials)
+            .forEach((mechanism, credential) ->
+                records.add(new SecurityRecord.ScramCredentialSet(user, mechanism, credential))));
+    quotas
+        .entrySet()
         .forEach(quota ->
             new TreeMap<>(quota.getValue())
                 .forEach((name, value) ->
                     records.add(
                         new SecurityRecord.QuotaChanged(
                             quota.getKey(), name, OptionalDouble.of(value)))));
-    new TreeMap<>(delegationTokens)
+    delegationTokens
         .values()
         .forEach(token -> records.add(new SecurityRecord.DelegationTokenSet(token)));
     return records;
