@@ -2,6 +2,7 @@ package io.milena.http;
 
 import akka.NotUsed;
 import akka.http.javadsl.model.HttpEntities;
+import akka.http.javadsl.model.HttpEntity;
 import akka.http.javadsl.model.HttpResponse;
 import akka.http.javadsl.model.ResponseEntity;
 import akka.http.javadsl.model.ws.Message;
@@ -39,16 +40,20 @@ public final class StreamFailures {
     if (entity.isStrict()) {
       return response;
     }
+    // For chunks, getDataBytes reads one element ahead, which a group's stream would commit as
+    // sent.
+    Source<ByteString, Object> data =
+        entity instanceof HttpEntity.Chunked chunked
+            ? chunked.getChunks().map(HttpEntity.ChunkStreamPart::data)
+            : entity.getDataBytes();
     Source<ByteString, Object> body =
-        entity
-            .getDataBytes()
-            .via(
-                onFailure(
-                    exchange,
-                    _ -> {
-                      exchange.socket().abort();
-                      return Source.never();
-                    }));
+        data.via(
+            onFailure(
+                exchange,
+                _ -> {
+                  exchange.socket().abort();
+                  return Source.never();
+                }));
     OptionalLong length = entity.getContentLengthOption();
     return length.isPresent()
         ? response.withEntity(
