@@ -24,6 +24,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class LogComparisonTest {
 
@@ -226,6 +227,7 @@ class LogComparisonTest {
   /** The logs may have forked. */
   @Test
   @Tag("extended")
+  @Timeout(1200)
   void outcomeDoesNotDependOnTheOrderOfTheReplicas() {
     var histories =
         combinations(
