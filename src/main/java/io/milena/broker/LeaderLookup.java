@@ -7,6 +7,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.membership.PeerContact;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -37,10 +38,11 @@ public final class LeaderLookup {
   private final int nodeId;
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
-  private final BooleanSupplier isIsolated;
+  private final BooleanSupplier lacksQuorum;
   private final Traffic traffic = new Traffic(Clock.system());
+  private volatile PeerContact contact = PeerContact.NONE;
 
-  /** Creates a lookup for a node that is never isolated from the metadata quorum. */
+  /** Creates a lookup for a node that is always in contact with the metadata quorum. */
   public LeaderLookup(int nodeId, MetadataService metadata, ReplicaDirectory replicas) {
     this(nodeId, metadata, replicas, () -> false);
   }
@@ -49,15 +51,18 @@ public final class LeaderLookup {
    * Creates a lookup.
    *
    * @param nodeId the ID of this node
-   * @param isIsolated whether the node has been out of contact with the metadata leader for so long
-   *     that other nodes may have taken over its partitions
+   * @param lacksQuorum whether the node has been out of contact with the metadata leader for so
+   *     long that other nodes may have taken over its partitions
    */
   public LeaderLookup(
-      int nodeId, MetadataService metadata, ReplicaDirectory replicas, BooleanSupplier isIsolated) {
+      int nodeId,
+      MetadataService metadata,
+      ReplicaDirectory replicas,
+      BooleanSupplier lacksQuorum) {
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.replicas = replicas;
-    this.isIsolated = isIsolated;
+    this.lacksQuorum = lacksQuorum;
   }
 
   /** Returns the counters of client produce and fetch traffic on this node's replicas. */
@@ -66,8 +71,18 @@ public final class LeaderLookup {
   }
 
   /** Returns whether the node has been out of contact with the metadata leader for a long time. */
+  public boolean lacksQuorum() {
+    return lacksQuorum.getAsBoolean();
+  }
+
+  /** Returns whether the node lacks the quorum, and the cluster may be continuing without it. */
   public boolean isIsolated() {
-    return isIsolated.getAsBoolean();
+    return lacksQuorum() && contact.isIsolated(image(), nodeId);
+  }
+
+  /** Replaces the evidence that applies while the node lacks the quorum. */
+  public void onPeerContact(PeerContact latest) {
+    contact = latest;
   }
 
   /** Returns the latest metadata image. */
@@ -153,6 +168,22 @@ public final class LeaderLookup {
       @Nullable Replica replica,
       @Nullable ReplicaView view,
       int expectedLeaderEpoch) {
+    return check(topic, partition, replica, view, expectedLeaderEpoch, false);
+  }
+
+  /**
+   * Checks whether this node can serve a read as the leader of a partition.
+   *
+   * @param needsOnlyCommitted whether the committed records determine the result. A leader that
+   *     {@link #mayHaveBeenReplaced} can still return it.
+   */
+  public Errors check(
+      String topic,
+      int partition,
+      @Nullable Replica replica,
+      @Nullable ReplicaView view,
+      int expectedLeaderEpoch,
+      boolean needsOnlyCommitted) {
     if (replica == null || view == null) {
       return errorWithoutReplica(topic, partition);
     }
@@ -167,7 +198,8 @@ public final class LeaderLookup {
         return Errors.UNKNOWN_LEADER_EPOCH;
       }
     }
-    return view.role() == ReplicaRole.LEADER && !mayHaveBeenReplaced(topic, partition)
+    return view.role() == ReplicaRole.LEADER
+            && (needsOnlyCommitted || !mayHaveBeenReplaced(topic, partition))
         ? Errors.NONE
         : Errors.NOT_LEADER_OR_FOLLOWER;
   }
@@ -188,15 +220,15 @@ public final class LeaderLookup {
   }
 
   /**
-   * Returns whether another replica may have become the leader of a partition while this node was
-   * isolated from the metadata leader.
+   * Returns whether another replica may have become the leader of a partition since this node lost
+   * the metadata quorum.
    */
   public boolean mayHaveBeenReplaced(String topic, int partition) {
-    if (!isIsolated.getAsBoolean()) {
+    if (!lacksQuorum.getAsBoolean()) {
       return false;
     }
     ReplicaSetImage set = leadership(topic, partition);
-    return set == null || set.replicas().size() > 1;
+    return set == null || contact.mayHaveNewLeader(image(), nodeId, set);
   }
 
   private Errors errorWithoutReplica(String topic, int partition) {

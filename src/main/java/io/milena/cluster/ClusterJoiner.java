@@ -37,21 +37,21 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
   private final Cluster cluster;
   private final int nodeId;
   private final MetadataService metadata;
-  private final BooleanSupplier isIsolated;
+  private final BooleanSupplier lacksQuorum;
   private final AtomicBoolean checkPending = new AtomicBoolean(true);
   private List<Address> requestedSeeds = List.of();
 
   /**
    * Starts joining in the background, as soon as the image shows this node as live.
    *
-   * @param isIsolated whether the image may be stale. The node then waits, because it could form a
+   * @param lacksQuorum whether the image may be stale. The node then waits, because it could form a
    *     second cluster.
    */
   public static void start(
-      ActorSystem<?> system, int nodeId, MetadataService metadata, BooleanSupplier isIsolated) {
+      ActorSystem<?> system, int nodeId, MetadataService metadata, BooleanSupplier lacksQuorum) {
     system.systemActorOf(
         Behaviors.<Command>setup(
-            context -> new ClusterJoiner(context, nodeId, metadata, isIsolated)),
+            context -> new ClusterJoiner(context, nodeId, metadata, lacksQuorum)),
         "cluster-joiner",
         Props.empty());
   }
@@ -60,12 +60,12 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
       ActorContext<Command> context,
       int nodeId,
       MetadataService metadata,
-      BooleanSupplier isIsolated) {
+      BooleanSupplier lacksQuorum) {
     super(context);
     this.cluster = Cluster.get(context.getSystem());
     this.nodeId = nodeId;
     this.metadata = metadata;
-    this.isIsolated = isIsolated;
+    this.lacksQuorum = lacksQuorum;
     var self = context.getSelf();
     metadata.subscribe((delta, _) -> {
       if (!delta.nodes().isEmpty() && checkPending.compareAndSet(false, true)) {
@@ -81,7 +81,7 @@ public final class ClusterJoiner extends AbstractOnMessageBehavior<ClusterJoiner
     if (!cluster.selfMember().status().equals(MemberStatus.removed())) {
       return Behaviors.stopped();
     }
-    if (isIsolated.getAsBoolean()) {
+    if (lacksQuorum.getAsBoolean()) {
       var _ =
           getContext().scheduleOnce(ISOLATED_CHECK_INTERVAL, getContext().getSelf(), Command.CHECK);
       return this;

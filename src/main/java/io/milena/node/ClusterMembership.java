@@ -201,7 +201,12 @@ final class ClusterMembership {
             nodeId,
             services.registration().nodeEpoch(),
             MetadataSettings.isolationTimeout(config),
-            services.replicas()::onIsolated,
+            contact -> {
+              services.lookup().onPeerContact(contact);
+              if (services.lookup().lacksQuorum()) {
+                services.replicas().onIsolated(services.lookup()::mayHaveBeenReplaced);
+              }
+            },
             unregistered)
         .start();
     return unregistered;
@@ -213,7 +218,7 @@ final class ClusterMembership {
     }
     cluster.join((system, metadata) -> {
       if (!Cluster.get(system).selfMember().uniqueAddress().equals(selfJoined)) {
-        ClusterJoiner.start(system, nodeId, metadata, services.lookup()::isIsolated);
+        ClusterJoiner.start(system, nodeId, metadata, services.lookup()::lacksQuorum);
       }
       return startSharding(system, metadata, services);
     });

@@ -1,6 +1,7 @@
 package io.milena.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
 import io.milena.ContainerScripts;
@@ -33,6 +34,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
@@ -61,6 +63,7 @@ class DedicatedControllersIT {
   private final Collection<NodeProcess> controllers = nodes.headMap(4).values();
   private final Collection<NodeProcess> brokers = nodes.tailMap(4).values();
   private final List<String> acknowledged = new ArrayList<>();
+  private int sent;
 
   @BeforeEach
   void configure() throws Exception {
@@ -163,6 +166,69 @@ class DedicatedControllersIT {
                 .contains("No response from nodes 1, 2"));
   }
 
+  @Test
+  void brokersServeWithoutAQuorum() throws Exception {
+    startBrokersFirst();
+    awaitControllersAsVoters();
+    produceInTransaction();
+    assertThat(consume()).containsExactlyInAnyOrderElementsOf(acknowledged);
+    awaitAllReplicasInSync();
+
+    nodes.get(1).kill();
+    nodes.get(2).kill();
+    for (String stage :
+        List.of("has not followed the metadata quorum", "out of contact for so long")) {
+      for (NodeProcess broker : brokers) {
+        Await.await(stage)
+            .atMost(Duration.ofMinutes(2))
+            .until(() -> broker.outputSinceLaunch().contains(stage));
+      }
+      acknowledged.clear(); // The group has committed its offsets.
+      produce();
+      produceInTransaction();
+      assertThat(consume()).containsExactlyInAnyOrderElementsOf(acknowledged);
+    }
+    assertLastBrokerServesCommittedRecords();
+
+    NodeProcess.startAll(nodes.values());
+    acknowledged.clear();
+    produce();
+    assertThat(consume()).containsExactlyInAnyOrderElementsOf(acknowledged);
+  }
+
+  private void awaitAllReplicasInSync() {
+    try (Admin admin = access().admin()) {
+      List<String> topics = List.of(TOPIC, "__consumer_offsets", "__transaction_state");
+      Await.await("all replicas are in sync")
+          .untilAsserted(() ->
+              assertThat(admin.describeTopics(topics).allTopicNames().get().values())
+                  .flatMap(TopicDescription::partitions)
+                  .allMatch(each ->
+                      each.isr().size() == 3 && each.replicas().getFirst().equals(each.leader())));
+    }
+  }
+
+  private void assertLastBrokerServesCommittedRecords() {
+    nodes.get(4).kill();
+    nodes.get(6).kill();
+    try (var consumer =
+        new KafkaConsumer<>(
+            access().with(Map.of("auto.offset.reset", "earliest")),
+            new StringDeserializer(),
+            new StringDeserializer())) {
+      List<TopicPartition> led =
+          consumer.partitionsFor(TOPIC).stream()
+              .filter(each -> each.leader().id() == 5)
+              .map(each -> new TopicPartition(TOPIC, each.partition()))
+              .toList();
+      Await.await("the broker no longer claims to know the end of its logs")
+          .untilAsserted(
+              () -> assertThatThrownBy(() -> consumer.endOffsets(led, Duration.ofSeconds(3))));
+      consumer.assign(led);
+      Await.until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty(), "records are consumed");
+    }
+  }
+
   private void startBrokersFirst() throws Exception {
     for (NodeProcess broker : brokers) {
       broker.launch();
@@ -246,14 +312,30 @@ class DedicatedControllersIT {
   }
 
   private void produce() throws Exception {
-    try (var producer =
-        new KafkaProducer<>(
-            access().with(Map.of()), new StringSerializer(), new StringSerializer())) {
-      for (int partition = 0; partition < PARTITIONS; partition++) {
-        String value = "record " + acknowledged.size();
-        producer.send(new ProducerRecord<>(TOPIC, partition, null, value)).get();
-        acknowledged.add(value);
-      }
+    try (var producer = producer(Map.of())) {
+      sendToEachPartition(producer);
+    }
+  }
+
+  private void produceInTransaction() throws Exception {
+    try (var producer = producer(Map.of("transactional.id", "writer"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      sendToEachPartition(producer);
+      producer.commitTransaction();
+    }
+  }
+
+  private KafkaProducer<String, String> producer(Map<String, String> settings) {
+    return new KafkaProducer<>(
+        access().with(settings), new StringSerializer(), new StringSerializer());
+  }
+
+  private void sendToEachPartition(KafkaProducer<String, String> producer) throws Exception {
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      String value = "record " + sent++;
+      producer.send(new ProducerRecord<>(TOPIC, partition, null, value)).get();
+      acknowledged.add(value);
     }
   }
 
@@ -261,7 +343,15 @@ class DedicatedControllersIT {
     List<String> values = new ArrayList<>();
     try (var consumer =
         new KafkaConsumer<>(
-            access().with(Map.of("group.id", "readers", "auto.offset.reset", "earliest")),
+            access()
+                .with(
+                    Map.of(
+                        "group.id",
+                        "readers",
+                        "auto.offset.reset",
+                        "earliest",
+                        "isolation.level",
+                        "read_committed")),
             new StringDeserializer(),
             new StringDeserializer())) {
       consumer.subscribe(List.of(TOPIC));

@@ -61,8 +61,10 @@ public final class NodeDiagnosis {
         Severity.CRITICAL,
         node,
         "has lost contact with the metadata quorum",
-        "It cannot reach a majority of the voters. Leaders and topics cannot change, and the"
-            + " information shown here may be stale.",
+        "It cannot reach a majority of the voters. A partition accepts writes only while all of its"
+            + " in-sync replicas keep running. Leaders, topics, configurations, users and ACLs"
+            + " cannot change, stopped nodes cannot rejoin, and new idempotent producers may get no"
+            + " ID. The information shown here may be stale.",
         "Start the nodes that are down, or repair the network between them.",
         null);
   }

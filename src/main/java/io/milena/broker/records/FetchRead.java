@@ -518,8 +518,10 @@ final class FetchRead implements Runnable {
     if (authorizationError != Errors.NONE) {
       return authorizationError;
     }
+    boolean hasRecords = view != null && state.fetchOffset < upperBound(view);
     Errors error =
-        lookup.check(topic, state.key.partition(), replica, view, state.currentLeaderEpoch);
+        lookup.check(
+            topic, state.key.partition(), replica, view, state.currentLeaderEpoch, hasRecords);
     if (error == Errors.NOT_LEADER_OR_FOLLOWER
         && view != null
         && view.role() == ReplicaRole.FOLLOWER

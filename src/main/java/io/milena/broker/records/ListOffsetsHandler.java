@@ -30,6 +30,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -196,7 +197,12 @@ public final class ListOffsetsHandler implements ApiHandler {
     ReplicaView view = replica == null ? null : replica.clientView();
     Errors error =
         lookup.check(
-            topic, partition.partitionIndex(), replica, view, partition.currentLeaderEpoch());
+            topic,
+            partition.partitionIndex(),
+            replica,
+            view,
+            partition.currentLeaderEpoch(),
+            partition.timestamp() == ListOffsetsRequest.EARLIEST_TIMESTAMP);
     if (error != Errors.NONE || view == null) {
       result.setErrorCode(error.code());
       return;

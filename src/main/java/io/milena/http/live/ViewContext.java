@@ -255,7 +255,7 @@ public final class ViewContext implements AutoCloseable {
     if (findings == null) {
       ChangeTimes times = node.reporter().changeTimes();
       List<Finding> all = new ArrayList<>(NodeDiagnosis.of(snapshot, times));
-      if (node.reporter().isIsolated()) {
+      if (node.reporter().lacksQuorum()) {
         all.add(NodeDiagnosis.quorumLost(node.identity().nodeId()));
       }
       all.addAll(NodeDiagnosis.ofFailures(failures()));

@@ -127,7 +127,7 @@ final class HealthEndpoints {
 
   /**
    * Returns the impact of a stop as soon as it is safe, or at the deadline. The wait also ends if
-   * the node has lost the metadata quorum. It then leads no replicated partitions, whereas a later
+   * the node has lost the metadata quorum. It then cannot hand over its partitions, whereas a later
    * stop could interrupt a cluster that has just recovered.
    */
   private CompletionStage<StopImpact> awaitSafety(long deadlineNanos, Predicate<String> isShown) {
@@ -146,7 +146,7 @@ final class HealthEndpoints {
               if (failure != null) {
                 result.completeExceptionally(failure);
               } else if (impact.isSafe()
-                  || node.reporter().isIsolated()
+                  || node.reporter().lacksQuorum()
                   || node.clock().monotonicNanos() - deadlineNanos >= 0) {
                 result.complete(impact);
               } else {

@@ -50,7 +50,7 @@ public final class LinkSynchronizer extends LinkThread {
     List<LinkedTopic> mirroring = LinkedTopic.in(topics, State.MIRRORING);
     List<LinkedTopic> returning = LinkedTopic.in(topics, State.RETURNING);
     Set<String> notes = new LinkedHashSet<>();
-    if (controller(local) == local.node().nodeId() && !local.node().lookup().isIsolated()) {
+    if (controller(local) == local.node().nodeId() && !local.node().lookup().lacksQuorum()) {
       if (topics.isEmpty() || !mirroring.isEmpty()) {
         SourceTopics.noting(notes, "", () -> copyTopics(source(), notes));
         SourceTopics.noting(

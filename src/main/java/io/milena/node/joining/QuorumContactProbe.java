@@ -8,14 +8,20 @@ import io.milena.cluster.MetadataMember;
 import io.milena.cluster.fencing.RemovalDetector;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.membership.PeerContact;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Empty;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +36,9 @@ public final class QuorumContactProbe {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumContactProbe.class);
 
   private static final int REQUEST_TIMEOUT_MS = 1_000;
+
+  /** The pause between two queries to one node, each of which opens a connection. */
+  private static final Duration QUERY_PAUSE = Duration.ofMillis(500);
 
   /** The check interval while contact is lost or about to be lost. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
@@ -50,22 +59,30 @@ public final class QuorumContactProbe {
   private final int nodeId;
   private final long nodeEpoch;
   private final Duration lostFor;
-  private final Runnable onLost;
+  private final Duration queryAfter;
+  private final Consumer<PeerContact> onContact;
   private final CompletableFuture<String> unregistered;
-  private final AtomicBoolean isQuerying = new AtomicBoolean();
+
   private final long absenceMaxNanos;
 
   /** The time of the last check that found contact. */
-  private volatile long contactNanos = System.nanoTime();
+  private long contactNanos = System.nanoTime();
 
   /** Whether the {@link ClusterSystem} has been replaced as a precaution since then. */
-  private volatile boolean isReplaced;
+  private boolean isReplaced;
 
-  /** Null while this node is in contact with the metadata leader. */
-  private volatile @Nullable Outage outage;
+  /** Null while this node is in contact with the metadata leader. Guarded by this. */
+  private @Nullable Outage outage;
 
-  /** One period without contact. Only one query at a time uses it. */
+  /**
+   * One period without contact. It begins early, so that responses arrive before they are needed.
+   */
   private static final class Outage {
+    final Set<Integer> queried = ConcurrentHashMap.newKeySet();
+    final Map<Integer, Long> confirmedAtNanos = new HashMap<>();
+    boolean isFenced;
+    boolean isLost;
+    PeerContact published = PeerContact.NONE;
     long reconnectDelayNanos = RECONNECT_DELAY_MIN_NANOS;
     OptionalLong reconnectAtNanos = OptionalLong.empty();
   }
@@ -76,7 +93,7 @@ public final class QuorumContactProbe {
    * @param system provides the scheduler
    * @param client the client for inter-node requests
    * @param lostFor the time without contact after which it counts as lost
-   * @param onLost called each time contact is lost; must not block
+   * @param onContact called when the responses change, and when contact is lost; must not block
    * @param unregistered completed with the reason when another node reports that this node's
    *     registration was removed or replaced
    */
@@ -88,7 +105,7 @@ public final class QuorumContactProbe {
       int nodeId,
       long nodeEpoch,
       Duration lostFor,
-      Runnable onLost,
+      Consumer<PeerContact> onContact,
       CompletableFuture<String> unregistered) {
     this.system = system;
     this.cluster = cluster;
@@ -97,7 +114,8 @@ public final class QuorumContactProbe {
     this.nodeId = nodeId;
     this.nodeEpoch = nodeEpoch;
     this.lostFor = lostFor;
-    this.onLost = onLost;
+    this.queryAfter = lostFor.minusMillis(REQUEST_TIMEOUT_MS);
+    this.onContact = onContact;
     this.unregistered = unregistered;
     // The others fence a node up to a second before it counts its contact as lost.
     this.absenceMaxNanos = RemovalDetector.delay(system).plus(lostFor).minusSeconds(1).toNanos();
@@ -109,49 +127,65 @@ public final class QuorumContactProbe {
   }
 
   /**
-   * Schedules the next check for the earliest time at which contact can be lost, because wakeups
+   * Schedules the next check for the earliest time at which queries can be due, because wakeups
    * dominate the CPU cost of an idle node.
    */
   private void scheduleCheck() {
-    Duration left = metadata.timeUntilDisconnectedFor(lostFor).plusMillis(1);
+    Duration left = metadata.timeUntilDisconnectedFor(queryAfter).plusMillis(1);
     Duration delay = left.compareTo(CHECK_INTERVAL) > 0 ? left : CHECK_INTERVAL;
     var _ = system.scheduler().scheduleOnce(delay, this::check, system.executionContext());
   }
 
-  private void check() {
+  private synchronized void check() {
     scheduleCheck();
     replaceAfterLongAbsence();
-    Outage before = outage;
-    if (!metadata.isDisconnectedFor(lostFor)) {
+    boolean isLost = metadata.isDisconnectedFor(lostFor);
+    if (!isLost) {
       contactNanos = System.nanoTime();
       isReplaced = false;
-      if (before != null) {
-        outage = null;
-        LOG.info("Node {} (this node) follows the metadata quorum again", nodeId);
-      }
+    }
+    if (!metadata.isDisconnectedFor(queryAfter)) {
+      endOutage();
       return;
     }
-    Outage now = before == null ? new Outage() : before;
-    if (before == null) {
-      outage = now;
+    Outage now = outage == null ? new Outage() : outage;
+    outage = now;
+    publish(now);
+    if (isLost && !now.isLost) {
+      now.isLost = true;
       LOG.warn(
-          "Node {} (this node) has not followed the metadata quorum for {} ms, so it is not ready"
-              + " and leads no replicated partitions. Check that a majority of the voters is"
-              + " running and reachable",
+          "Node {} (this node) has not followed the metadata quorum for {} ms. It accepts writes"
+              + " only for partitions whose in-sync replicas it still reaches. Check that a"
+              + " majority of the voters is running and reachable",
           nodeId,
           lostFor.toMillis());
-      onLost.run();
+      onContact.accept(now.published);
     }
-    if (!unregistered.isDone() && isQuerying.compareAndSet(false, true)) {
-      Thread.ofVirtual()
-          .name("milena-quorum-probe")
-          .start(() -> {
-            try {
-              queryPeers(now);
-            } finally {
-              isQuerying.set(false);
-            }
-          });
+    MetadataImage image = metadata.service().image();
+    for (NodeImage node : image.members().values()) {
+      if (node.id() != nodeId && !unregistered.isDone() && now.queried.add(node.id())) {
+        Thread.ofVirtual().name("milena-quorum-probe").start(() -> query(now, node, image));
+      }
+    }
+  }
+
+  private void endOutage() {
+    if (outage != null) {
+      if (outage.isLost) {
+        LOG.info("Node {} (this node) follows the metadata quorum again", nodeId);
+      }
+      outage = null;
+      onContact.accept(PeerContact.NONE);
+    }
+  }
+
+  private void publish(Outage during) {
+    long nowNanos = System.nanoTime();
+    during.confirmedAtNanos.values().removeIf(at -> nowNanos - at > lostFor.toNanos());
+    PeerContact contact = new PeerContact(during.confirmedAtNanos.keySet(), during.isFenced);
+    if (!contact.equals(during.published)) {
+      during.published = contact;
+      onContact.accept(contact);
     }
   }
 
@@ -171,38 +205,42 @@ public final class QuorumContactProbe {
     }
   }
 
-  private void queryPeers(Outage during) {
-    MetadataImage image = metadata.service().image();
-    for (NodeImage node : image.members().values()) {
-      switch (node.id() == nodeId ? Standing.UNKNOWN : query(node, image)) {
-        case UNREGISTERED -> {
-          unregistered.complete(
-              "its registration no longer exists, according to node " + node.id());
-          return;
-        }
-        case FENCED -> {
-          reconnectIfDue(during, node.id());
-          return;
-        }
-        case LIVE, UNKNOWN -> {}
-      }
-    }
-  }
-
-  private Standing query(NodeImage node, MetadataImage image) {
+  private void query(Outage during, NodeImage node, MetadataImage image) {
     NodeImage.Endpoint endpoint = node.endpointForNodes();
     try {
-      return ClusterInfoApi.RPC
-          .query(
+      ClusterInfo known = ClusterInfo.of(image);
+      ClusterInfo info =
+          ClusterInfoApi.RPC.query(
               client,
               new InetSocketAddress(endpoint.host(), endpoint.port()),
               Empty.BODY,
-              REQUEST_TIMEOUT_MS)
-          .standing(nodeId, nodeEpoch, ClusterInfo.of(image));
+              REQUEST_TIMEOUT_MS);
+      if (info.clusterId().equals(known.clusterId())) {
+        onResponse(during, node.id(), info.standing(nodeId, nodeEpoch, known));
+      }
     } catch (IOException notNow) {
       LOG.debug("{}", notNow.getMessage());
-      return Standing.UNKNOWN;
+    } finally {
+      CompletableFuture.delayedExecutor(QUERY_PAUSE.toMillis(), TimeUnit.MILLISECONDS)
+          .execute(() -> during.queried.remove(node.id()));
     }
+  }
+
+  private synchronized void onResponse(Outage during, int reporter, Standing standing) {
+    if (during != outage) {
+      return;
+    }
+    switch (standing) {
+      case UNREGISTERED ->
+          unregistered.complete("its registration no longer exists, according to node " + reporter);
+      case FENCED -> {
+        during.isFenced = true;
+        reconnectIfDue(during, reporter);
+      }
+      // A node with older metadata knows of no successor either.
+      case LIVE, UNKNOWN -> during.confirmedAtNanos.put(reporter, System.nanoTime());
+    }
+    publish(during);
   }
 
   private void reconnectIfDue(Outage during, int reporter) {

@@ -47,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
@@ -479,11 +480,12 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   /**
-   * Fails the pending acks=all appends because this node is isolated and may have lost leadership.
+   * Fails the pending acks=all appends of the partitions whose leadership this node may have lost.
    */
-  public void onIsolated() {
+  public void onIsolated(BiPredicate<String, Integer> mayHaveBeenReplaced) {
     for (ReplicaHandle handle : assigned.all()) {
-      if (handle.view().role() == ReplicaRole.LEADER) {
+      if (handle.view().role() == ReplicaRole.LEADER
+          && mayHaveBeenReplaced.test(handle.partition().topic(), handle.partition().partition())) {
         handle.tell(new ReplicaCommand.Isolated());
       }
     }

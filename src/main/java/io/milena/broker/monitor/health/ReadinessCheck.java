@@ -5,10 +5,10 @@ import io.milena.metadata.image.NodeImage;
 import java.util.Optional;
 
 /**
- * Decides whether a node that has started is ready. It must follow the metadata quorum, must not be
- * fenced, and must have rejoined its ISRs since it was last fenced. Leaving an ISR for another
- * reason does not withdraw readiness, because one slow leader could otherwise remove all nodes from
- * a load balancer. This class is thread-safe.
+ * Decides whether a node that has started is ready. It must be neither isolated nor fenced, and
+ * must have rejoined its ISRs since it was last fenced. Leaving an ISR for another reason does not
+ * withdraw readiness, because one slow leader could otherwise remove all nodes from a load
+ * balancer. This class is thread-safe.
  */
 public final class ReadinessCheck {
 
@@ -26,8 +26,8 @@ public final class ReadinessCheck {
   /**
    * Returns why a node cannot lead partitions, or empty if it can.
    *
-   * @param isIsolated whether it no longer follows the metadata quorum. It then cannot know whether
-   *     the quorum has failed or has fenced it.
+   * @param isIsolated whether it has lost the metadata quorum, and the other brokers may be
+   *     continuing without it
    */
   public static Optional<String> exclusion(MetadataImage image, int nodeId, boolean isIsolated) {
     if (isIsolated) {

@@ -169,6 +169,11 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
   }
 
   /** Returns whether this node has been out of contact with the metadata quorum for a long time. */
+  public boolean lacksQuorum() {
+    return lookup.lacksQuorum();
+  }
+
+  /** See {@link LeaderLookup#isIsolated}. */
   public boolean isIsolated() {
     return lookup.isIsolated();
   }
