@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.Seeds;
 import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
+import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.check.LogCheck;
 import io.milena.storage.check.LogCondition;
 import io.milena.storage.manifest.ManifestFile;
@@ -109,6 +110,26 @@ class DamagedLogTest {
           .containsExactly(0, 1, 2);
       opened.log().discard();
     }
+  }
+
+  @Test
+  void oldSegmentWithTruncatedBatchesIsReportedUntilTheLossIsAccepted() throws Exception {
+    RandomLog subject = new RandomLog(new Random(1));
+    PartitionLog log = subject.log;
+    Path first = LogFiles.file(log.directory(), 0, LogFiles.LOG);
+    log.appendAsLeader(Batches.batch().ofCount(1), 0, AppendOrigin.CLIENT, 0);
+    log.appendAsLeader(Batches.batch().ofCount(1), 0, AppendOrigin.CLIENT, 0);
+    byte[] old = Files.readAllBytes(first);
+    log.truncateTo(1);
+    log.roll(0);
+    log.appendAsLeader(Batches.batch().ofCount(1), 1, AppendOrigin.CLIENT, 0);
+    log.discard();
+    Files.write(first, old);
+
+    PartitionLog.Opened opened = subject.open(subject.disk);
+
+    assertThat(opened.report().firstMissingOffset()).hasValue(0);
+    assertLossRemainsUntilAccepted(subject, subject.disk, opened.log()).discard();
   }
 
   private static void run(Random random, List<String> history) throws Exception {

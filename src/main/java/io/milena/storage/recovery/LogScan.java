@@ -375,6 +375,10 @@ public final class LogScan {
       if (!classify(Verdict.CORRUPT, remainder, fault)) {
         return false;
       }
+      if (files.tailMap(base, false).containsKey(range.firstOffset())) {
+        // No offset leads to this range, so only a new copy of the segment removes it.
+        add(Verdict.REPLACED, base, base, name(base) + " continues after its last batch");
+      }
       listener.onDamage(range, fault);
       ranges++;
       position = range.endPosition();
