@@ -21,6 +21,10 @@ import org.apache.avro.util.internal.Accessor;
 public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
   private static final int NAME_MAX = 500;
+
+  /** Avro takes quadratic time for aliases with equal hash codes. */
+  private static final int ALIASES_MAX = 100;
+
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
 
@@ -42,12 +46,12 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     parser.setValidateDefaults(false);
     try {
       for (ReferencedSchema each : referred) {
-        parser.parse(withShortNames(each.text()));
+        parser.parse(withinLimits(each.text()));
       }
       List<Schema> known = new ArrayList<>(parser.getTypes().values());
 
       checksNames.set(isNew);
-      Schema schema = parser.parse(withShortNames(text));
+      Schema schema = parser.parse(withinLimits(text));
       if (isNew) {
         Map<String, Schema> own = new HashMap<>(parser.getTypes());
         known.forEach(each -> own.remove(each.getFullName()));
@@ -61,12 +65,19 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
   }
 
   /**
-   * Returns the text after checking the length of its names. A namespace is written once, but Avro
-   * prefixes it to the name of every type in it.
+   * Returns the text after checking the number of its aliases and the length of its names. A
+   * namespace is written once, but Avro prefixes it to the name of every type in it.
    */
-  private static String withShortNames(String text) throws InvalidSchemaException {
+  private static String withinLimits(String text) throws InvalidSchemaException {
     try (JsonParser json = JSON.createParser(text)) {
       while (json.nextToken() != null) {
+        var parent = json.getParsingContext();
+        if (parent.inArray()
+            && parent.getCurrentIndex() >= ALIASES_MAX
+            && "aliases".equals(parent.getParent().getCurrentName())) {
+          throw new InvalidSchemaException(
+              "a type or field has more than %d aliases: remove some".formatted(ALIASES_MAX));
+        }
         if (("name".equals(json.currentName()) || "namespace".equals(json.currentName()))
             && json.getTextLength() > NAME_MAX) {
           throw new InvalidSchemaException(

@@ -49,6 +49,9 @@ public record ProtobufSchema(
 
   private static final int TYPES_MAX = 20_000;
 
+  /** The parser compares the name of each top-level declaration with all earlier ones. */
+  private static final int TOP_LEVEL_DECLARATIONS_MAX = 2_000;
+
   /** Matches an octal integer as group 1, and skips tokens that may contain the same digits. */
   private static final Pattern OCTAL_OR_OTHER_TOKEN =
       Pattern.compile(
@@ -120,7 +123,26 @@ public record ProtobufSchema(
             token -> token.group(1) == null ? "$0" : new BigInteger(token.group(1), 8).toString());
   }
 
+  private static void limitDeclarations(String text) throws InvalidSchemaException {
+    String punctuation = OCTAL_OR_OTHER_TOKEN.matcher(text).replaceAll("");
+    int depth = 0;
+    int declarations = 0;
+    for (int i = 0; i < punctuation.length(); i++) {
+      switch (punctuation.charAt(i)) {
+        case '{' -> declarations += depth++ <= 0 ? 1 : 0;
+        case '}' -> depth--;
+        default -> {}
+      }
+    }
+    if (declarations > TOP_LEVEL_DECLARATIONS_MAX) {
+      throw new InvalidSchemaException(
+          "a file may have at most %d top-level declarations: move some to a referenced schema"
+              .formatted(TOP_LEVEL_DECLARATIONS_MAX));
+    }
+  }
+
   static ProtoFileElement read(String text) throws InvalidSchemaException {
+    limitDeclarations(text);
     try {
       ProtoFileElement file =
           ProtoParser.Companion.parse(Location.get("schema.proto"), withoutOctals(text));
