@@ -137,6 +137,17 @@ public final class PartitionLog implements ReplicatedLog {
     appender().skipTo(offset);
   }
 
+  /**
+   * Rolls the active segment if it has a corrupt range, so that restoring its file from a backup
+   * overwrites no later record. On a full disk, the log is unchanged.
+   */
+  public void sealCorruptSegment() {
+    Segment active = log.segments.active();
+    if (!active.damage().isEmpty() && active.baseOffset() < log.logEndOffset) {
+      var _ = rollUnlessFull(active.createdMs());
+    }
+  }
+
   /** Makes recovery scan the log from an offset on when it is next opened. */
   public void requireScan(long offset) throws IOException {
     log.requireScan(offset);
@@ -485,7 +496,7 @@ public final class PartitionLog implements ReplicatedLog {
       if (count == 0) {
         return 0;
       }
-      if (count == log.segments.count() && !rollForRetention(nowMs)) {
+      if (count == log.segments.count() && !rollUnlessFull(nowMs)) {
         count--;
       }
       if (count == 0) {
@@ -514,7 +525,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /** Returns false if the disk is full. The older segments can still be deleted in that case. */
-  private boolean rollForRetention(long nowMs) {
+  private boolean rollUnlessFull(long nowMs) {
     try {
       roll(nowMs);
       return true;

@@ -99,6 +99,11 @@ final class RepairCommand implements Callable<Integer> {
       output.line(name + ": --truncate would lose " + Findings.losses(after));
     } else if (after.isValid()) {
       output.line(name + ": valid, offsets " + after.startOffset() + " to " + after.endOffset());
+    } else if (after.has(Kind.LOST)) {
+      output.line(
+          name
+              + ": only another replica or a backup has the missing records; see"
+              + " docs/operations/recovery.md");
     }
   }
 }

@@ -162,6 +162,7 @@ final class LossHandling {
     accept(opened, loss);
     if (!handle.hasOthers()) {
       skipLostEnd(opened.log(), atStart.mayHaveLostUnflushed());
+      opened.log().sealCorruptSegment();
     }
     return null;
   }

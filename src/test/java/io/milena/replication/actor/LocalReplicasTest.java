@@ -1033,7 +1033,7 @@ class LocalReplicasTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"deleted, 4", "emptied, 4", "halved, 5", "all deleted, 0"})
+  @CsvSource({"deleted, 4", "emptied, 4", "halved, 5", "cut, 5", "all deleted, 0"})
   void onlyReplicaKeepsTheOffsetsOfItsLostEndFreeForARestore(String loss, long firstLost)
       throws Exception {
     appendSealedSegment();
@@ -1052,6 +1052,7 @@ class LocalReplicasTest {
           switch (loss) {
             case "emptied" -> Files.createFile(last);
             case "halved" -> Files.write(last, Arrays.copyOf(lastBackup, lastBackup.length / 2));
+            case "cut" -> Files.write(last, Arrays.copyOf(lastBackup, lastBackup.length - 10));
             case "all deleted" -> Files.delete(first);
             default -> {}
           }
