@@ -44,7 +44,8 @@ final class TopicRules {
 
   /**
    * The maximum number of topics whose names have the same hash code. Nodes and clients keep topics
-   * and partitions in many hash tables, which search such keys linearly.
+   * and partitions in many hash tables, which search such keys linearly. Protected topics are
+   * exempt, so that no tenant can prevent their creation.
    */
   private static final int EQUAL_HASHES_MAX = 32;
 
@@ -356,8 +357,8 @@ final class TopicRules {
       if (draft.image().topic(name) != null) {
         throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
       }
-      if (draft.image().topics().namesByHash().getOrDefault(name.hashCode(), 0)
-          >= EQUAL_HASHES_MAX) {
+      if (draft.image().topics().namesByHash().getOrDefault(name.hashCode(), 0) >= EQUAL_HASHES_MAX
+          && ProtectedTopics.contents(name).isEmpty()) {
         throw new Rejection(
             Errors.INVALID_TOPIC_EXCEPTION,
             "The name '"

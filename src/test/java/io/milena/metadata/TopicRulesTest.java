@@ -170,6 +170,26 @@ class TopicRulesTest {
   }
 
   @Test
+  void equalHashCodesCannotPreventAnInternalTopic() {
+    MetadataFixture group = MetadataFixture.withNodes(1);
+    String internal = "__transaction_state";
+    for (int variant = 1; variant <= 32; variant++) {
+      char[] name = internal.toCharArray();
+      for (int bit = 0; bit < 6; bit++) {
+        int at = List.of(2, 4, 6, 8, 10, 14).get(bit);
+        if ((variant >> bit & 1) == 1) {
+          name[at]++;
+          name[at + 1] -= 31;
+        }
+      }
+      group.create(topic(new String(name), 1, 1));
+    }
+    assertThat(group.image().topics().namesByHash()).containsEntry(internal.hashCode(), 32);
+
+    assertThat(group.create(topic(internal, 1, 1)).error()).isEqualTo(Errors.NONE);
+  }
+
+  @Test
   void sumOfAddedPartitionsDoesNotOverflow() {
     MetadataFixture group = MetadataFixture.withNodes(1);
     group.create(topic("a", 1, 1));
