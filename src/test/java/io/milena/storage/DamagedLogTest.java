@@ -112,8 +112,10 @@ class DamagedLogTest {
     }
   }
 
-  @Test
-  void oldSegmentWithTruncatedBatchesIsReportedUntilTheLossIsAccepted() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oldSegmentWithTruncatedBatchesIsReportedUntilTheLossIsAccepted(boolean hasMachineCrashed)
+      throws Exception {
     RandomLog subject = new RandomLog(new Random(1));
     PartitionLog log = subject.log;
     Path first = LogFiles.file(log.directory(), 0, LogFiles.LOG);
@@ -126,9 +128,10 @@ class DamagedLogTest {
     log.discard();
     Files.write(first, old);
 
-    PartitionLog.Opened opened = subject.open(subject.disk);
+    PartitionLog.Opened opened =
+        subject.open(subject.disk, new OpenState(1, 0, false, hasMachineCrashed, -1));
 
-    assertThat(opened.report().firstMissingOffset()).hasValue(0);
+    assertThat(opened.report().firstMissingOffset()).hasValue(hasMachineCrashed ? 1 : 0);
     assertLossRemainsUntilAccepted(subject, subject.disk, opened.log()).discard();
   }
 

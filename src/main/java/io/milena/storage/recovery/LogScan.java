@@ -376,8 +376,10 @@ public final class LogScan {
         return false;
       }
       if (files.tailMap(base, false).containsKey(range.firstOffset())) {
-        // No offset leads to this range, so only a new copy of the segment removes it.
-        add(Verdict.REPLACED, base, base, name(base) + " continues after its last batch");
+        // This range has no offsets, so only a new copy of the segment removes it. A power failure
+        // can undo a truncation on all replicas, and must not invalidate the earlier records.
+        long from = state.mayHaveLostUnflushed() ? range.firstOffset() : base;
+        add(Verdict.REPLACED, base, from, name(base) + " continues after its last batch");
       }
       listener.onDamage(range, fault);
       ranges++;
