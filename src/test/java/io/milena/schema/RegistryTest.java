@@ -397,7 +397,7 @@ class RegistryTest {
     assertThatThrownBy(() ->
             register(
                 "p",
-                "package %s; %s".formatted(name, many("message M%d {}", " ")),
+                "package %s; message Outer { %s }".formatted(name, many("message M%d {}", " ")),
                 "'schemaType':'PROTOBUF'"))
         .hasMessageContaining("500 characters");
     assertThatThrownBy(() ->
