@@ -14,7 +14,9 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
+import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -69,9 +71,13 @@ final class ConfigRules {
         results.add(new MetadataReply.ItemResult<>(resource, e.error(), e.reason()));
       }
     }
-    if (!draft.image().equals(image)) {
-      ReplicaSets.reviewEligibility(draft, context.nodeConfig());
-    }
+    DetachedSets.separateByConfigs(
+        draft,
+        seen.stream()
+            .filter(each -> each.type() == ConfigResource.Type.TOPIC)
+            .map(ConfigResource::name)
+            .toList());
+    ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     Draft outcome = command.validateOnly() ? new Draft(image) : draft;
     return outcome.decided(new MetadataReply.ItemResults<>(results));
   }
@@ -111,7 +117,7 @@ final class ConfigRules {
           || difference.containsKey(ConfigDefinitions.LOG_DURABILITY)
           || difference.containsKey(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG)
           || difference.containsKey(ConfigDefinitions.LOG_FLUSH_MESSAGES)) {
-        checkDurability(draft.image(), MetadataReplay.replay(draft.image(), changed));
+        checkDurability(resource, draft.image(), MetadataReplay.replay(draft.image(), changed));
       }
       draft.add(changed);
       if (difference.containsKey(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG)) {
@@ -125,16 +131,21 @@ final class ConfigRules {
    * When a node returns after a machine crash, the settings at that time determine which of its
    * records count as flushed, so they must not promise more than they did before the crash.
    */
-  private static void checkDurability(MetadataImage before, MetadataImage after) {
+  private static void checkDurability(
+      ConfigResource changed, MetadataImage before, MetadataImage after) {
+    Collection<TopicImage> topics =
+        changed.type() == ConfigResource.Type.TOPIC
+            ? List.of(Objects.requireNonNull(before.topic(changed.name())))
+            : before.topicsById().values();
     for (NodeImage node : new TreeMap<>(before.nodes()).values()) {
       if (!node.fenced()) {
         continue;
       }
-      Set<Integer> promised = ReplicaSets.durableSets(after, node);
-      promised.removeAll(ReplicaSets.durableSets(before, node));
       boolean isEligible =
-          before.replicaSets().values().stream()
-              .anyMatch(set -> promised.contains(set.id()) && set.elr().contains(node.id()));
+          topics.stream()
+              .filter(topic -> isFsync(after, node, topic) && !isFsync(before, node, topic))
+              .flatMap(topic -> topic.partitions().stream())
+              .anyMatch(partition -> before.replicaSetOf(partition).elr().contains(node.id()));
       if (isEligible) {
         throw new Rejection(
             Errors.INVALID_CONFIG,
@@ -144,6 +155,11 @@ final class ConfigRules {
                 + " after the node is back, or unregister the node.");
       }
     }
+  }
+
+  private static boolean isFsync(MetadataImage image, NodeImage node, TopicImage topic) {
+    return EffectiveConfigs.isFsync(
+        image, node, image.overrides(MetadataReplay.topicResource(topic.name())));
   }
 
   private static void checkResource(MetadataImage image, ConfigResource resource) {

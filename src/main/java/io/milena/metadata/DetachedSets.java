@@ -1,25 +1,31 @@
 package io.milena.metadata;
 
 import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Moves partitions from a shared replica set to a detached one, and merges them back later.
+ * Splits replica sets, and merges those whose partitions no longer differ.
  *
  * <p>Partitions are detached while they are being reassigned, while they are offline on a node that
  * can still serve the rest of their set, or after an unclean election that did not apply to the
@@ -70,67 +76,114 @@ final class DetachedSets {
   }
 
   /**
-   * Completes finished reassignments and merges detached partitions back into the shared set that
-   * has the same replicas.
+   * Returns a set that has only the given partitions of another set, and the same state. Unless the
+   * caller changes it, {@link #review} merges it back.
    */
-  static void review(Draft draft, Map<String, String> nodeConfig) {
-    TreeMap<Integer, ReplicaSetImage> sets = new TreeMap<>(draft.image().replicaSets());
-    boolean changed = false;
-    for (ReplicaSetImage each : sets.values()) {
-      @Nullable ReplicaSetImage set = draft.image().replicaSets().get(each.id());
-      if (set == null || !set.detached()) {
-        continue;
-      }
-      if (set.isReassigning()) {
-        ReplicaSetImage done =
-            Leadership.completed(set, canLead(draft.image()), draft.image().nodes()::containsKey)
-                .orElse(null);
-        if (done == null) {
-          continue;
-        }
-        draft.add(new MetadataRecord.ReplicaSetChanged(done));
-        set = done;
-        changed = true;
-      }
-      changed |= mergeBack(draft, set);
+  static ReplicaSetImage isolate(
+      Draft draft, ReplicaSetImage from, Map<Uuid, List<Integer>> partitions) {
+    if (isWhole(draft.image(), from, partitions)) {
+      return from;
     }
-    if (changed) {
-      ReplicaSets.reviewEligibility(draft, nodeConfig);
-    }
+    ReplicaSetImage split = split(draft, from, partitions);
+    ReplicaSetImage copy =
+        split.next().detached(from.detached()).placedLeader(from.placedLeader()).build();
+    draft.change(split, copy);
+    return copy;
   }
 
   /**
-   * Tries to merge a detached set into the shared set with the same replicas, or to make it that
-   * shared set. Returns whether it succeeded.
+   * Gives the partitions of some topics sets with their configs. Call this after the overrides or
+   * the number of replicas of these topics have changed.
    */
-  private static boolean mergeBack(Draft draft, ReplicaSetImage detached) {
-    if (!detached.offline().isEmpty()) {
-      return false;
-    }
-    ReplicaSetImage home = draft.replicaSets().find(detached.replicas());
-    if (home != null && !ReplicaSets.isEmpty(draft.image(), home.id())) {
-      ReplicaSetImage merged = Leadership.merged(home, detached).orElse(null);
-      if (merged == null) {
-        if (home.isPlaced() && home.leader() != detached.leader()) {
-          // Clear the load-based placement, or the two sets might never have the same leader.
-          draft.add(
-              new MetadataRecord.ReplicaSetChanged(
-                  Leadership.withPlacedLeader(home, ReplicaSetImage.NO_LEADER)));
-        }
-        return false;
+  static void separateByConfigs(Draft draft, Collection<String> topics) {
+    record Change(int setId, Map<String, String> configs) {}
+    MetadataImage image = draft.image();
+    Map<Change, Map<Uuid, List<Integer>>> changes = new LinkedHashMap<>();
+    for (String name : new TreeSet<>(topics)) {
+      TopicImage topic = image.topic(name);
+      if (topic == null) {
+        continue;
       }
-      draft.add(new MetadataRecord.ReplicaSetChanged(merged));
-      move(draft, ReplicaSets.partitionsOf(draft.image(), detached.id()), home.id());
-      draft.add(new MetadataRecord.ReplicaSetRemoved(detached.id()));
-      return true;
+      Map<String, String> overrides = image.overrides(MetadataReplay.topicResource(name));
+      Map<Integer, Map<String, String>> bySize = new HashMap<>();
+      for (PartitionImage partition : topic.partitions()) {
+        ReplicaSetImage set = image.replicaSetOf(partition);
+        Map<String, String> configs =
+            bySize.computeIfAbsent(
+                set.replicas().size(), size -> ReplicaSetConfigs.select(overrides, size));
+        if (!configs.equals(set.configs())) {
+          changes
+              .computeIfAbsent(new Change(set.id(), configs), _ -> new TreeMap<>())
+              .computeIfAbsent(topic.id(), _ -> new ArrayList<>())
+              .add(partition.partition());
+        }
+      }
     }
-    if (home != null) {
-      draft.add(new MetadataRecord.ReplicaSetRemoved(home.id()));
+    changes.forEach((change, partitions) -> {
+      ReplicaSetImage set =
+          isolate(draft, LeadershipRules.existing(image, change.setId()), partitions);
+      draft.change(set, set.next().configs(change.configs()).build());
+    });
+  }
+
+  /** Completes finished reassignments, and merges the sets that no longer differ. */
+  static void review(Draft draft, Map<String, String> nodeConfig) {
+    MetadataImage image = draft.image();
+    List<ReplicaSetImage> completed =
+        new TreeMap<>(image.replicaSets())
+            .values().stream()
+                .filter(ReplicaSetImage::isReassigning)
+                .flatMap(set ->
+                    Leadership.completed(set, canLead(image), image.nodes()::containsKey).stream())
+                .toList();
+    if (!completed.isEmpty()) {
+      completed.forEach(set -> draft.add(new MetadataRecord.ReplicaSetChanged(set)));
+      ReplicaSets.reviewEligibility(draft, nodeConfig);
     }
-    ReplicaSetImage attached = Leadership.attached(detached);
-    draft.add(new MetadataRecord.ReplicaSetChanged(attached));
-    draft.replicaSets().attached(attached);
-    return true;
+    ReplicaSets.byKey(draft.image(), set -> !set.isReassigning() && set.offline().isEmpty())
+        .values()
+        .forEach(sets -> merge(draft, sets));
+  }
+
+  /**
+   * Merges sets that have the same replicas and configs. A detached set takes part when all of its
+   * replicas are in sync, or when there is no shared set whose followers it could delay.
+   */
+  private static void merge(Draft draft, List<ReplicaSetImage> sets) {
+    MetadataImage image = draft.image();
+    // The partitions of the largest shared set stay where they are.
+    Comparator<ReplicaSetImage> order =
+        Comparator.comparing(image::isEmpty)
+            .thenComparing(ReplicaSetImage::detached)
+            .thenComparingInt(set -> -ReplicaSets.size(image, set.id()));
+    List<Integer> shared = new ArrayList<>();
+    for (ReplicaSetImage set : sets.stream().sorted(order).toList()) {
+      boolean mayShare =
+          !set.detached() || shared.isEmpty() || set.isr().containsAll(set.replicas());
+      if (image.isEmpty(set) && !shared.isEmpty()) {
+        draft.add(new MetadataRecord.ReplicaSetRemoved(set.id()));
+      } else if (mayShare && !mergeInto(draft, shared, set)) {
+        shared.add(set.id());
+        if (set.detached()) {
+          draft.change(set, set.next().detached(false).build());
+        }
+      }
+    }
+  }
+
+  /** Merges a set into the first target that has the same state. Returns false if none has. */
+  private static boolean mergeInto(Draft draft, List<Integer> targets, ReplicaSetImage set) {
+    for (int target : targets) {
+      Optional<ReplicaSetImage> merged =
+          Leadership.merged(LeadershipRules.existing(draft.image(), target), set);
+      if (merged.isPresent()) {
+        draft.add(new MetadataRecord.ReplicaSetChanged(merged.get()));
+        move(draft, ReplicaSets.partitionsOf(draft.image(), set.id()), target);
+        draft.add(new MetadataRecord.ReplicaSetRemoved(set.id()));
+        return true;
+      }
+    }
+    return false;
   }
 
   private static void move(Draft draft, Map<Uuid, List<Integer>> partitions, int setId) {

@@ -7,7 +7,6 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Accumulates the metadata records that a command generates, and the image with them applied. Each
@@ -17,7 +16,6 @@ final class Draft {
 
   private final List<MetadataRecord> records = new ArrayList<>();
   private MetadataImage image;
-  private @Nullable ReplicaSets replicaSets;
 
   Draft(MetadataImage image) {
     this.image = image;
@@ -43,14 +41,6 @@ final class Draft {
     if (!after.equals(before)) {
       add(new MetadataRecord.ReplicaSetChanged(after));
     }
-  }
-
-  /** Returns an index of the replica sets, which is built once per command. */
-  ReplicaSets replicaSets() {
-    if (replicaSets == null) {
-      replicaSets = new ReplicaSets(this);
-    }
-    return replicaSets;
   }
 
   /** Returns the finished decision: the records to commit, and the reply to send afterwards. */

@@ -3,6 +3,7 @@ package io.milena.metadata;
 import io.milena.metadata.command.MetadataCommand.ElectLeaders;
 import io.milena.metadata.command.MetadataReply.ItemResult;
 import io.milena.metadata.command.MetadataReply.ItemResults;
+import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -12,9 +13,9 @@ import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.TopicPartition;
@@ -24,8 +25,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Handles requested leader elections (KIP-460) and the automatic elections that {@code
- * unclean.leader.election.enable} allows. An unclean election may lose records only in the
- * partitions that it targets, so those are detached first if their replica set contains others.
+ * unclean.leader.election.enable} allows. An election affects only the partitions that it targets,
+ * so their replica set is split first if it contains others.
  */
 final class ElectionRules {
 
@@ -34,16 +35,20 @@ final class ElectionRules {
   static Decision<ItemResults<TopicPartition>> elect(MetadataImage image, ElectLeaders command) {
     Draft draft = new Draft(image);
     List<TopicPartition> partitions = command.partitions().orElseGet(() -> all(image));
-    Map<Integer, Result> bySet = new HashMap<>();
-    if (command.unclean()) {
-      electUncleanLeaders(draft, partitions, bySet);
-    }
+    Map<Integer, Result> resultsBySet = new HashMap<>();
+    bySet(image, partitions)
+        .forEach((setId, members) -> {
+          ReplicaSetImage set = LeadershipRules.existing(image, setId);
+          resultsBySet.put(
+              setId,
+              command.unclean() ? unclean(draft, set, members) : preferred(draft, set, members));
+        });
     List<ItemResult<TopicPartition>> results = new ArrayList<>();
     for (TopicPartition partition : partitions) {
       Result result;
       try {
-        ReplicaSetImage set = image.replicaSetOf(DetachedSets.existing(image, partition));
-        result = bySet.computeIfAbsent(set.id(), _ -> preferred(draft, set));
+        int setId = DetachedSets.existing(image, partition).replicaSetId();
+        result = Objects.requireNonNull(resultsBySet.get(setId));
       } catch (Rejection e) {
         result = new Result(e.error(), e.reason());
       }
@@ -72,7 +77,8 @@ final class ElectionRules {
     return partitions;
   }
 
-  private static Result preferred(Draft draft, ReplicaSetImage set) {
+  private static Result preferred(
+      Draft draft, ReplicaSetImage set, Map<Uuid, List<Integer>> members) {
     int preferred = set.replicas().getFirst();
     if (set.leader() == preferred) {
       if (set.isPlaced()) {
@@ -98,45 +104,39 @@ final class ElectionRules {
           Errors.PREFERRED_LEADER_NOT_AVAILABLE,
           "The preferred leader, node " + preferred + ", is in maintenance.");
     }
-    draft.add(new MetadataRecord.ReplicaSetChanged(Leadership.grantPreferred(set)));
+    ReplicaSetImage affected = DetachedSets.isolate(draft, set, members);
+    draft.change(affected, Leadership.grantPreferred(affected));
     return Result.ELECTED;
   }
 
-  /** Runs one unclean election per replica set for the requested partitions. */
-  private static void electUncleanLeaders(
-      Draft draft, List<TopicPartition> partitions, Map<Integer, Result> bySet) {
-    MetadataImage image = draft.image();
-    Map<Integer, Map<Uuid, List<Integer>>> requested = new LinkedHashMap<>();
+  private static Result unclean(
+      Draft draft, ReplicaSetImage set, Map<Uuid, List<Integer>> members) {
+    if (set.leader() != ReplicaSetImage.NO_LEADER) {
+      return Result.NOT_NEEDED;
+    }
+    return electUnclean(draft, set, members)
+        ? Result.ELECTED
+        : new Result(
+            Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
+            "None of the replicas " + set.replicas() + " is live.");
+  }
+
+  /** Groups the partitions that exist by the ID of their set. */
+  private static Map<Integer, Map<Uuid, List<Integer>>> bySet(
+      MetadataImage image, List<TopicPartition> partitions) {
+    Map<Uuid, List<Integer>> byTopic = new TreeMap<>();
     for (TopicPartition partition : partitions) {
       TopicImage topic = image.topic(partition.topic());
-      if (topic != null
-          && partition.partition() >= 0
-          && partition.partition() < topic.partitions().size()) {
-        List<Integer> indexes =
-            requested
-                .computeIfAbsent(
-                    topic.partitions().get(partition.partition()).replicaSetId(),
-                    _ -> new TreeMap<>())
-                .computeIfAbsent(topic.id(), _ -> new ArrayList<>());
-        if (!indexes.contains(partition.partition())) {
-          indexes.add(partition.partition());
-        }
+      if (topic != null) {
+        byTopic.computeIfAbsent(topic.id(), _ -> new ArrayList<>()).add(partition.partition());
       }
     }
-    requested.forEach((setId, members) -> {
-      ReplicaSetImage set = image.replicaSets().get(setId);
-      if (set == null || set.leader() != ReplicaSetImage.NO_LEADER) {
-        bySet.put(setId, Result.NOT_NEEDED);
-      } else if (electUnclean(draft, set, members)) {
-        bySet.put(setId, Result.ELECTED);
-      } else {
-        bySet.put(
-            setId,
-            new Result(
-                Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
-                "None of the replicas " + set.replicas() + " is live."));
-      }
-    });
+    return DetachedSets.bySet(
+        image,
+        byTopic.entrySet().stream()
+            .map(it -> new TopicPartitions(it.getKey(), it.getValue()))
+            .toList(),
+        _ -> true);
   }
 
   /**

@@ -44,8 +44,8 @@ final class IsrRules {
   }
 
   /**
-   * Returns the minimum ISR size of the set. Computing it scans every topic, so this is skipped
-   * when all replicas are in sync.
+   * Returns the minimum ISR size of the set. Computing it scans every set, so this is skipped when
+   * all replicas are in sync.
    */
   private static int minIsr(
       MetadataImage image, ReplicaSetImage set, List<Integer> isr, DecisionContext context) {

@@ -7,11 +7,13 @@ import static io.milena.metadata.image.ReplicaState.ELIGIBLE;
 import static io.milena.metadata.image.ReplicaState.IN_SYNC;
 import static io.milena.metadata.image.ReplicaState.RESET;
 
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.ReplicaState;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntPredicate;
@@ -21,15 +23,16 @@ import java.util.stream.Stream;
  * The state transitions of a replica set's leader and of each {@link ReplicaState}, as pure
  * functions.
  *
- * <p>A parameter {@code minIsr} is the smallest {@code min.insync.replicas} of the topics in the
- * set, and {@code canLead} tests whether a node is live.
+ * <p>A parameter {@code minIsr} is the {@code min.insync.replicas} of the set, and {@code canLead}
+ * tests whether a node is live.
  */
 public final class Leadership {
 
   private Leadership() {}
 
   /** Creates a set whose ISR consists of its live replicas, led by the first of them. */
-  static ReplicaSetImage create(int id, List<Integer> replicas, IntPredicate canLead) {
+  static ReplicaSetImage create(
+      int id, List<Integer> replicas, Map<String, String> configs, IntPredicate canLead) {
     List<Integer> live = replicas.stream().filter(canLead::test).toList();
     if (live.isEmpty()) {
       throw new IllegalArgumentException("No live node among " + replicas);
@@ -37,6 +40,7 @@ public final class Leadership {
     return ReplicaSetImage.builder(id, replicas)
         .states(replica -> live.contains(replica.nodeId()) ? IN_SYNC : BEHIND)
         .leader(live.getFirst())
+        .configs(configs)
         .build();
   }
 
@@ -192,6 +196,7 @@ public final class Leadership {
     ReplicaSetImage done =
         set.next()
             .replicas(target, List.of(), List.of())
+            .configs(ReplicaSetConfigs.select(set.configs(), target.size()))
             .leaderEpoch(
                 set.removingReplicas().isEmpty() ? set.leaderEpoch() : set.leaderEpoch() + 1)
             .build();
@@ -216,30 +221,29 @@ public final class Leadership {
     return next.members().equals(set.members()) ? set : next;
   }
 
-  /** Turns a detached set into the shared set for its replica list. */
-  static ReplicaSetImage attached(ReplicaSetImage set) {
-    return set.next().detached(false).build();
-  }
-
   /**
-   * Returns the shared set as it is after the partitions of a detached set are merged into it. Its
-   * leader epoch is higher than that of the detached set, and its new partition epoch invalidates
-   * pending ISR proposals, which covered fewer partitions. A loss that only one of the sets has
-   * accepted no longer counts, because its replicas have truncated their logs. Returns empty unless
-   * both sets have the same leader and all their replicas are in sync.
+   * Returns a set as it is after the partitions of another set with the same configs are merged
+   * into it. Its leader epoch is higher than that of the other set, and its new partition epoch
+   * invalidates pending ISR proposals, which covered fewer partitions. Returns empty unless both
+   * sets have the same leader and replica states. A loss that only one of them has accepted
+   * prevents the merge until all replicas are in sync, and have therefore truncated their logs.
    */
-  static Optional<ReplicaSetImage> merged(ReplicaSetImage set, ReplicaSetImage detached) {
+  static Optional<ReplicaSetImage> merged(ReplicaSetImage set, ReplicaSetImage other) {
+    boolean haveSameLosses =
+        set.lossAcceptedEpoch() == other.lossAcceptedEpoch()
+            && set.unconfirmedEpoch() == other.unconfirmedEpoch();
     boolean agree =
-        set.leader() == detached.leader()
+        set.leader() == other.leader()
             && set.leader() != NO_LEADER
-            && set.isr().containsAll(set.replicas())
-            && detached.isr().containsAll(detached.replicas());
+            && set.placedLeader() == other.placedLeader()
+            && set.members().equals(other.members())
+            && (haveSameLosses || set.isr().containsAll(set.replicas()));
     return agree
         ? Optional.of(
             set.next()
-                .leaderEpoch(Math.max(set.leaderEpoch(), detached.leaderEpoch() + 1))
-                .lossAcceptedEpoch(Math.min(set.lossAcceptedEpoch(), detached.lossAcceptedEpoch()))
-                .unconfirmedEpoch(Math.min(set.unconfirmedEpoch(), detached.unconfirmedEpoch()))
+                .leaderEpoch(Math.max(set.leaderEpoch(), other.leaderEpoch() + 1))
+                .lossAcceptedEpoch(Math.min(set.lossAcceptedEpoch(), other.lossAcceptedEpoch()))
+                .unconfirmedEpoch(Math.min(set.unconfirmedEpoch(), other.unconfirmedEpoch()))
                 .build())
         : Optional.empty();
   }

@@ -37,7 +37,7 @@ final class LeadershipRules {
       }
       checkLeaderEpoch(set, command.leaderEpoch());
       checkHasCommittedRecords(image, set, node.id());
-      // Computing the minimum scans every topic, and only the election of an ELR member needs it.
+      // Computing the minimum scans every set, and only the election of an ELR member needs it.
       int minIsr =
           set.isr().contains(node.id())
               ? 1
@@ -107,12 +107,10 @@ final class LeadershipRules {
     if (nodeId == ReplicaSetImage.NO_LEADER) {
       return;
     }
-    if (set.detached() || image.isAwaited(set)) {
+    if (set.detached()) {
       throw new Rejection(
           Errors.INELIGIBLE_REPLICA,
-          "Cannot place the leader of replica set "
-              + set.id()
-              + ": the set is detached, or a detached set is waiting to merge into it");
+          "Cannot place the leader of replica set " + set.id() + ": the set is detached");
     }
     if (!set.isr().contains(nodeId) || !image.canLead(nodeId)) {
       throw new Rejection(

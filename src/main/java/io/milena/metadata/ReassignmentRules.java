@@ -79,6 +79,7 @@ final class ReassignmentRules {
       ReplicaSetImage set = Objects.requireNonNull(image.replicaSets().get(move.fromSet()));
       move(draft, set, move.target(), partitions);
     });
+    DetachedSets.separateByConfigs(draft, seen.stream().map(TopicPartition::topic).toList());
     return draft.decided(new ItemResults<>(results));
   }
 

@@ -3,15 +3,13 @@ package io.milena.metadata;
 import io.milena.metadata.command.MetadataCommand.AlterReassignments;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
 import io.milena.metadata.command.MetadataReply;
-import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.InternalTopicReplicas;
 import java.util.List;
 
 /**
  * Adds the follow-up changes that any decision may enable for the replica sets. It elects restarted
  * replicas that need no comparison and unclean leaders where the topic allows it, completes
- * reassignments, merges detached partitions back, adds missing replicas to internal topics, and
+ * reassignments, merges sets that no longer differ, adds missing replicas to internal topics, and
  * moves leaders off nodes in maintenance. These changes are committed as part of the same decision.
  */
 final class ReplicaSetReconciler {
@@ -23,11 +21,9 @@ final class ReplicaSetReconciler {
       return decision;
     }
     Draft draft = new Draft(decision);
-    if (isNeeded(draft.image())) {
-      RecoveryRules.electWithoutComparison(draft, context.nodeConfig());
-      ElectionRules.electUncleanWhereEnabled(draft, context.nodeConfig());
-      DetachedSets.review(draft, context.nodeConfig());
-    }
+    RecoveryRules.electWithoutComparison(draft, context.nodeConfig());
+    ElectionRules.electUncleanWhereEnabled(draft, context.nodeConfig());
+    DetachedSets.review(draft, context.nodeConfig());
     List<Reassignment> missing = InternalTopicReplicas.missing(draft.image(), context.nodeConfig());
     if (!missing.isEmpty()) {
       ReassignmentRules.alter(draft.image(), new AlterReassignments(missing, true))
@@ -38,14 +34,5 @@ final class ReplicaSetReconciler {
       DetachedSets.review(draft, context.nodeConfig()); // Sets with the same leader can merge.
     }
     return draft.decided(decision.reply());
-  }
-
-  private static boolean isNeeded(MetadataImage image) {
-    for (ReplicaSetImage set : image.replicaSets().values()) {
-      if (set.detached() || set.leader() == ReplicaSetImage.NO_LEADER) {
-        return true;
-      }
-    }
-    return false;
   }
 }

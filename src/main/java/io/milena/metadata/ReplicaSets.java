@@ -1,7 +1,7 @@
 package io.milena.metadata;
 
 import io.milena.metadata.config.EffectiveConfigs;
-import io.milena.metadata.config.MinIsrBySet;
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -9,21 +9,23 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.placement.LeaderPlacement;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
-import org.jspecify.annotations.Nullable;
 
 /**
- * An index of a draft's shared replica sets by replica list. Partitions with the same replica list
- * share one set.
+ * Queries and maintains the replica sets of a draft. An instance chooses the sets for the new
+ * partitions of one command.
  */
 public final class ReplicaSets {
 
@@ -33,58 +35,85 @@ public final class ReplicaSets {
    */
   static final int EMPTY_SETS_MAX = 64;
 
-  private final Draft draft;
-  private final Map<List<Integer>, Integer> idsByReplicas = new HashMap<>();
+  /** The properties that partitions must have in common to share a set. */
+  record Key(List<Integer> replicas, Map<String, String> configs) {
+    static Key of(ReplicaSetImage set) {
+      return new Key(set.replicas(), set.configs());
+    }
+  }
 
-  ReplicaSets(Draft draft) {
+  private final Draft draft;
+  private final Map<Key, List<ReplicaSetImage>> existing;
+  private final Map<Integer, Integer> minIsr;
+  private final Map<Key, Integer> chosen = new HashMap<>();
+
+  ReplicaSets(Draft draft, Map<String, String> nodeConfig) {
     this.draft = draft;
-    for (ReplicaSetImage set : draft.image().replicaSets().values()) {
-      if (!set.detached()) {
-        // Two shared sets never have the same list. If they did, the older one would be used.
-        idsByReplicas.merge(set.replicas(), set.id(), Math::min);
+    this.existing = byKey(draft.image(), set -> !set.detached());
+    this.minIsr = ReplicaSetConfigs.minIsrBySet(draft.image(), nodeConfig);
+  }
+
+  /** Groups the sets that match a filter, in the order of their IDs. */
+  static Map<Key, List<ReplicaSetImage>> byKey(
+      MetadataImage image, Predicate<ReplicaSetImage> filter) {
+    Map<Key, List<ReplicaSetImage>> groups = new LinkedHashMap<>();
+    for (ReplicaSetImage set : new TreeMap<>(image.replicaSets()).values()) {
+      if (filter.test(set)) {
+        groups.computeIfAbsent(Key.of(set), _ -> new ArrayList<>()).add(set);
       }
     }
+    return groups;
   }
 
-  /** Returns the shared set with these replicas, or null if there is none. */
-  @Nullable ReplicaSetImage find(List<Integer> replicas) {
-    Integer id = idsByReplicas.get(replicas);
-    return id == null ? null : draft.image().replicaSets().get(id);
+  /**
+   * Returns the ID of the shared set for a new partition, creating the set if necessary.
+   *
+   * @param overrides the overrides of the partition's topic
+   */
+  int idOf(List<Integer> replicas, Map<String, String> overrides) {
+    return chosen.computeIfAbsent(
+        new Key(replicas, ReplicaSetConfigs.select(overrides, replicas.size())), this::choose);
   }
 
-  /** Registers a set as the shared set for its replica list. */
-  void attached(ReplicaSetImage set) {
-    idsByReplicas.put(set.replicas(), set.id());
-  }
-
-  /** Returns the ID of the shared set with these replicas, creating the set if necessary. */
-  int idOf(List<Integer> replicas) {
-    Integer id = idsByReplicas.get(replicas);
-    if (id == null) {
-      id = draft.image().next().replicaSetId();
-      MetadataImage image = draft.image();
-      draft.add(
-          new MetadataRecord.ReplicaSetChanged(
-              Leadership.create(id, replicas, node -> image.canLead(node))));
-      idsByReplicas.put(List.copyOf(replicas), id);
+  private int choose(Key key) {
+    for (ReplicaSetImage set : existing.getOrDefault(key, List.of())) {
+      if (acceptsNewPartitions(set)) {
+        draft.change(set, Leadership.withMorePartitions(set));
+        return set.id();
+      }
     }
+    int id = draft.image().next().replicaSetId();
+    draft.add(
+        new MetadataRecord.ReplicaSetChanged(
+            Leadership.create(id, key.replicas(), key.configs(), draft.image()::canLead)));
     return id;
   }
 
   /**
-   * Returns the smallest {@code min.insync.replicas} among the topics of each set. Empty sets have
-   * no entry, and the map is empty if the ELR feature is disabled. A missing entry means 1.
+   * A new partition must not wait for an election, or for followers to copy other partitions. It
+   * also does not inherit a leader that only an earlier failover explains.
+   */
+  private boolean acceptsNewPartitions(ReplicaSetImage set) {
+    MetadataImage image = draft.image();
+    int live = (int) set.replicas().stream().filter(image::canLead).count();
+    return LeaderPlacement.choose(image, set.id()).equals(OptionalInt.of(set.leader()))
+        && set.isr().size() >= Math.min(live, minIsr.getOrDefault(set.id(), live));
+  }
+
+  /**
+   * Returns the {@code min.insync.replicas} of each set. Empty sets have no entry, and the map is
+   * empty if the ELR feature is disabled. A missing entry means 1.
    */
   static Map<Integer, Integer> minIsrBySet(MetadataImage image, Map<String, String> nodeConfig) {
     // Before KIP-966 only the last in-sync replica remains eligible.
     return ClusterFeatures.isElrEnabled(image)
-        ? MinIsrBySet.of(image, nodeConfig, Math::min)
+        ? ReplicaSetConfigs.minIsrBySet(image, nodeConfig)
         : Map.of();
   }
 
   /**
-   * Clears the ELR of each set whose ISR can now commit records without it. Call this after a topic
-   * or a configuration has changed.
+   * Clears the ELR of each set whose ISR can now commit records without it. Call this after a
+   * configuration or a replica list has changed.
    */
   static void reviewEligibility(Draft draft, Map<String, String> nodeConfig) {
     List<ReplicaSetImage> withElr =
@@ -109,10 +138,10 @@ public final class ReplicaSets {
    * ({@code durability=fsync}), according to the settings of the given registration.
    */
   static Set<Integer> durableSets(MetadataImage image, NodeImage node) {
-    Set<Integer> durable = new HashSet<>(image.replicaSets().keySet());
-    for (TopicImage topic : image.topicsById().values()) {
-      if (!EffectiveConfigs.isFsync(image, node, topic.name())) {
-        topic.partitions().forEach(partition -> durable.remove(partition.replicaSetId()));
+    Set<Integer> durable = new HashSet<>();
+    for (ReplicaSetImage set : image.replicaSets().values()) {
+      if (image.isEmpty(set) || EffectiveConfigs.isFsync(image, node, set.configs())) {
+        durable.add(set.id());
       }
     }
     return durable;

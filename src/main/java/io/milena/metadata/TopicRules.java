@@ -74,7 +74,6 @@ final class TopicRules {
                 topic.name(), e.error(), e.reason(), Optional.empty(), -1, -1));
       }
     }
-    ReplicaSets.reviewEligibility(creation.draft, context.nodeConfig());
     Draft outcome = command.validateOnly() ? new Draft(image) : creation.draft;
     return outcome.decided(new MetadataReply.TopicsCreated(results));
   }
@@ -100,7 +99,6 @@ final class TopicRules {
         results.add(new MetadataReply.ItemResult<>(more.topic(), e.error(), e.reason()));
       }
     }
-    ReplicaSets.reviewEligibility(creation.draft, context.nodeConfig());
     Draft outcome = command.validateOnly() ? new Draft(image) : creation.draft;
     return outcome.decided(new MetadataReply.ItemResults<>(results));
   }
@@ -178,7 +176,6 @@ final class TopicRules {
       new Creation(draft, context)
           .addPartitions(new MorePartitions(topic.name(), count, List.of()));
     }
-    ReplicaSets.reviewEligibility(draft, context.nodeConfig());
   }
 
   /** Creates a topic, or adds the partitions that it lacks. */
@@ -189,7 +186,6 @@ final class TopicRules {
     } else {
       creation.addPartitions(new MorePartitions(topic.name(), topic.partitionCount(), List.of()));
     }
-    ReplicaSets.reviewEligibility(draft, context.nodeConfig());
   }
 
   private static TopicImage find(MetadataImage image, TopicReference reference) {
@@ -257,13 +253,14 @@ final class TopicRules {
     private final ReplicaCapacity capacity;
     private final Map<String, String> nodeConfig;
     private final TopicNameCollisions similarNames = new TopicNameCollisions();
-    private final Set<Integer> grown = new HashSet<>();
+    private final ReplicaSets replicaSets;
     private int newPartitions;
 
     Creation(Draft draft, DecisionContext context) {
       this.draft = draft;
       this.context = context;
       this.placement = new Placement(CordonedDirs.uncordonedNodes(draft.image()));
+      this.replicaSets = new ReplicaSets(draft, context.nodeConfig());
       this.capacity = new ReplicaCapacity(draft.image());
       this.nodeConfig = EffectiveConfigs.effectiveNodeConfig(draft.image(), context.nodeConfig());
     }
@@ -281,7 +278,7 @@ final class TopicRules {
       if (!topic.internal()) { // Internal topics are few and essential.
         Assignments.requireCapacity(capacity, lists);
       }
-      List<Integer> sets = setsOf(lists);
+      List<Integer> sets = setsOf(lists, topic.configs());
       Uuid id = newId();
       boolean internal = topic.internal() || Topic.isInternal(topic.name());
       draft.add(new MetadataRecord.TopicCreated(topic.name(), id, internal, sets));
@@ -339,7 +336,9 @@ final class TopicRules {
         Assignments.check(draft.image(), lists, count, replicationFactor);
       }
       Assignments.requireCapacity(capacity, lists);
-      draft.add(new MetadataRecord.PartitionsAdded(topic.id(), setsOf(lists)));
+      Map<String, String> overrides =
+          draft.image().overrides(MetadataReplay.topicResource(topic.name()));
+      draft.add(new MetadataRecord.PartitionsAdded(topic.id(), setsOf(lists, overrides)));
       BalanceRules.markManual(draft, topic.id(), count, more.assignments().size());
     }
 
@@ -487,21 +486,8 @@ final class TopicRules {
       }
     }
 
-    private List<Integer> setsOf(List<List<Integer>> lists) {
-      List<Integer> sets = new ArrayList<>(lists.size());
-      for (List<Integer> replicas : lists) {
-        ReplicaSetImage present = draft.replicaSets().find(replicas);
-        if (present != null && grown.add(present.id())) {
-          // A replica that the leader has proposed for the ISR may lack the new partitions'
-          // records.
-          ReplicaSetImage next = Leadership.withMorePartitions(present);
-          if (!next.equals(present)) {
-            draft.add(new MetadataRecord.ReplicaSetChanged(next));
-          }
-        }
-        sets.add(draft.replicaSets().idOf(replicas));
-      }
-      return sets;
+    private List<Integer> setsOf(List<List<Integer>> lists, Map<String, String> overrides) {
+      return lists.stream().map(replicas -> replicaSets.idOf(replicas, overrides)).toList();
     }
 
     private Uuid newId() {

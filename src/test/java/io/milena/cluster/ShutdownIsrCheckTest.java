@@ -97,11 +97,11 @@ class ShutdownIsrCheckTest {
   }
 
   @Test
-  void usesLargestMinIsrOfTopicsInSet() {
+  void waitsOnlyForTopicWithHigherMinIsr() {
     metadata.start(new MemberIdentity(4, new Uuid(4, 1)));
     metadata.start(new MemberIdentity(5, new Uuid(5, 1)));
     metadata.createTopic("t", 1, 2, 3, 4, 5);
-    int set = metadata.createTopic("u", 1, 2, 3, 4, 5);
+    metadata.createTopic("u", 1, 2, 3, 4, 5);
     metadata.submit(
         new MetadataCommand.AlterConfigs(
             List.of(
@@ -117,7 +117,7 @@ class ShutdownIsrCheckTest {
     restartOne();
     CompletableFuture<Void> ready = whenReady();
     assertThat(ready).isNotDone();
-    joins(set, 1, 2, 3, 4, 5);
+    joins(metadata.image().topic("u").partitions().getFirst().replicaSetId(), 1, 2, 3, 4, 5);
     assertThat(ready).isDone();
   }
 }

@@ -11,6 +11,8 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests leader election (KIP-460), and unclean election for topics that enable it. */
 class ElectionRulesTest {
@@ -78,6 +80,30 @@ class ElectionRulesTest {
     assertThat(group.setOf("lossy", 0).leaderEpoch()).isEqualTo(2);
     assertThat(electOne(group, false, SAFE)).isEqualTo(Errors.ELECTION_NOT_NEEDED);
     assertThat(group.lastRecords()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void preferredElectionsMoveOnlyTheirPartitionsAndNeedOneMoreSet(boolean isFollowerDown) {
+    MetadataFixture group = twoTopics();
+    List<Integer> replicas = List.of(0, 1, 2);
+    group.create(MetadataFixture.topic("t", Map.of(0, replicas, 1, replicas, 2, replicas)));
+    group.fence(0);
+    group.unfence(0);
+    group.catchUp(group.setOf("t", 0), 0);
+    if (isFollowerDown) {
+      group.fence(2);
+    }
+    ReplicaSetImage before = group.setOf("safe", 0);
+    for (int index = 0; index < 3; index++) {
+      TopicPartition partition = new TopicPartition("t", index);
+      assertThat(electOne(group, false, partition)).isEqualTo(Errors.NONE);
+      assertThat(group.setOf("t", index).leader()).isZero();
+      assertThat(group.setOf("safe", 0)).isEqualTo(before);
+      assertThat(group.image().replicaSets()).hasSize(2);
+    }
+    elect(group, false, SAFE, LOSSY);
+    assertThat(group.image().replicaSets()).hasSize(1);
   }
 
   @Test
@@ -195,7 +221,7 @@ class ElectionRulesTest {
     group.unfence(0);
     group.catchUp(group.setOf("safe", 0), 1, 2);
     group.catchUp(group.setOf("lossy", 0), 0, 2);
-    assertThat(group.setOf("lossy", 0).detached()).as("two leaders").isTrue();
+    assertThat(group.image().replicaSets()).as("two leaders").hasSize(2);
     ReplicaSetImage before = group.setOf("lossy", 0);
     ReplicaSetImage shared = group.setOf("safe", 0);
     assertThat(electOne(group, false, LOSSY)).isEqualTo(Errors.NONE);

@@ -1,6 +1,8 @@
 package io.milena.metadata;
 
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeMode;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -8,7 +10,6 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.LeaderPlacement;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -51,7 +52,7 @@ public final class MetadataInvariants {
               "invalid ID of replica set " + set);
           checkSet(image, set);
         });
-    checkListsAreUnique(image);
+    checkSharedSetsDiffer(image);
     image
         .nodes()
         .forEach((id, node) ->
@@ -93,11 +94,15 @@ public final class MetadataInvariants {
     checkPartitionOrder(earlier, later);
   }
 
-  /** Checks that no two shared replica sets have the same replica list. */
-  private static void checkListsAreUnique(MetadataImage image) {
-    Set<List<Integer>> lists = new HashSet<>();
+  /** Checks that no two shared sets with a leader are alike, which bounds their number. */
+  private static void checkSharedSetsDiffer(MetadataImage image) {
+    Set<ReplicaSetImage> seen = new HashSet<>();
     for (ReplicaSetImage set : image.replicaSets().values()) {
-      require(set.detached() || lists.add(set.replicas()), "duplicate replica list in " + set);
+      require(
+          set.detached()
+              || set.leader() == ReplicaSetImage.NO_LEADER
+              || seen.add(set.next().id(0).leaderEpoch(0).partitionEpoch(0).build()),
+          "another set has the same state as " + set);
     }
   }
 
@@ -129,12 +134,17 @@ public final class MetadataInvariants {
 
   private static void checkPartitions(MetadataImage image, TopicImage topic) {
     require(!topic.partitions().isEmpty(), "topic " + topic.name() + " has no partition");
+    Map<String, String> overrides = image.overrides(MetadataReplay.topicResource(topic.name()));
     int index = 0;
     for (PartitionImage partition : topic.partitions()) {
       require(partition.partition() == index, "gap in " + topic.name() + " at " + index);
       require(
           image.replicaSets().containsKey(partition.replicaSetId()),
           topic.name() + "-" + index + " is in unknown set " + partition.replicaSetId());
+      ReplicaSetImage set = image.replicaSetOf(partition);
+      require(
+          set.configs().equals(ReplicaSetConfigs.select(overrides, set.replicas().size())),
+          "a partition is in a set with other configs than its topic");
       index++;
     }
   }

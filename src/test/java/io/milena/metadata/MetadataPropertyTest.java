@@ -110,7 +110,14 @@ class MetadataPropertyTest {
       case 3 -> new MetadataCommand.FenceNode(node, known == null ? 0 : known.nodeEpoch());
       case 4 ->
           new MetadataCommand.CreateTopics(
-              List.of(MetadataFixture.topic(topic, 1 + random.nextInt(7), 1 + random.nextInt(4))),
+              List.of(
+                  new MetadataCommand.NewTopic(
+                      topic,
+                      1 + random.nextInt(7),
+                      1 + random.nextInt(4),
+                      Map.of(),
+                      random.nextBoolean() ? Map.of() : Map.of("min.insync.replicas", "3"),
+                      false)),
               false);
       case 5 ->
           new MetadataCommand.CreateTopics(
@@ -251,12 +258,18 @@ class MetadataPropertyTest {
     ConfigResource resource =
         ofTopic ? MetadataFixture.topicResource(topic) : MetadataFixture.nodeResource("");
     ConfigChange change =
-        random.nextInt(3) == 0
-            ? new ConfigChange(
-                "min.insync.replicas", ConfigChange.Operation.DELETE, Optional.empty())
-            : random.nextInt(3) == 0
-                ? MetadataFixture.set("unclean.leader.election.enable", "" + random.nextBoolean())
-                : MetadataFixture.set("min.insync.replicas", "" + (1 + random.nextInt(3)));
+        switch (random.nextInt(6)) {
+          case 0 ->
+              new ConfigChange(
+                  "min.insync.replicas", ConfigChange.Operation.DELETE, Optional.empty());
+          case 1 ->
+              MetadataFixture.set("unclean.leader.election.enable", "" + random.nextBoolean());
+          case 2 ->
+              MetadataFixture.set(
+                  ofTopic ? "durability" : "log.durability",
+                  random.nextBoolean() ? "fsync" : "replicated");
+          default -> MetadataFixture.set("min.insync.replicas", "" + (1 + random.nextInt(4)));
+        };
     return new MetadataCommand.AlterConfigs(
         List.of(new MetadataCommand.ConfigChanges(resource, List.of(change), false)), false);
   }

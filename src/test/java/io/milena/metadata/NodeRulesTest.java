@@ -322,18 +322,6 @@ class NodeRulesTest {
   }
 
   @Test
-  void aNewTopicWithALowerMinIsrEndsTheEligibilityInTheSetItShares() {
-    MetadataFixture group = MetadataFixture.withNodes(2, Map.of("min.insync.replicas", "2"));
-    group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1))));
-    group.fence(1);
-    group.create(
-        new MetadataCommand.NewTopic(
-            "u", -1, -1, Map.of(0, List.of(0, 1)), Map.of("min.insync.replicas", "1"), false));
-    assertThat(group.setOf("u", 0).id()).isEqualTo(group.setOf("t", 0).id());
-    assertThat(group.setOf("t", 0).elr()).isEmpty();
-  }
-
-  @Test
   void fencingTwiceChangesNothing() {
     MetadataFixture group = MetadataFixture.withNodes(2);
     group.fence(1);
@@ -510,12 +498,10 @@ class NodeRulesTest {
     group.fence(1);
     group.registerAfterCrash(1);
     assertThat(witnesses(group)).containsExactly(1);
-    group.create(
-        new MetadataCommand.NewTopic(
-            "u", -1, -1, Map.of(0, List.of(0, 1)), Map.of("durability", "replicated"), false));
-    assertThat(group.setOf("u", 0).id()).isEqualTo(group.setOf("t", 0).id());
+    group.alter(
+        MetadataFixture.topicResource("t"), MetadataFixture.set("durability", "replicated"));
     group.registerAfterCrash(1);
-    assertThat(witnesses(group)).as("it may lack records of u").isEmpty();
+    assertThat(witnesses(group)).as("the topic overrides the default").isEmpty();
   }
 
   /**
@@ -546,11 +532,9 @@ class NodeRulesTest {
     group.registerAfterCrash(1);
     assertThat(witnesses(group)).containsExactly(1);
 
-    group.create(
-        new MetadataCommand.NewTopic(
-            "u", -1, -1, Map.of(0, List.of(0, 1)), Map.of("flush.messages", "2"), false));
+    group.alter(MetadataFixture.topicResource("t"), MetadataFixture.set("flush.messages", "2"));
     group.registerAfterCrash(1);
-    assertThat(witnesses(group)).as("it may lack a record of u").isEmpty();
+    assertThat(witnesses(group)).as("the topic overrides the default").isEmpty();
   }
 
   @Test

@@ -112,7 +112,7 @@ class ReassignmentRulesTest {
   }
 
   @Test
-  void partitionStaysDetachedWhileTargetSetIsUnderReplicated() {
+  void partitionKeepsItsOwnSetWhileTargetSetIsUnderReplicated() {
     MetadataFixture group = sixNodes();
     group.fence(5);
     alter(group, to(0, 3, 4, 5));
@@ -121,7 +121,7 @@ class ReassignmentRulesTest {
     group.unfence(5);
     group.catchUp(group.setOf("t", 0), 5);
     assertThat(group.setOf("t", 0).isReassigning()).isFalse();
-    assertThat(group.setOf("t", 0).detached()).isTrue();
+    assertThat(group.setOf("t", 0).id()).isNotEqualTo(group.setOf("t", 2).id());
     group.catchUp(group.setOf("t", 2), 5);
     assertThat(group.setOf("t", 0)).isEqualTo(group.setOf("t", 2));
   }

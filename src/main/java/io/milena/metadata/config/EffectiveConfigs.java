@@ -3,6 +3,7 @@ package io.milena.metadata.config;
 import io.milena.metadata.config.EffectiveConfig.Synonym;
 import io.milena.metadata.config.TopicConfigDefinitions.NodeSynonym;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -70,8 +71,16 @@ public final class EffectiveConfigs {
   /** Returns the effective value of a topic configuration on this node, or null if it has none. */
   public static @Nullable String effectiveTopicValue(
       MetadataImage image, Map<String, String> staticNodeConfig, String topic, String name) {
-    String override =
-        image.overrides(new ConfigResource(ConfigResource.Type.TOPIC, topic)).get(name);
+    return topicValue(
+        image, staticNodeConfig, image.overrides(MetadataReplay.topicResource(topic)), name);
+  }
+
+  private static @Nullable String topicValue(
+      MetadataImage image,
+      Map<String, String> staticNodeConfig,
+      Map<String, String> overrides,
+      String name) {
+    String override = overrides.get(name);
     ConfigKey key = ConfigDefinitions.topic().configKeys().get(name);
     return override != null || key == null
         ? override
@@ -81,8 +90,11 @@ public final class EffectiveConfigs {
   /**
    * Returns whether a topic has {@code durability=fsync} or the equivalent {@code flush.messages=1}
    * on a node, according to the defaults that the node reported when it registered.
+   *
+   * @param overrides the overrides of the topic, or the configs of its replica set
    */
-  public static boolean isFsync(MetadataImage image, NodeImage node, String topic) {
+  public static boolean isFsync(
+      MetadataImage image, NodeImage node, Map<String, String> overrides) {
     Map<String, String> nodeConfig = new HashMap<>(RegisteredSettings.of(image, node.id()));
     nodeConfig.put("node.id", Integer.toString(node.id()));
     nodeConfig.put(
@@ -91,11 +103,11 @@ public final class EffectiveConfigs {
             ? ConfigDefinitions.DURABILITY_FSYNC
             : ConfigDefinitions.DURABILITY_REPLICATED);
     if (ConfigDefinitions.DURABILITY_FSYNC.equals(
-        effectiveTopicValue(image, nodeConfig, topic, ConfigDefinitions.DURABILITY))) {
+        topicValue(image, nodeConfig, overrides, ConfigDefinitions.DURABILITY))) {
       return true;
     }
     return isOne(
-        effectiveTopicValue(image, nodeConfig, topic, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG));
+        topicValue(image, nodeConfig, overrides, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG));
   }
 
   private static boolean isOne(@Nullable String number) {
@@ -105,7 +117,7 @@ public final class EffectiveConfigs {
   /** Returns whether a topic has {@code durability=fsync} on at least one registered node. */
   public static boolean isFsyncOnAnyNode(MetadataImage image, String topic) {
     for (NodeImage node : image.nodes().values()) {
-      if (isFsync(image, node, topic)) {
+      if (isFsync(image, node, image.overrides(MetadataReplay.topicResource(topic)))) {
         return true;
       }
     }

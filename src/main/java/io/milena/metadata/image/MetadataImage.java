@@ -159,12 +159,6 @@ public record MetadataImage(
     return !topics.partitionsBySet().containsKey(set.id());
   }
 
-  /** Returns whether a detached set is waiting to merge into the given set. */
-  public boolean isAwaited(ReplicaSetImage home) {
-    return replicaSets.values().stream()
-        .anyMatch(set -> set.detached() && set.targetReplicas().equals(home.replicas()));
-  }
-
   MetadataImage withIndex(long appliedIndex) {
     return new MetadataImage(
         appliedIndex,

@@ -403,6 +403,12 @@ public final class MetadataRecordCodec {
     out.number(set.placedLeader());
     out.number(set.lossAcceptedEpoch());
     out.number(set.unconfirmedEpoch());
+    out.list(
+        List.copyOf(new TreeMap<>(set.configs()).entrySet()),
+        config -> {
+          out.string(config.getKey());
+          out.string(config.getValue());
+        });
   }
 
   private static ReplicaSetImage readSet(BytesReader in) {
@@ -415,7 +421,16 @@ public final class MetadataRecordCodec {
         in.bool(),
         in.int32(),
         in.int32(),
-        in.int32());
+        in.int32(),
+        readSetConfigs(in));
+  }
+
+  private static Map<String, String> readSetConfigs(BytesReader in) {
+    Map<String, String> configs = new TreeMap<>();
+    for (int left = in.count(); left > 0; left--) {
+      configs.put(in.string(), in.string());
+    }
+    return Map.copyOf(configs);
   }
 
   private static ReplicaImage readReplica(BytesReader in) {

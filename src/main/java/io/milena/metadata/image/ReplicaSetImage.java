@@ -9,6 +9,7 @@ import static io.milena.metadata.image.ReplicaState.RESTARTED;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -36,6 +37,8 @@ import java.util.stream.Stream;
  * @param unconfirmedEpoch the latest leader epoch that began with an {@linkplain
  *     Completeness#UNCONFIRMED unconfirmed} election, or {@link #NO_EPOCH}. Followers quarantine
  *     the records of earlier epochs that they truncate.
+ * @param configs the overrides that all topics of the set have in common, as {@code
+ *     ReplicaSetConfigs} selects them
  */
 public record ReplicaSetImage(
     int id,
@@ -46,7 +49,8 @@ public record ReplicaSetImage(
     boolean detached,
     int placedLeader,
     int lossAcceptedEpoch,
-    int unconfirmedEpoch) {
+    int unconfirmedEpoch,
+    Map<String, String> configs) {
 
   /** The node ID that means that there is no leader. */
   public static final int NO_LEADER = -1;
@@ -61,7 +65,16 @@ public record ReplicaSetImage(
   public static Builder builder(int id, List<Integer> replicas) {
     var empty =
         new ReplicaSetImage(
-            id, new ReplicaList(List.of()), NO_LEADER, 0, 0, false, NO_LEADER, NO_EPOCH, NO_EPOCH);
+            id,
+            new ReplicaList(List.of()),
+            NO_LEADER,
+            0,
+            0,
+            false,
+            NO_LEADER,
+            NO_EPOCH,
+            NO_EPOCH,
+            Map.of());
     return new Builder(empty).replicas(replicas, List.of(), List.of());
   }
 
@@ -177,6 +190,7 @@ public record ReplicaSetImage(
     private int placedLeader;
     private int lossAcceptedEpoch;
     private int unconfirmedEpoch;
+    private Map<String, String> configs;
 
     private Builder(ReplicaSetImage set) {
       id = set.id;
@@ -188,6 +202,7 @@ public record ReplicaSetImage(
       placedLeader = set.placedLeader;
       lossAcceptedEpoch = set.lossAcceptedEpoch;
       unconfirmedEpoch = set.unconfirmedEpoch;
+      configs = set.configs;
     }
 
     public Builder id(int value) {
@@ -227,6 +242,11 @@ public record ReplicaSetImage(
 
     public Builder unconfirmedEpoch(int value) {
       unconfirmedEpoch = value;
+      return this;
+    }
+
+    public Builder configs(Map<String, String> value) {
+      configs = Map.copyOf(value);
       return this;
     }
 
@@ -284,7 +304,8 @@ public record ReplicaSetImage(
           detached,
           placedLeader,
           lossAcceptedEpoch,
-          unconfirmedEpoch);
+          unconfirmedEpoch,
+          configs);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.milena.metadata.placement;
 
-import io.milena.metadata.config.MinIsrBySet;
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.List;
@@ -9,19 +9,17 @@ import java.util.Map;
 /**
  * Checks whether an ISR is large enough for its replica set to run for a few seconds without
  * another member. It must contain a majority of the replicas, and satisfy {@code
- * min.insync.replicas} for every topic in the set. An instance evaluates one image.
+ * min.insync.replicas}. An instance evaluates one image.
  */
 public final class IsrSufficiency {
 
   private final MetadataImage image;
-
-  /** The largest {@code min.insync.replicas} among the topics of a set. */
   private final Map<Integer, Integer> minIsrBySet;
 
   public IsrSufficiency(MetadataImage image) {
     this.image = image;
     // No static configuration is needed, because the cluster default is stored in the image.
-    this.minIsrBySet = MinIsrBySet.of(image, Map.of(), Math::max);
+    this.minIsrBySet = ReplicaSetConfigs.minIsrBySet(image, Map.of());
   }
 
   /** Returns whether the given ISR is sufficient for a set. */

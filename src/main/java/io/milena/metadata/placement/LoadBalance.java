@@ -205,7 +205,7 @@ public final class LoadBalance {
     @Nullable Candidate best = null;
     for (ReplicaSetImage set : sets(image)) {
       long load = load(loadBySet, set.id());
-      if (load == 0 || !isSettled(image, set, from) || set.detached() || image.isAwaited(set)) {
+      if (load == 0 || !isSettled(image, set, from) || set.detached()) {
         continue;
       }
       for (int to : set.replicas()) {

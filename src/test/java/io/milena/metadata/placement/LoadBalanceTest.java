@@ -219,6 +219,7 @@ class LoadBalanceTest {
                 new MetadataCommand.Reassignment(
                     new TopicPartition("b", 1), Optional.of(List.of(0, 2, 1)))),
             true));
+    assertThat(group.setOf("b", 0).placedLeader()).isEqualTo(2);
     group.submit(new MetadataCommand.ElectLeaders(false, Optional.empty()));
     assertThat(group.image().replicaSets().values()).noneMatch(ReplicaSetImage::detached);
     assertThat(group.setOf("b", 1)).isEqualTo(group.setOf("b", 0));

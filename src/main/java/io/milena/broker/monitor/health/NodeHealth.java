@@ -1,6 +1,6 @@
 package io.milena.broker.monitor.health;
 
-import io.milena.metadata.config.MinIsrBySet;
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -71,7 +71,7 @@ public final class NodeHealth {
   public StopImpact stopImpact(@Nullable RaftStatus quorum, Predicate<String> isShown) {
     List<String> risks = new ArrayList<>();
     List<String> unavoidable = new ArrayList<>();
-    Map<Integer, Integer> configured = MinIsrBySet.of(image, Map.of(), Math::max);
+    Map<Integer, Integer> configured = ReplicaSetConfigs.minIsrBySet(image, Map.of());
     Set<Integer> tooFew =
         sets(set -> set.isr().contains(nodeId) && othersInSync(set) < minIsr(set, configured));
     // Even with every other replica in sync, a set may be too small to tolerate a stop.
