@@ -173,6 +173,9 @@ final class ClusterSimulation {
     } else {
       quorum.decide(new MetadataCommand.CreateTopics(List.of(topic), false));
     }
+    if (bug == PlantedBug.NONE && tier == null && time.random.nextBoolean()) {
+      MixedSettings.start(this, assignments.get(0));
+    }
     time.run(1_000);
   }
 

@@ -69,7 +69,8 @@ record RunSettings(
         LogConfig.of(
             Map.of(
                 LogConfig.DURABILITY_CONFIG,
-                isFsync ? "fsync" : "replicated",
+                overrides(image, topic)
+                    .getOrDefault(LogConfig.DURABILITY_CONFIG, isFsync ? "fsync" : "replicated"),
                 TopicConfig.CLEANUP_POLICY_CONFIG,
                 isCompacted ? "compact,delete" : "delete",
                 TopicConfig.SEGMENT_BYTES_CONFIG,
@@ -90,7 +91,7 @@ record RunSettings(
                 TopicConfig.FILE_DELETE_DELAY_MS_CONFIG,
                 "2000")),
         Integer.parseInt(
-            overrides(image)
+            overrides(image, topic)
                 .getOrDefault(
                     TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, Integer.toString(minInSyncReplicas))),
         allowsUncleanElection(image),
@@ -99,10 +100,10 @@ record RunSettings(
 
   static boolean allowsUncleanElection(MetadataImage image) {
     return Boolean.parseBoolean(
-        overrides(image).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
+        overrides(image, TOPIC).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
   }
 
-  private static Map<String, String> overrides(MetadataImage image) {
-    return image.overrides(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC));
+  private static Map<String, String> overrides(MetadataImage image, String topic) {
+    return image.overrides(new ConfigResource(ConfigResource.Type.TOPIC, topic));
   }
 }
