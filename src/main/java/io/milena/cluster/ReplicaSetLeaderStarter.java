@@ -35,6 +35,9 @@ import java.util.function.LongSupplier;
  * one of these actors. It starts cluster sharding, starts the entities of the sets that {@link
  * LeaderPlacement} assigns to its node, and notifies the local entities when their sets change.
  *
+ * <p>It starts no entities if {@code auto.leader.rebalance.enable} is false, because an entity
+ * claims leadership from a healthy leader. The metadata quorum then makes all elections.
+ *
  * <p>It scans all sets, of which there are typically tens, whenever a set or a node changes, and
  * every {@link #CHECK_INTERVAL} in case a start message was lost. Changes in quick succession are
  * handled in one scan.
@@ -81,6 +84,7 @@ final class ReplicaSetLeaderStarter
   private record Running(ActorRef<ReplicaSetLeader.Command> entity, ReplicaSetImage set) {}
 
   private final int nodeId;
+  private final boolean startsEntities;
   private final MetadataService metadata;
   private final TimerScheduler<Command> timers;
   private final ActorRef<ShardingEnvelope<ReplicaSetLeader.Command>> region;
@@ -110,6 +114,7 @@ final class ReplicaSetLeaderStarter
       LeaderBalance balance) {
     super(context);
     this.nodeId = nodeId;
+    this.startsEntities = balance.isEnabled();
     this.metadata = metadata;
     this.timers = timers;
     this.region =
@@ -183,7 +188,7 @@ final class ReplicaSetLeaderStarter
       present.entity().tell(ReplicaSetLeader.Internal.REVIEW);
       return set == null ? present : new Running(present.entity(), set);
     });
-    if (!waitForHandOver.isEmpty()) {
+    if (!startsEntities || !waitForHandOver.isEmpty()) {
       return;
     }
     for (int setId : image.replicaSets().keySet()) {

@@ -27,8 +27,8 @@ public final class ReplicaSetLeaders {
    * The node must be registered.
    *
    * @param nodeEpoch supplies the epoch of the node's registration
-   * @param balance determines when leadership returns to preferred replicas; only the oldest node's
-   *     settings take effect
+   * @param balance determines when leadership returns to preferred replicas; the oldest node's
+   *     settings take effect, unless this node disables rebalancing
    */
   public static ReplicaSetLeaders start(
       ActorSystem<?> system,

@@ -49,6 +49,11 @@ public final class LeaderBalance {
     this.settings = settings;
   }
 
+  /** Returns the value of {@code auto.leader.rebalance.enable}. */
+  public boolean isEnabled() {
+    return settings.enabled();
+  }
+
   /**
    * Returns a test of whether the set with a given ID may move away from a healthy leader.
    *
