@@ -10,6 +10,8 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.network.WireClient;
 import io.milena.node.settings.StartupException;
 import io.milena.security.quota.QuotaType;
+import io.milena.storage.segment.LogFiles;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -179,6 +181,9 @@ class ExtremeSettingsTest {
                       Collectors.toMap(Trial::partition, _ -> RecordsToDelete.beforeOffset(1))))
           .all()
           .get();
+      trials.stream()
+          .filter(trial -> trial.setting().matches("(retention|file\\.delete)\\..*"))
+          .forEach(this::awaitDeletionOfFirstSegment);
       awaitMaintenance(node, admin);
       Path delayed = directory.resolve("partitions/file.delete.delay.ms-" + Long.MAX_VALUE + "-0");
       assertThat(delayed).isDirectoryContaining("glob:**.deleted");
@@ -231,7 +236,13 @@ class ExtremeSettingsTest {
     return written;
   }
 
-  /** Waits until retention has emptied a new topic, and so has been enforced for all others. */
+  private void awaitDeletionOfFirstSegment(Trial trial) {
+    Path log = directory.resolve("partitions/" + trial.partition());
+    Path segment = LogFiles.file(log, 0, LogFiles.LOG);
+    Await.until(() -> Files.notExists(segment), "retention has deleted " + segment);
+  }
+
+  /** Waits until retention has emptied a new topic. Other replicas may still be enforcing it. */
   private static void awaitMaintenance(TestNode node, Admin admin) throws Exception {
     TopicPartition expiring = new TopicPartition("expiring", 0);
     NewTopic topic = new NewTopic(expiring.topic(), 1, (short) 1);
