@@ -545,13 +545,14 @@ class ExtremeSettingsTest {
 
   /** Writes a record in a transaction, and reads it with every type of group. */
   private static void work(TestNode node, String topic) throws Exception {
+    // The setting comes first, so that every node that knows the topic has applied it.
+    try (Admin admin = node.admin()) {
+      set(admin, shareGroup(topic), "share.auto.offset.reset", "earliest").get();
+    }
     write(node, topic);
     consume(node, topic, "classic");
     consume(node, topic, "consumer");
     joinStreamsGroup(node, topic);
-    try (Admin admin = node.admin()) {
-      set(admin, shareGroup(topic), "share.auto.offset.reset", "earliest").get();
-    }
     try (var consumer = shareConsumer(node, topic)) {
       Await.until(
           () -> {
