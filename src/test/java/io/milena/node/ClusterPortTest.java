@@ -137,8 +137,10 @@ class ClusterPortTest {
 
     assertRejected(garbage(1, 28));
     assertThat(log.contains("it does not use TLS, but this port does")).isTrue();
-    assertThat(isClosed(handshakeWithoutCertificate())).isTrue();
+    // Reading the alert closes the socket, and the node logs nothing if its peer closes first.
+    Socket anonymous = handshakeWithoutCertificate();
     Await.until(() -> log.contains("the TLS handshake failed"), "the rejection is logged");
+    assertThat(isClosed(anonymous)).isTrue();
 
     byte[] incompleteHello = {0x16, 3, 3, 1, 0};
     Socket authenticated = handshakeAsNode();
