@@ -59,7 +59,10 @@ class MalformedRequestsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    node = TestNode.start(data, Map.of("milena.http", "127.0.0.1:0"));
+    // The timeout exceeds that of the clients, so that it cannot be mistaken for an eviction.
+    Map<String, String> settings =
+        Map.of("milena.http", "127.0.0.1:0", "milena.http-port.request-header-timeout", "70s");
+    node = TestNode.start(data, settings);
     http = new HttpClients(node.http());
     try (Admin admin = node.admin()) {
       TestNode.createTopics(admin, List.of(node), List.of(new NewTopic("t", 1, (short) 1)));
@@ -218,10 +221,9 @@ class MalformedRequestsTest {
         flood.add(http.raw());
         HttpClients.write(flood.getLast(), incomplete);
       }
-      Await.until(
-          () -> log.contains("HTTP client at " + flood.getFirst().getLocalSocketAddress()),
-          "the oldest connection is evicted");
-      assertThat(flood.getFirst().getInputStream().read()).isEqualTo(-1);
+      assertThat(flood.getFirst().getInputStream().read()).as("the oldest one").isEqualTo(-1);
+      // The log's rate limit may suppress the line about any particular connection.
+      Await.until(() -> log.contains("incomplete requests is full"), "an eviction is logged");
 
       assertThat(http.get("/health/ready").statusCode()).isEqualTo(200);
       HttpClients.write(user, LAST);
