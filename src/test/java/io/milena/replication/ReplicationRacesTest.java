@@ -45,7 +45,9 @@ class ReplicationRacesTest {
     for (long seed : Seeds.range(3)) {
       world = SimulatedReplication.scripted(seed, ReplicationFault.NONE);
       deliver(RACES.get(bug).apply(this));
-
+    }
+    // These seeds are fixed, because random delays could hide a planted bug.
+    for (long seed = 1; seed <= 3; seed++) {
       world = SimulatedReplication.scripted(seed, bug);
       List<Runnable> delayed = RACES.get(bug).apply(this);
       assertThatThrownBy(() -> deliver(delayed), "seed %d", seed)
