@@ -200,10 +200,22 @@ public final class LogComparison {
     }
     return responded.stream()
         .filter(node -> log(node).condition() == Condition.VALID)
+        .filter(node -> witnesses.contains(node) || !mayDifferFromDeletedRecords(node))
         .filter(node ->
             witnesses.stream().anyMatch(witness -> log(node).contains(log(witness).end()))
                 || (witnesses.size() == 1 && !covers(witnesses.getFirst(), node)))
         .toList();
+  }
+
+  /**
+   * Returns whether a witness has deleted all its records, at offsets where a node has uncommitted
+   * ones. No leader epoch remains that could show whether they are the same.
+   */
+  private boolean mayDifferFromDeletedRecords(int node) {
+    return witnesses.stream()
+        .map(this::log)
+        .anyMatch(
+            it -> it.epochs().isEmpty() && it.logEndOffset() > log(node).committed().offset());
   }
 
   /**

@@ -401,4 +401,16 @@ class LogComparisonTest {
     assertThat(decide(set, Map.of(1, log("13|"), 2, log("13|"), 3, log("111|")), false))
         .isEqualTo(clean(1, 2));
   }
+
+  @Test
+  void uncommittedRecordsDoNotReplaceThoseThatAWitnessHasDeleted() {
+    var deleted =
+        new LogSummary(1, 1, List.of(), new Position(1, LogSummary.UNKNOWN_EPOCH), Condition.VALID);
+    assertThat(decide(RESTARTED, Map.of(1, deleted, 2, log("|111"), 3, deleted), false))
+        .isEqualTo(clean(1, 3));
+    assertThat(decide(ONE_DOWN, Map.of(1, deleted, 2, log("|111")), true))
+        .isEqualTo(unconfirmed(1));
+    assertThat(decide(ONE_DOWN, Map.of(1, deleted, 2, log("1|11")), true))
+        .isEqualTo(unconfirmed(2));
+  }
 }
