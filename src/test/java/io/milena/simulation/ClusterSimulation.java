@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A run has several rounds. In each, clients work while nodes restart alone or all together,
  * crash between any two system calls, lose power, pause, are fenced, and lose messages. The files
  * of one node are damaged. The faults then end, and the cluster must become fully replicated and
- * readable without an operator. {@link SafetyChecker} checks the other invariants all the time.
+ * readable without an operator. {@link SafetyChecker} checks the other invariants all the time. The
+ * run ends with an {@link Outage}.
  */
 final class ClusterSimulation {
 
@@ -137,6 +138,9 @@ final class ClusterSimulation {
         if (tier != null) {
           tier.checker.awaitRestorePoint(tier.transactions);
         }
+      }
+      if (!checker.hasLoss() && !isMirror && tier == null) {
+        time.anyOf(List.of(Outage.values())).check(this, clients);
       }
       return new Counts(
           time.nowMs(),

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata quorum, which decides commands with the production rules. In some runs each node is
- * a {@link SimulatedVoter} with a journal on its disk. In the others one controller that never
- * fails replaces Raft, so that metadata also changes while most nodes are down.
+ * a {@link SimulatedVoter} with a journal on its disk. In the others one dedicated controller
+ * replaces Raft, so that metadata also changes while most nodes are down.
  */
 final class SimulatedQuorum {
 
@@ -42,6 +42,12 @@ final class SimulatedQuorum {
   private final DecisionContext context;
   private final List<Committed> log = new ArrayList<>();
   private MetadataImage image = MetadataImage.EMPTY;
+
+  /** Whether all commands are dropped, as when a majority of the voters is down. */
+  boolean isDown;
+
+  /** Whether a restarted voter waits for all others, which makes any old copy harmless. */
+  boolean awaitsAllVoters = true;
 
   SimulatedQuorum(ClusterSimulation cluster) {
     this.cluster = cluster;
@@ -57,6 +63,9 @@ final class SimulatedQuorum {
 
   /** Decides a command that does not come from a node. It is dropped if there is no leader. */
   void decide(MetadataCommand<?> command) {
+    if (isDown) {
+      return;
+    }
     if (!cluster.settings.hasRaft()) {
       decideNow(command);
       return;
@@ -207,7 +216,7 @@ final class SimulatedQuorum {
                                 .add(() -> response.complete((R) reply));
                             applyUpTo(voter == null ? index : 0);
                           }));
-      boolean hasLeader = leader != HardState.NO_NODE;
+      boolean hasLeader = leader != HardState.NO_NODE && !isDown;
       process.after(
           hasLeader ? REQUEST_TIMEOUT_MS : 200,
           () -> response.completeExceptionally(new TimeoutException()));

@@ -23,9 +23,6 @@ final class SimulatedVoter implements SimulatedServer.Host {
 
   private static final int TICK_MS_MAX = 100;
 
-  /** Every node returns in the end, so a restarted voter can wait for all others. */
-  private static final int POLL_TICKS = Integer.MAX_VALUE;
-
   private final ClusterSimulation cluster;
   private final int nodeId;
   private final SimulatedProcess process;
@@ -48,7 +45,12 @@ final class SimulatedVoter implements SimulatedServer.Host {
     this.nodeId = nodeId;
     this.process = process;
     this.onCommitted = onCommitted;
-    this.server = new SimulatedServer(this, RaftConfig.defaults(nodeId, POLL_TICKS));
+    this.server =
+        new SimulatedServer(
+            this,
+            cluster.quorum.awaitsAllVoters
+                ? RaftConfig.defaults(nodeId, Integer.MAX_VALUE)
+                : RaftConfig.defaults(nodeId));
   }
 
   void start(Path dataDirectory, boolean isNew) {
