@@ -4,12 +4,10 @@ import io.milena.metadata.command.MetadataCommand.ChangeInSyncReplicas;
 import io.milena.metadata.command.MetadataCommand.InSyncReplica;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -32,10 +30,9 @@ final class IsrRules {
       for (InSyncReplica replica : command.isr()) {
         checkIsEligible(image, set, replica);
       }
-      if (!Set.copyOf(isr).equals(Set.copyOf(set.isr()))) {
-        draft.add(
-            new MetadataRecord.ReplicaSetChanged(
-                Leadership.withIsr(set, isr, minIsr(image, set, isr, context))));
+      ReplicaSetImage next = Leadership.withIsr(set, isr, minIsr(image, set, isr, context));
+      if (!next.members().equals(set.members())) {
+        draft.change(set, next);
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
     } catch (Rejection e) {

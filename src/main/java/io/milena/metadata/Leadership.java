@@ -46,7 +46,7 @@ public final class Leadership {
 
   /**
    * Removes a node from the ISR and elects another leader if necessary. The node joins the ELR if
-   * the remaining ISR is below the minimum.
+   * the remaining ISR cannot commit records.
    *
    * @param canLead must be false for the removed node
    */
@@ -56,10 +56,19 @@ public final class Leadership {
       return set.leader() == node ? elect(set, minIsr, canLead) : set;
     }
     ReplicaSetImage shrunk =
-        isr(set, without(set.isr(), node), minIsr)
+        isr(set, without(set.isr(), node), set.isrSizeToCommit(minIsr))
             .leader(set.leader() == node ? NO_LEADER : set.leader())
             .build();
     return shrunk.leader() == NO_LEADER ? asOneChange(set, elect(shrunk, minIsr, canLead)) : shrunk;
+  }
+
+  /**
+   * Removes a node from the ISR that has restarted before it was fenced. The whole cluster may have
+   * stopped with it, so it stays eligible until a leader {@linkplain
+   * ReplicaSetImage#awaitsIsrProposal proposes an ISR} without it.
+   */
+  static ReplicaSetImage withoutRestartedNode(ReplicaSetImage set, int node, IntPredicate canLead) {
+    return withoutNode(set, node, Integer.MAX_VALUE, each -> each != node && canLead.test(each));
   }
 
   /**

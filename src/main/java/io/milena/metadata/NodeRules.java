@@ -62,6 +62,9 @@ final class NodeRules {
       DefaultReplicationFactor.initialize(draft, defaults);
     }
     if (known != null && !known.fenced()) {
+      for (ReplicaSetImage set : setsOf(draft.image(), known.id())) {
+        draft.change(set, Leadership.withoutRestartedNode(set, known.id(), canLead(image)));
+      }
       fence(draft, known, context);
     }
     RecoveryRules.onRegistration(draft, command, known);

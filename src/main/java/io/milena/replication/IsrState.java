@@ -219,7 +219,7 @@ final class IsrState {
         isr.add(replica.nodeId);
       }
     }
-    if (isr.equals(set.isr())) {
+    if (isr.equals(set.isr()) && !set.awaitsProposal()) {
       return null;
     }
     List<Long> nodeEpochs = nodeEpochs(isr);

@@ -16,6 +16,7 @@ import org.apache.kafka.common.TopicIdPartition;
  * @param partitionEpoch the version of the set; a proposal is only valid for one version
  * @param replicas the assigned node IDs
  * @param isr the in-sync replicas, including this node
+ * @param awaitsProposal whether the ISR must be proposed even if it does not change
  * @param liveEpochs the registration epoch of each live replica by node ID; other replicas cannot
  *     be in sync
  * @param settling the monotonic time in nanoseconds before which a live replica may not join the
@@ -29,6 +30,7 @@ public record LeaderSetState(
     int partitionEpoch,
     List<Integer> replicas,
     List<Integer> isr,
+    boolean awaitsProposal,
     Map<Integer, Long> liveEpochs,
     Map<Integer, Long> settling,
     Set<TopicIdPartition> partitions) {

@@ -87,6 +87,34 @@ class RecoveryRulesTest {
   }
 
   @Test
+  void nodesThatCrashedTogetherAreAllWitnesses() {
+    group.alter(
+        MetadataFixture.topicResource("t"), MetadataFixture.set("min.insync.replicas", "1"));
+    group.start(0, Optional.empty());
+    group.fence(2);
+    group.start(1, Optional.empty());
+
+    assertThat(set(0).lastKnownElr()).containsExactly(0, 1);
+    assertThat(set(0).elr()).containsExactly(2);
+  }
+
+  @Test
+  void leaderCommitsNothingUntilItHasProposedAnIsrWithoutARestartedNode() {
+    group.start(2, Optional.empty());
+    ReplicaSetImage set = set(0);
+    assertThat(set.isr()).containsExactly(0, 1);
+    assertThat(set.isrSizeToCommit(2)).isEqualTo(3);
+
+    var isr = set.isr().stream().map(id -> new MetadataCommand.InSyncReplica(id, epochOf(id)));
+    group.submit(
+        new MetadataCommand.ChangeInSyncReplicas(
+            set.id(), 0, epochOf(0), set.leaderEpoch(), set.partitionEpoch(), isr.toList()));
+
+    assertThat(set(0).eligibleReplicas()).isEmpty();
+    assertThat(set(0).isrSizeToCommit(2)).isEqualTo(2);
+  }
+
+  @Test
   void fencedReplicaThatHasNotRestartedLeadsAtOnce() {
     replicas.forEach(group::fence);
     group.unfence(1);

@@ -64,7 +64,15 @@ class IsrManagerTest {
       TopicIdPartition... partitions) {
     isrManager.onLed(
         new LeaderSetState(
-            SET, EPOCH, partitionEpoch, List.of(1, 2, 3), isr, live, Map.of(), Set.of(partitions)),
+            SET,
+            EPOCH,
+            partitionEpoch,
+            List.of(1, 2, 3),
+            isr,
+            false,
+            live,
+            Map.of(),
+            Set.of(partitions)),
         0);
   }
 
@@ -112,6 +120,7 @@ class IsrManagerTest {
             5,
             List.of(1, 2, 3),
             List.of(1, 2),
+            false,
             Map.of(1, 10L, 2, 20L, 3, 30L),
             Map.of(3, 40L),
             Set.of(P));
@@ -136,6 +145,7 @@ class IsrManagerTest {
             5,
             List.of(1, 2, 3),
             List.of(1, 2),
+            false,
             Map.of(1, 10L, 2, 20L, 3, 30L),
             Map.of(3, 40L),
             Set.of(P)),
@@ -294,6 +304,7 @@ class IsrManagerTest {
             6,
             List.of(1, 2, 3),
             List.of(1, 2),
+            false,
             Map.of(1, 10L, 2, 20L, 3, 30L),
             Map.of(),
             Set.of(P, Q)),

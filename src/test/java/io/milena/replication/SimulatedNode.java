@@ -348,7 +348,7 @@ final class SimulatedNode {
           set.leaderEpoch(),
           set.replicas(),
           set.isr(),
-          set.minInSyncReplicas(world.config(image).minInSyncReplicas()),
+          set.isrSizeToCommit(world.config(image).minInSyncReplicas()),
           nowNanos());
     } else if (set.leader() == id || set.leader() == ReplicaSetImage.NO_LEADER) {
       replica.core.stepDown(set.leaderEpoch());
@@ -404,6 +404,7 @@ final class SimulatedNode {
               set.partitionEpoch(),
               set.replicas(),
               set.isr(),
+              set.awaitsIsrProposal(world.config(next).minInSyncReplicas()),
               live,
               settling(next, set),
               partitions),

@@ -157,6 +157,23 @@ public record ReplicaSetImage(
     return Math.clamp(configured, 1, Math.max(1, replicas().size() - addingReplicas().size()));
   }
 
+  /**
+   * Returns whether the ISR is large enough to commit records, but other replicas are still
+   * eligible. The leader must then propose the ISR first, which proves that it is running.
+   *
+   * @param configured the value of {@code min.insync.replicas}
+   */
+  public boolean awaitsIsrProposal(int configured) {
+    return isr().size() < replicas().size()
+        && isr().size() >= minInSyncReplicas(configured)
+        && !eligibleReplicas().isEmpty();
+  }
+
+  /** Returns the ISR size below which the leader commits no records in this version of the set. */
+  public int isrSizeToCommit(int configured) {
+    return awaitsIsrProposal(configured) ? isr().size() + 1 : minInSyncReplicas(configured);
+  }
+
   /** Returns the assigned replicas other than those being removed. */
   public List<Integer> targetReplicas() {
     return removingReplicas().isEmpty()

@@ -2,8 +2,8 @@ package io.milena.metadata.image;
 
 /**
  * Describes whether a replica has all committed records. No record is committed while a replica has
- * a state between {@link #IN_SYNC} and {@link #BEHIND}, because the ISR is then below {@code
- * min.insync.replicas} (KIP-966).
+ * a state between {@link #IN_SYNC} and {@link #BEHIND} (KIP-966); see {@link
+ * ReplicaSetImage#isrSizeToCommit}.
  */
 public enum ReplicaState {
   /** The replica is in the ISR. */

@@ -9,6 +9,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -159,6 +160,10 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
     uptimes.observe(image, node -> !node.fenced(), nowNanos);
     Map<Integer, Long> settling = partitions.isEmpty() ? Map.of() : settling(image, nowNanos);
     IsrSufficiency sufficient = settling.isEmpty() ? null : new IsrSufficiency(image);
+    Map<Integer, Integer> minIsr =
+        sets.stream().anyMatch(set -> set.awaitsIsrProposal(1))
+            ? ReplicaSetConfigs.minIsrBySet(image, Map.of())
+            : Map.of();
     Set<Integer> now = new HashSet<>();
     for (ReplicaSetImage set : sets) {
       now.add(set.id());
@@ -169,6 +174,7 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
               set.partitionEpoch(),
               set.replicas(),
               set.isr(),
+              set.awaitsIsrProposal(minIsr.getOrDefault(set.id(), 1)),
               liveEpochs(image, set),
               sufficient != null && sufficient.isMetBy(set.isr(), set) ? settling : Map.of(),
               partitions.getOrDefault(set.id(), Set.of())),

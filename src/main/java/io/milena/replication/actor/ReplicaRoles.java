@@ -58,7 +58,7 @@ final class ReplicaRoles {
               set.leaderEpoch(),
               set.replicas(),
               set.isr(),
-              set.minInSyncReplicas(config.minInSyncReplicas()),
+              set.isrSizeToCommit(config.minInSyncReplicas()),
               image.tier().pointer(handle.topicId(), handle.partition().partition()));
     } else if (set.leader() == ReplicaSetImage.NO_LEADER
         || set.leader() == nodeId
