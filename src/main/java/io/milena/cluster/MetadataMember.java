@@ -172,6 +172,11 @@ public final class MetadataMember {
     return contact.isLostFor(time);
   }
 
+  /** See {@link LeaderContact#absentVoterWait}. */
+  public Duration absentVoterWait() {
+    return contact.absentVoterWait();
+  }
+
   /**
    * Returns the time left until {@link #isDisconnectedFor} becomes true, or a negative duration if
    * it already is.

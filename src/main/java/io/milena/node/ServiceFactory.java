@@ -83,7 +83,7 @@ final class ServiceFactory {
     PrivateClient nodes =
         PrivateClient.ofNode(
             config.security().betweenNodes(), incarnation.clusterIdentity().secret());
-    LocalReplicas replicas = replicas(system, metadata, registration, nodes);
+    LocalReplicas replicas = replicas(system, member, registration, nodes);
     NodeLogDirectories used = new NodeLogDirectories(incarnation.directories(), replicas);
     ProducerIds producerIds = new ProducerIds(metadata, nodeId, registration::nodeEpoch);
     Duration isolationTimeout = MetadataSettings.isolationTimeout(config);
@@ -149,9 +149,11 @@ final class ServiceFactory {
 
   private LocalReplicas replicas(
       ActorSystem<Void> system,
-      MetadataService metadata,
+      MetadataMember member,
       Registration registration,
       PrivateClient nodes) {
+    MetadataService metadata = member.service();
+    Duration absentWait = ReplicaSettings.absentReplicaWait(config);
     LocalReplicas replicas =
         new LocalReplicas(
             nodeId,
@@ -182,7 +184,7 @@ final class ServiceFactory {
             ReplicaBatchesApi.client(nodes, metadata::image)),
         new ElectionContext(
             LogSummariesApi.client(nodes, metadata::image),
-            ReplicaSettings.absentReplicaWait(config)));
+            () -> absentWait.minus(member.absentVoterWait())));
     stack.push(
         "the replicas",
         reason -> {

@@ -143,7 +143,7 @@ final class SimulatedBroker {
           new ElectionContext(
               (nodeId, epoch, partitions) ->
                   call(nodeId, peer -> peer.summarize(epoch, partitions)),
-              ABSENT_REPLICA_WAIT));
+              () -> ABSENT_REPLICA_WAIT));
       sessions =
           new SessionContext(
               id,

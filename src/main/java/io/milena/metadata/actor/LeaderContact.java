@@ -15,6 +15,7 @@ public final class LeaderContact {
   private volatile boolean alone;
 
   private volatile long lastNanos;
+  private volatile long absentVoterNanos;
 
   public LeaderContact(Clock clock) {
     this.clock = clock;
@@ -49,5 +50,14 @@ public final class LeaderContact {
 
   void clearSingleMember() {
     alone = false;
+  }
+
+  /** Returns how long this node has waited at startup for voters that are still absent. */
+  public Duration absentVoterWait() {
+    return Duration.ofNanos(absentVoterNanos);
+  }
+
+  void onAbsentVoterWait(long nanos) {
+    absentVoterNanos = nanos;
   }
 }

@@ -11,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -80,6 +81,15 @@ final class MarkerFile {
       AtomicFileWriter.syncDirectory(file.getParent());
     }
     return newest;
+  }
+
+  /**
+   * Returns whether the file was created after its last modification. Backup tools cause that,
+   * because they preserve only the latter time. A snapshot of a block device does not.
+   */
+  boolean isRestored() throws IOException {
+    var times = Files.readAttributes(file, BasicFileAttributes.class);
+    return times.creationTime().compareTo(times.lastModifiedTime()) > 0;
   }
 
   /** Durably stores a marker. */

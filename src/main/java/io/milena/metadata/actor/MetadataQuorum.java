@@ -559,6 +559,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     } else {
       contact.clearSingleMember();
     }
+    contact.onAbsentVoterWait(settings.tickInterval().toNanos() * raft.absentVoterTicks());
     if (maintenance.noteLeader(raft)) {
       commands.leaderChanged(raft);
     }

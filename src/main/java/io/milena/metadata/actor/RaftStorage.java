@@ -77,6 +77,7 @@ public final class RaftStorage {
   /** The fingerprint that a replay of the whole journal must produce, if it is known. */
   private long fingerprint = MarkerFile.NO_FINGERPRINT;
 
+  private boolean isRestored;
   private boolean hasWarned;
 
   private RaftStorage(MarkerFile file, Past past) {
@@ -98,6 +99,8 @@ public final class RaftStorage {
   private synchronized void verify(Path journal) throws IOException {
     Optional<MarkerFile.Content> stored = file.read();
     boolean hasFile = Files.exists(file.path());
+    // Without an intact marker, nothing shows that the journal is the original.
+    isRestored = !file.isIntact() || file.isRestored();
     if (hasFile && !file.isIntact()) {
       LOG.warn("{} is corrupt or was not written completely; it will be rewritten", file.path());
     }
@@ -187,7 +190,8 @@ public final class RaftStorage {
         && past instanceof Past.None(Membership initial, long historyId)) {
       return DurableState.initial(initial, historyId);
     }
-    return replayed.with(marker.orElse(Marker.INITIAL));
+    DurableState state = replayed.with(marker.orElse(Marker.INITIAL));
+    return isRestored ? state.restored() : state;
   }
 
   /**

@@ -14,6 +14,7 @@ public final class DurableState {
   private final ArrayList<Entry> entries;
   private Marker marker = Marker.INITIAL;
   private boolean isNew;
+  private boolean isRestored;
 
   /** Creates a state from its stored parts. The entries must follow the snapshot without a gap. */
   public DurableState(HardState hardState, Snapshot snapshot, List<Entry> entries) {
@@ -135,6 +136,17 @@ public final class DurableState {
   /** Returns whether the server has never stored anything, so that it cannot have lost anything. */
   public boolean isNew() {
     return isNew;
+  }
+
+  /** Returns this state for a server whose files were restored from a backup or another disk. */
+  public DurableState restored() {
+    DurableState copy = copy();
+    copy.isRestored = true;
+    return copy;
+  }
+
+  public boolean isRestored() {
+    return isRestored;
   }
 
   public Marker marker() {

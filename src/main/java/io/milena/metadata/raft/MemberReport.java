@@ -13,7 +13,6 @@ package io.milena.metadata.raft;
  *     and a promoted learner can then commit entries without the other voter's knowledge.
  * @param run see {@link Marker#run}
  * @param seenRun the highest run that the receiver has reported to this server, or 0
- * @param isPolling whether the server has restarted too, and is still waiting for reports
  */
 public record MemberReport(
     int epoch,
@@ -24,5 +23,4 @@ public record MemberReport(
     boolean isRecovering,
     Membership electorate,
     long run,
-    long seenRun,
-    boolean isPolling) {}
+    long seenRun) {}

@@ -118,7 +118,6 @@ public final class RaftCodec {
     write(out, report.electorate());
     out.number(report.run());
     out.number(report.seenRun());
-    out.bool(report.isPolling());
   }
 
   private static MemberReport readReport(BytesReader in, int epoch) {
@@ -131,8 +130,7 @@ public final class RaftCodec {
         in.bool(),
         readMembership(in),
         in.number(),
-        in.number(),
-        in.bool());
+        in.number());
   }
 
   public static void write(BytesWriter out, Snapshot snapshot) {

@@ -22,7 +22,7 @@ package io.milena.metadata.raft;
  * @param crashStaggerTicks the delay between the campaigns of servers that learn of the leader's
  *     crash at the same time. It must give the first server time to repeat its request and to write
  *     its vote to disk before the next one starts.
- * @param pollTicks how long a restarted server whose files are intact waits for the other voters,
+ * @param pollTicks how long a server whose files are an intact copy waits for the other voters,
  *     counted from the first response. It then assumes that its disk is not an old copy.
  */
 public record RaftConfig(
@@ -60,9 +60,14 @@ public record RaftConfig(
     }
   }
 
-  /** Returns the replacement for {@link #pollTicks} if a voter that has not restarted responds. */
+  /** Returns the replacement for {@link #pollTicks} if the server's files are the original ones. */
   public int shortPollTicks() {
     return Math.ceilDiv(pollTicks, 6);
+  }
+
+  /** Returns the time that running voters get to respond if a majority is in sync as well. */
+  public int inSyncPollTicks() {
+    return Math.ceilDiv(pollTicks, 60);
   }
 
   /**

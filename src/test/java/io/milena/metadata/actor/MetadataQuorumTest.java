@@ -637,8 +637,7 @@ class MetadataQuorumTest {
                       false,
                       Membership.ofVoters(0, 1),
                       0,
-                      0,
-                      false);
+                      0);
               node.group.tell(
                   new MetadataQuorum.Receive(1, new Message.PollResponse(poll.pollId(), report)));
             }

@@ -17,6 +17,7 @@ import io.milena.metadata.raft.core.RaftCore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +45,19 @@ class RaftStorageTest {
         .isInstanceOf(RaftStorage.UnrecoverableException.class)
         .hasMessageContainingAll(JOURNAL, "restore a backup");
     assertThat(disk.isSameIn(before, disk.root())).isTrue();
+  }
+
+  @Test
+  void markerThatWasCreatedAfterItsLastModificationIsRestored(@TempDir Path directory)
+      throws IOException {
+    var marker = new MarkerFile(directory.resolve(RaftStorage.MARKER_FILE));
+    marker.write(1, Marker.INITIAL, MarkerFile.NO_FINGERPRINT);
+    assertThat(marker.isRestored()).isFalse();
+
+    FileTime backup = FileTime.fromMillis(1_000_000);
+    Files.setLastModifiedTime(marker.path(), backup);
+    boolean storesCreationTime = !backup.equals(Files.getAttribute(marker.path(), "creationTime"));
+    assertThat(marker.isRestored()).isEqualTo(storesCreationTime);
   }
 
   @Test

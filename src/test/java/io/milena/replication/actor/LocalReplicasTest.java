@@ -198,7 +198,7 @@ class LocalReplicasTest {
             (node, topicId, partition, offset, withBytes) ->
                 peer.read(node, topicId, partition, offset, withBytes)),
         new ElectionContext(
-            (_, _, partitions) -> summarizeEmptyLogs(partitions), Duration.ofHours(1)));
+            (_, _, partitions) -> summarizeEmptyLogs(partitions), () -> Duration.ofHours(1)));
     image = MetadataImage.EMPTY;
   }
 

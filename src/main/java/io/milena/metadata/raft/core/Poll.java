@@ -61,10 +61,14 @@ final class Poll {
     return reports.size() > 1;
   }
 
-  /** Returns whether another voter has responded that did not restart together with this one. */
-  boolean hasRunningVoter() {
-    return !others(report -> report.mayCampaign() && !report.isPolling() && !report.isRecovering())
-        .isEmpty();
+  /** Returns whether a majority has responded that lacks no entry that is known to be committed. */
+  boolean hasMajorityInSync() {
+    LogPosition committed = highestCommitted();
+    Predicate<MemberReport> isInSync =
+        report -> !report.isRecovering() && report.last().compareTo(committed) >= 0;
+    Set<Integer> inSync = new TreeSet<>(others(isInSync));
+    inSync.add(self);
+    return isInSync.test(reports.get(self)) && electorate().isQuorum(inSync);
   }
 
   /** Returns the servers to send the poll to. */

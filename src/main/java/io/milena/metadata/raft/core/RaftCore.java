@@ -60,7 +60,7 @@ public final class RaftCore {
     server = new Server(config, durable, seed);
     leaderRules = new LeaderRules(server);
     elections = new Elections(server, leaderRules);
-    rejoining = new Rejoining(server, elections, durable.marker());
+    rejoining = new Rejoining(server, elections, durable);
     followerRules = new FollowerRules(server, rejoining);
     isNew = durable.isNew();
   }
@@ -133,6 +133,13 @@ public final class RaftCore {
       return RaftStatus.Condition.RECOVERING;
     }
     return rejoining.isPolling() ? RaftStatus.Condition.POLLING : RaftStatus.Condition.NORMAL;
+  }
+
+  /**
+   * Returns how many ticks this server has waited after its restart for voters that stayed absent.
+   */
+  public int absentVoterTicks() {
+    return rejoining.absentVoterTicks();
   }
 
   /** Returns the leader of this epoch as known to this server, or {@link HardState#NO_NODE}. */

@@ -2,6 +2,7 @@ package io.milena.metadata.raft.core;
 
 import static io.milena.metadata.raft.HardState.NO_NODE;
 
+import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.LostEntriesException;
@@ -20,9 +21,9 @@ import java.util.TreeMap;
  * before it does anything else (see {@link Poll}). It then abstains in the highest epoch that they
  * report, and supports only candidates that are as up to date as the best log that they report.
  *
- * <p>A server that has no evidence of a loss waits at most {@link
- * io.milena.metadata.raft.RaftConfig#pollTicks}, so that a majority can restart without the rest. A
- * <em>recovering</em> server has such evidence and waits without a limit.
+ * <p>A majority must be able to restart without the rest, so the wait depends on the evidence. It
+ * is shortest if that majority is in sync, and longest if this server's files were restored. A
+ * <em>recovering</em> server is known to have lost entries, and waits without a limit.
  */
 final class Rejoining {
   private static final int POLL_RETRY_TICKS = 2;
@@ -35,6 +36,7 @@ final class Rejoining {
   private final Server server;
   private final Elections elections;
   private final TreeMap<Integer, Long> seenRuns;
+  private final boolean isRestored;
   private Optional<Poll> poll = Optional.empty();
 
   /** The poll that has set the election floor. Later responses can lower it. */
@@ -52,7 +54,12 @@ final class Rejoining {
   /** The ticks that this server has waited for the poll, or afterwards for a leader. */
   private int waitedTicks;
 
-  Rejoining(Server server, Elections elections, Marker marker) {
+  /** The duration of a poll that has timed out, until one of the absent voters returns. */
+  private int absentVoterTicks;
+
+  Rejoining(Server server, Elections elections, DurableState durable) {
+    Marker marker = durable.marker();
+    isRestored = durable.isRestored();
     this.server = server;
     this.elections = elections;
     seenRuns = new TreeMap<>(marker.seenRuns());
@@ -63,6 +70,10 @@ final class Rejoining {
 
   boolean isPolling() {
     return poll.isPresent();
+  }
+
+  int absentVoterTicks() {
+    return absentVoterTicks;
   }
 
   boolean isRecovering() {
@@ -202,6 +213,9 @@ final class Rejoining {
   }
 
   private void noteRuns(int from, MemberReport report) {
+    if (report.mayCampaign() && finished.filter(ended -> !ended.hasResponded(from)).isPresent()) {
+      absentVoterTicks = 0;
+    }
     boolean isOldCopy = Marker.isOldCopy(run, report.seenRun());
     // A server that has rejoined other voters since its start has caught up with them, although a
     // removed voter may still remember a later run.
@@ -230,15 +244,13 @@ final class Rejoining {
   }
 
   private boolean finishIfPossible(Poll current) {
-    // A voter that has kept running is behind the absent ones only after yet another fault.
-    int limitTicks =
-        current.hasRunningVoter() ? server.config.shortPollTicks() : server.config.pollTicks();
     boolean isComplete = current.isComplete();
-    if (!isComplete && (isRecovering || waitedTicks < limitTicks)) {
+    if (!isComplete && (isRecovering || waitedTicks < limitTicks(current))) {
       return false;
     }
     poll = Optional.empty();
     finished = Optional.of(current);
+    absentVoterTicks = isComplete ? 0 : waitedTicks;
     waitedTicks = 0;
     run = Math.max(run, runSeenByOthers) + 1;
     server.out.markerChanged();
@@ -250,6 +262,15 @@ final class Rejoining {
       elections.startPreVoteAtRank(current.rank(server.log.last()));
     }
     return true;
+  }
+
+  private int limitTicks(Poll current) {
+    if (isRestored) {
+      return server.config.pollTicks();
+    }
+    return current.hasMajorityInSync()
+        ? server.config.inSyncPollTicks()
+        : server.config.shortPollTicks();
   }
 
   private void enterEpochAfter(Poll current, boolean isComplete) {
@@ -304,8 +325,7 @@ final class Rejoining {
         isRecovering,
         server.log.electorate(),
         run,
-        seenRuns.getOrDefault(receiver, 0L),
-        isPolling());
+        seenRuns.getOrDefault(receiver, 0L));
   }
 
   /** A recovering log may end at a time when this server was the sole voter. */

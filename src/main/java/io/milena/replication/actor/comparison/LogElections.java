@@ -55,10 +55,10 @@ public final class LogElections {
   /** A node that has just been unfenced responds within this time. The delay then doubles. */
   private static final long RETRY_MIN_MS = 50;
 
-  private static final long RETRY_MAX_MS = 2_000;
+  private static final long RETRY_MAX_MS = 1_000;
 
   /** Most restarts end within this time, so a shorter wait is not logged. */
-  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(7);
 
   /** The limit on the partitions in one request, which keeps its response below 1 MiB. */
   private static final int PAGE_PARTITIONS = 1_000;
@@ -249,7 +249,7 @@ public final class LogElections {
     long nowNanos = clock.monotonicNanos();
     long sinceNanos = Objects.requireNonNullElse(election.candidateNanos, nowNanos);
     election.candidateNanos = sinceNanos;
-    return nowNanos - sinceNanos >= context.absentReplicaWait().toNanos();
+    return nowNanos - sinceNanos >= context.absentReplicaWait().get().toNanos();
   }
 
   private List<LogSummaries.Response> read(

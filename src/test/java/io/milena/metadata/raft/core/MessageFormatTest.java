@@ -39,8 +39,7 @@ class MessageFormatTest {
           new Entry(10, 3, new EntryPayload.MembershipChanged(MEMBERSHIP)));
 
   private static final MemberReport REPORT =
-      new MemberReport(
-          4, POSITION, new LogPosition(5, 2), true, false, true, MEMBERSHIP, 6, 7, true);
+      new MemberReport(4, POSITION, new LogPosition(5, 2), true, false, true, MEMBERSHIP, 6, 7);
 
   private static <T> T copy(Consumer<BytesWriter> writer, Function<BytesReader, T> reader) {
     BytesWriter out = new BytesWriter();

@@ -43,19 +43,36 @@ class RejoiningTest {
   }
 
   @Test
-  void majorityRestartsWithoutTheThirdVoterAfterTheTimeout() {
+  void majorityThatIsInSyncRestartsWithoutTheThirdVoterAtOnce() {
     stopAll();
     start(1, 2);
+    group.run(2);
+    assertThat(group.core(2).condition()).isEqualTo(NORMAL);
 
     group.run(A_WHILE);
-    assertThat(group.leaders()).isEmpty();
-    group.run(A_LONG_TIME);
     assertThat(group.applied(2)).containsExactly(1);
   }
 
   @Test
+  void restoredVoterWaitsForTheThirdUntilTheTimeout() {
+    stopAll();
+    group.restart(1, group.disk(1).restored());
+    start(2);
+    group.run(A_WHILE);
+    assertThat(group.leaders()).isEmpty();
+
+    group.run(A_LONG_TIME);
+    assertThat(group.applied(2)).containsExactly(1);
+    assertThat(group.core(1).absentVoterTicks()).isEqualTo(RaftGroup.POLL_TICKS);
+
+    start(3);
+    group.run(2);
+    assertThat(group.core(1).absentVoterTicks()).isZero();
+  }
+
+  @Test
   void oldCopyIsHarmlessIfTheThirdVoterStartsInTime() {
-    loseSecondCommandOnNodes1And2(group.disk(1).copy());
+    loseSecondCommandOnNodes1And2(group.disk(1).restored());
 
     group.run(A_WHILE);
     start(3);
@@ -325,7 +342,9 @@ class RejoiningTest {
   }
 
   @Test
-  void restartNextToARunningVoterWaitsOnlyBriefly() {
+  void laggingVoterWaitsBrieflyForTheThird() {
+    group.stop(2);
+    commit(2);
     group.stop(3);
     start(2);
     group.run(2);
