@@ -11,17 +11,19 @@ import os
 import re
 import shutil
 import signal
+import subprocess
 import sys
 import time
 
 sys.dont_write_bytecode = True
 
-import failover
+import faults
 import groups
 import lifecycle
 import link
 import machine
 import operations
+import outages
 import report
 import sql
 import store
@@ -43,18 +45,24 @@ def numbers(text):
     return [int(number) for number in text.split(',')]
 
 
+def names(scale, quick):
+    known = workloads(scale) + http_workloads(scale) + secured_workloads(scale)
+    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions',
+            *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
+
+
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "failover", "groups", "link", "operations", "sql", "tier" and "partitions" enable those workloads')
-    parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1); the failover workloads require 3')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "groups", "link", "operations", "outages", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires root, and --nodes 3 or --only link')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
-    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, and the others run 3 times')
+    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, the outages run once, and the others 3 times')
     parser.add_argument('--sides', default='milena,kafka,rabbitmq', help='systems to measure (default milena,kafka,rabbitmq; only %s uses RabbitMQ)' % groups.SINGLE_JOBS)
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
@@ -67,6 +75,11 @@ def arguments():
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     options = parser.parse_args()
+    options.outages = [row for row in outages.ROWS if 'outages' in options.only and re.search(options.only, row.name)]
+    if 'outages' in options.only:
+        if not options.outages or any(re.search(options.only, name) for name in names(1, False) if not name.startswith('outages')) or options.secure or options.monitored or options.rtt:
+            parser.error('--only must select some of the outages workloads in --list and no others, without --secure, --monitored and --rtt')
+        options.nodes, options.passes, options.fill_gib = outages.BROKERS, options.passes or 1, options.fill_gib or 0
     with_default = lambda value, quick, full: value if value is not None else quick if options.quick else full
     options.scale = with_default(options.scale, QUICK_SCALE, 1.0)
     options.starts = with_default(options.starts, 1, 3)
@@ -96,10 +109,6 @@ def arguments():
         parser.error('the HTTP workloads do not support authentication: omit --secure')
     if options.nodes > 1 and options.http:
         parser.error('--nodes 3 cannot be combined with the HTTP workloads')
-    if options.secure and 'failover' in options.only:
-        parser.error('the failover workloads do not support authentication: omit --secure')
-    if options.nodes == 1 and 'failover' in options.only:
-        parser.error('the failover workloads require a cluster: add --nodes 3')
     options.groups = [name for name in groups.NAMES if 'groups' in options.only and re.search(options.only, name)]
     if options.groups and (options.nodes > 1 or options.secure):
         parser.error('the groups workloads cannot be combined with --nodes 3 or --secure')
@@ -160,7 +169,10 @@ class Bench:
 
     def run(self):
         self._check_ports()
-        self.tools.prepare()
+        if self.options.outages:
+            self.tools.jars('broker')  # the download needs the machine's own network
+        else:
+            self.tools.prepare()
         for side in self.sides:
             if isinstance(side, Milena):
                 side.build()
@@ -187,8 +199,8 @@ class Bench:
                         if isinstance(side, Milena):
                             self._lifecycle(lifecycle.secured_start, side, run)
             self._passes()
-            if 'failover' in self.options.only:
-                self._failovers()
+            if self.options.outages:
+                self._outages()
             self._groups()
             if self.options.only == 'operations':
                 self._operations(self.sides[0])
@@ -290,23 +302,27 @@ class Bench:
                     self._write({'kind': 'zones', 'rtt_ms': rtt_ms, 'side': side.name, 'workload': name, **figures})
                     progress('bench: %3d ms  %-8s %-20s %s' % (rtt_ms, side.name, name, ', '.join('%s %s' % pair for pair in figures.items())))
 
-    def _failovers(self):
-        """Runs each selected fault once per pass, on one cluster for each system."""
-        faults = [fault for fault in failover.FAULTS if self._is_selected(fault.name)]
-        warmup_s = max(1, failover.WARMUP_S * min(1, self.options.scale))
-        for side in self.sides if faults else []:
-            with self._locked():
-                side.wipe()
-                side.start('first')
-                for number, fault in itertools.product(range(1, self.options.passes + 1), faults):
-                    try:
-                        gap_s = failover.measure(side, fault, '%s-%d' % (fault.name, number), warmup_s)
-                    except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
-                        self._record_failure(side, fault.name, number, failure)
-                        break  # the state of the cluster is unknown
-                    self._write({'kind': 'failover', 'pass': number, 'side': side.name, 'workload': fault.name, 'longest_gap_s': gap_s})
-                    progress('bench: pass %d  %-7s %-28s longest gap %.2f s' % (number, side.name, fault.name, gap_s))
-                side.kill()  # a controlled shutdown would wait for the quorum, which is shutting down too
+    def _outages(self):
+        network = outages.network(self.directory)
+        runs = sorted(itertools.product(range(1, self.options.passes + 1), self.options.outages), key=lambda run: run[1].controllers)
+        for side in self.sides:
+            side.network = network
+            with self._locked(), contextlib.closing(outages.Cluster(side)) as cluster:
+                for number, row in runs:
+                    self._outage(cluster, row, number)
+
+    def _outage(self, cluster, row, number):
+        side = cluster.side
+        try:
+            figures = cluster.measure(row, number)
+        except machine.Unavailable as reason:
+            figures = {'skipped': str(reason)}
+        except (faults.FaultFailed, SideFailed, wire.WireError, OSError, subprocess.TimeoutExpired) as failure:
+            self._record_failure(side, row.name, number, '%s (the logs are in %s)' % (failure, side.directory))
+            cluster.close()  # its state is unknown, so the next row starts a new one
+            return
+        self._write({'kind': 'outages', 'pass': number, 'side': side.name, 'workload': row.name, **figures})
+        progress('bench: pass %d  %-8s %-28s %s' % (number, side.name, row.name, outages.describe(figures)))
 
     def _groups(self):
         """Runs the share group workloads in each pass, and then the other groups workloads once."""
@@ -487,9 +503,7 @@ def describe(line):
 def main():
     options = arguments()
     if options.list:
-        known = workloads(options.scale) + http_workloads(options.scale) + secured_workloads(options.scale)
-        print('\n'.join(['start', 'secured-start', *(workload.name for workload in known if workload.quick or not options.quick), 'idle', 'recovery',
-                         'partitions', *(fault.name for fault in failover.FAULTS), *groups.NAMES, *link.NAMES, *operations.NAMES, *sql.NAMES, *tier.NAMES, *zones.NAMES]))
+        print('\n'.join(names(options.scale, options.quick)))
         return 0
     if options.summarise:
         return report.summarise(options.summarise)
@@ -498,7 +512,7 @@ def main():
     bench = Bench(options)
     try:
         failed = bench.run()
-    except (SideFailed, ToolFailed, wire.WireError) as failure:
+    except (faults.FaultFailed, machine.Unavailable, SideFailed, ToolFailed, wire.WireError) as failure:
         progress('bench: %s' % failure)
         return 1
     except KeyboardInterrupt:

@@ -118,7 +118,7 @@ def _fail_over(side, topic, count, await_service):
     side.kill(node)
     await_service(side.endpoint, topic, count, started_at + PARTITIONS_TIMEOUT_S)
     seconds = time.monotonic() - started_at
-    side.restart_node(node)
+    side.restart(node)
     wire.await_in_sync(side.endpoint, topic, count, time.monotonic() + PARTITIONS_TIMEOUT_S, len(side.nodes))
     return seconds
 

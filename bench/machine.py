@@ -10,6 +10,10 @@ import time
 _TICKS = os.sysconf('SC_CLK_TCK')
 
 
+class Unavailable(Exception):
+    """This machine lacks a program or a permission that a workload requires."""
+
+
 def progress(text):
     print(text, file=sys.stderr, flush=True)
 

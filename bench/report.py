@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import groups
 import link
 import operations
+import outages
 import sql
 import tier
 import zones
@@ -122,9 +123,8 @@ class Results:
 
     def __init__(self, paths):
         self.figures, self.failures, self.header = {}, [], {}
-        self.gaps = {}  # fault -> side -> the longest gap of each pass
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups, link, operations, SQL, tier and zones workloads
+        self.lines = []  # the lines of the groups, link, operations, outages, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -157,9 +157,7 @@ class Results:
                 for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
-            case 'failover':
-                self.gaps.setdefault(line['workload'], {}).setdefault(line['side'], []).append(line['longest_gap_s'])
-            case 'groups' | 'link' | 'operations' | 'sql' | 'tier' | 'zones':
+            case 'groups' | 'link' | 'operations' | 'outages' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -252,15 +250,6 @@ def _secured_start_rows(results):
             verdict = 'met' if secured - open_ <= SECURED_START_LATER_S else 'missed'
             rows.append('| %s | %.2f | %.2f | **%.2f** | ≤ %g | %s |' % (title, secured, open_, secured - open_, SECURED_START_LATER_S, verdict))
     return ['', '| start to first acknowledged record, s | secured | open | later | target | |', '|---|---|---|---|---|---|', *rows] if rows else []
-
-
-def _failover_rows(results):
-    """Reports the range of the longest gaps over all passes."""
-    def text(gaps):
-        return '-' if not gaps else _text(gaps[0]) if len(gaps) == 1 else '%s to %s' % (_text(min(gaps)), _text(max(gaps)))
-
-    rows = ['| %s | %s | %s |' % (fault, text(sides.get('milena')), text(sides.get(results.sides[1]))) for fault, sides in results.gaps.items()]
-    return ['', '| longest gap between acknowledgements, s | Milena | %s |' % results.sides[1].capitalize(), '|---|---|---|', *rows] if rows else []
 
 
 def _partitions_rows(results):
@@ -386,7 +375,7 @@ def summarise(paths):
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     print('\n'.join(rows + _zones_rows(results) + link.rows(results.lines) + _http_rows(results) + _secured_start_rows(results)
-                    + _failover_rows(results) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
+                    + outages.rows(results.lines, results.sides) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
     for side in sorted(results.improving()):
         print('\nThe CPU cost of %s had not stopped falling, so its warm figures may be too high.' % side)
     for failure in results.failures:

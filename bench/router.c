@@ -1,8 +1,10 @@
-// Delays IPv4 packets between network namespaces, on kernels without netem. Usage: router PREFIX NODES
+// Delays or drops IPv4 packets between network namespaces, on kernels without netem. Usage: router PREFIX NODES
 //
 // The program creates the TUN devices PREFIX0 to PREFIX<NODES>, and then prints a line. A packet goes to the device whose number is the
 // last byte of its destination, or to device 0 if there is no such node. Device 0 belongs to the clients, and has no delay.
-// Each line on the standard input sets the round-trip time between the nodes, in microseconds. The end of that input ends the program.
+// A number on the standard input sets the round-trip time between the nodes, in microseconds. The line "drop SENDER RECEIVER" drops the
+// packets between nodes that have this sender or this receiver (0 for none), and prints how many were dropped since the last such line.
+// The end of that input ends the program.
 #define _GNU_SOURCE
 #include <err.h>
 #include <fcntl.h>
@@ -37,7 +39,8 @@ static STAILQ_HEAD(, packet) delayed = STAILQ_HEAD_INITIALIZER(delayed);
 static struct pollfd inputs[NODES_MAX + 2];  // the devices, followed by the standard input
 static size_t queued_bytes;
 static int64_t one_way_ns;
-static int nodes;
+static int nodes, dropped_sender, dropped_receiver;
+static long dropped_packets;
 
 static int64_t monotonic_ns(void) {
   struct timespec time;
@@ -65,7 +68,9 @@ static void receive(int source) {
     if (length < (ssize_t)sizeof in.header) return;
     if (in.header.version != IPVERSION) continue;
     int host = ntohl(in.header.daddr) & 0xff, target = host <= nodes ? host : 0;
-    if (source == 0 || target == 0 || one_way_ns == 0) {
+    if (source != 0 && target != 0 && (source == dropped_sender || target == dropped_receiver)) {
+      dropped_packets++;
+    } else if (source == 0 || target == 0 || one_way_ns == 0) {
       deliver(target, in.data, length);
     } else if (queued_bytes < QUEUED_BYTES_MAX) {
       struct packet *packet = malloc(sizeof *packet + length);
@@ -108,7 +113,12 @@ int main(int count, char **arguments) {
     if (inputs[nodes + 1].revents) {
       char line[32];
       if (!fgets(line, sizeof line, stdin)) return 0;
-      one_way_ns = atoll(line) * 1000 / 2;
+      if (sscanf(line, "drop %d %d", &dropped_sender, &dropped_receiver) == 2) {
+        dprintf(STDOUT_FILENO, "%ld\n", dropped_packets);
+        dropped_packets = 0;
+      } else {
+        one_way_ns = atoll(line) * 1000 / 2;
+      }
     }
   }
 }

@@ -15,7 +15,8 @@ import machine
 import wire
 from tools import HOME, KAFKA_JVM_FLAGS
 
-READY_TIMEOUT_S = 300
+READY_TIMEOUT_S, STOP_TIMEOUT_S = 300, 60
+REPLICATION = ['default.replication.factor=3', 'min.insync.replicas=2']  # as with bin/milena start --nodes 3
 KAFKA_PASSWORD = 'benchmark-password'
 SCRUBBED_RECORDS = 1_000_000  # of 1 KiB, which keep a scrub at 1 MiB/s busy for 16 minutes
 
@@ -31,10 +32,20 @@ class Side:
 
     def __init__(self, directory, tools, port, secure, nodes):
         self.directory, self.tools, self.port, self.secure = directory, tools, port, secure
-        self.nodes = range(1, nodes + 1)  # their IDs
+        self.nodes = self.brokers = range(1, nodes + 1)  # their IDs
+        self.controllers = range(0)  # the nodes that are not brokers
         self.running = {}  # node ID -> process ID
         self.paused = False
         self.network = None  # a zones.Network, or None for the loopback interface
+
+    def set_controllers(self, count):
+        """Sets the number of dedicated controllers before a first start. It requires a `network`."""
+        self.nodes = range(1, len(self.brokers) + count + 1)
+        self.controllers = self.nodes[len(self.brokers):]
+
+    @property
+    def voters(self):
+        return self.controllers or self.nodes
 
     @property
     def is_cluster(self):
@@ -51,26 +62,33 @@ class Side:
     @property
     def endpoint(self):
         """The address of the first running node."""
-        return self._endpoint(min(self.running, default=1))
+        return self.endpoint_of(min(self.running, default=1))
 
     @property
     def bootstrap_servers(self):
-        return ','.join(str(self._endpoint(node)) for node in self.nodes)
+        return ','.join(str(self.endpoint_of(node)) for node in self.brokers)
 
     def _host(self, node):
         return self.network.host(node) if self.network else '127.0.0.1'
 
-    def _endpoint(self, node):
+    def endpoint_of(self, node):
         return wire.Endpoint((self._host(node), self._ports(node)[0]), os.path.join(self._node_directory(1), 'client.properties') if self.secure else None)
 
     def _node_directory(self, node):
         return os.path.join(self.directory, 'node-%d' % node) if self.is_cluster else self.directory
 
+    def data_directory(self, node):
+        """Returns the directory with the records and the metadata of a node."""
+        return self._node_directory(node)
+
+    def separate_server_log(self, node):
+        """Makes a node write its log messages outside of its data directory."""
+
     def _ports(self, node):
         """Returns the ports of a node. The first is its Kafka port."""
         raise NotImplementedError
 
-    def _launch(self, nodes):
+    def launch(self, nodes):
         """Launches the processes of the nodes, and adds them to `running`."""
         raise NotImplementedError
 
@@ -88,7 +106,7 @@ class Side:
         if taken:
             raise SideFailed('%s cannot start: port %d is in use (choose other ports with --port)' % (self.name, taken[0]))
         started_at = time.monotonic()
-        self._launch(self.nodes)
+        self.launch(self.nodes)
         try:
             wire.first_record(self.endpoint, topic, started_at + READY_TIMEOUT_S, new_topic)
         except wire.WireError as failure:
@@ -97,9 +115,9 @@ class Side:
         self._finish_start()
         return took
 
-    def restart_node(self, node):
-        """Starts a node of a cluster again. It may not have rejoined when this method returns."""
-        self._launch([node])
+    def restart(self, *nodes):
+        """Starts nodes of a cluster again. They may not have rejoined when this method returns."""
+        self.launch(nodes)
         self._finish_start()
 
     def _finish_start(self):
@@ -127,7 +145,7 @@ class Side:
             self.resume()
         self._signal(nodes or self.nodes, signal.SIGTERM)
         try:
-            self._await_exit(nodes or self.nodes, 60)
+            self._await_exit(nodes or self.nodes, STOP_TIMEOUT_S)
         except SideFailed:
             self.kill(*nodes)
         return time.monotonic() - started_at
@@ -167,6 +185,11 @@ class Milena(Side):
         kafka = self.port + node - 1
         return [kafka, kafka + 10000, *([self.http[1]] if self.http else [])]  # the second is the inter-node port
 
+    def separate_server_log(self, node):
+        logs = Path(self.directory, 'logs-%d' % node)
+        logs.mkdir()
+        Path(self.data_directory(node), 'logs').symlink_to(logs)
+
     def build(self):
         secure = ['--secure'] if self.secure else []
         if os.environ.get('MILENA_AOT') != 'off' and subprocess.run([self._command, 'prepare', *secure], stdin=subprocess.DEVNULL, stdout=2).returncode:
@@ -188,7 +211,7 @@ class Milena(Side):
     def _start_options(self, nodes):
         if len(nodes) < len(self.nodes):
             return ['--data', self._node_directory(nodes[0])]  # the node has saved its addresses
-        options = ['--data', self.directory, '--kafka', str(self._endpoint(1))]
+        options = ['--data', self.directory, '--kafka', str(self.endpoint_of(1))]
         options += ['--nodes', str(len(nodes))] if self.is_cluster else []
         options += ['--http', '%s:%d' % self.http] if self.http else []
         return options + (['--secure'] if self.secure else [])
@@ -197,12 +220,19 @@ class Milena(Side):
         start = [self._command, 'start', '--daemon']
         if not self.network:
             return [start + self._start_options(nodes)]
-        cluster = ['--join', self.bootstrap_servers, '-o', 'default.replication.factor=3', '-o', 'min.insync.replicas=2']
-        return [[*self.network.enter(node), *start, '--data', self._node_directory(node), '--kafka', str(self._endpoint(node)), '--http', 'off',
-                 '-o', 'node.id=%d' % node, *(cluster if self.is_cluster else [])]
-                for node in nodes]
+        return [[*self.network.enter(node), *start, '--data', self._node_directory(node), '--http', 'off', *self._node_options(node)] for node in nodes]
 
-    def _launch(self, nodes):
+    def _node_options(self, node):
+        options, settings = [], ['node.id=%d' % node, *(REPLICATION if self.is_cluster else [])]
+        if self.controllers:
+            role, listener = ('controller', 'CONTROLLER') if node in self.controllers else ('broker', 'PLAINTEXT')
+            settings += ['process.roles=' + role, 'listeners=%s://%s' % (listener, self.endpoint_of(node)), 'controller.listener.names=CONTROLLER',
+                         'controller.quorum.voters=' + ','.join('%d@%s' % (voter, self.endpoint_of(voter)) for voter in self.voters)]
+        else:
+            options = ['--kafka', str(self.endpoint_of(node)), *(['--join', self.bootstrap_servers] if self.is_cluster else [])]
+        return options + [word for setting in settings for word in ('-o', setting)]
+
+    def launch(self, nodes):
         pid_files = {node: Path(self._node_directory(node), 'milena.pid') for node in nodes}
         for pid_file in pid_files.values():
             pid_file.unlink(missing_ok=True)  # remove the stale file, so that the pid read below is the new one
@@ -221,7 +251,7 @@ class Milena(Side):
 
     def _finish_start(self):
         for process in self._start_processes:
-            if process.wait(60):
+            if process.wait(READY_TIMEOUT_S):
                 raise SideFailed('bin/milena start exited with code %d: see %s/start.log' % (process.returncode, self.directory))
 
 
@@ -286,7 +316,7 @@ class PreviousRelease(Milena):
 
 
 class Kafka(Side):
-    """Apache Kafka as its distribution starts it: each node is a combined broker and controller, with the default flags and heap."""
+    """Apache Kafka as its distribution starts it, with the default flags and heap. Without dedicated controllers, each node has both roles."""
 
     name = 'kafka'
 
@@ -295,7 +325,11 @@ class Kafka(Side):
         self._processes = {}
 
     def _ports(self, node):
-        return [self.port + 2 * (node - 1), self.port + 2 * (node - 1) + 1]  # the second is the controller's
+        first = self.port + 2 * (node - 1)
+        return [first] if self.controllers else [first, first + 1]  # one for each role
+
+    def data_directory(self, node):
+        return os.path.join(self._node_directory(node), 'data')
 
     def prepare(self):
         cluster_id = base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip('=')
@@ -308,20 +342,23 @@ class Kafka(Side):
     def _configure(self, node, security):
         directory = self._node_directory(node)
         os.makedirs(directory, exist_ok=True)
-        broker, controller = ('%s:%d' % (self._host(node), port) for port in self._ports(node))
-        if self.is_cluster:  # the replication settings are those of bin/milena start --nodes 3
-            topology = ['controller.quorum.voters=' + ','.join('%d@%s:%d' % (voter, self._host(voter), self._ports(voter)[1]) for voter in self.nodes),
-                        'default.replication.factor=3', 'min.insync.replicas=2']
+        broker, controller = ('%s:%d' % (self._host(node), self._ports(node)[index]) for index in (0, -1))
+        listeners = {}  # by role
+        if node in self.brokers:
+            listeners['broker'] = '%s://%s' % ('SASL_SSL' if self.secure else 'PLAINTEXT', broker)
+        if node in self.voters:
+            listeners['controller'] = 'CONTROLLER://' + controller
+        if self.is_cluster:
+            topology = ['controller.quorum.voters=' + ','.join('%d@%s:%d' % (voter, self._host(voter), self._ports(voter)[-1]) for voter in self.voters), *REPLICATION]
         else:
             topology = ['controller.quorum.bootstrap.servers=' + controller, 'offsets.topic.replication.factor=1',
                         'transaction.state.log.replication.factor=1', 'transaction.state.log.min.isr=1',
                         'share.coordinator.state.topic.replication.factor=1', 'share.coordinator.state.topic.min.isr=1']
         with open(self._properties(node), 'w') as file:
             file.write('\n'.join([
-                'process.roles=broker,controller', 'node.id=%d' % node, *topology,
-                'listeners=%s://%s,CONTROLLER://%s' % ('SASL_SSL' if self.secure else 'PLAINTEXT', broker, controller),
+                'process.roles=' + ','.join(listeners), 'node.id=%d' % node, *topology, 'listeners=' + ','.join(listeners.values()),
                 'controller.listener.names=CONTROLLER', *security,
-                'log.dirs=%s/data' % directory, '']))
+                'log.dirs=' + self.data_directory(node), '']))
         with open(os.path.join(directory, 'log4j2.properties'), 'w') as file:
             file.write('rootLogger.level = INFO\nrootLogger.appenderRef.file.ref = file\nappender.file.type = File\n'
                        'appender.file.name = file\nappender.file.fileName = %s/server.log\n'
@@ -359,7 +396,7 @@ class Kafka(Side):
         return [self.tools.java, *flags, *KAFKA_JVM_FLAGS, '-Dlog4j2.configurationFile=%s/log4j2.properties' % self._node_directory(node),
                 '-cp', self.tools.jars('broker')]
 
-    def _launch(self, nodes):
+    def launch(self, nodes):
         for node in nodes:
             directory = self._node_directory(node)
             gc_log = '-Xlog:gc*:file=%s/gc.log:time,tags:filecount=10,filesize=100M' % directory
@@ -391,7 +428,7 @@ class RabbitMq(Side):
 
     def start(self, topic, new_topic=True):
         """Starts the node and waits until it accepts connections. The arguments are ignored."""
-        self._launch(self.nodes)
+        self.launch(self.nodes)
         pid_file, deadline = Path(self.directory, 'rabbitmq.pid'), time.monotonic() + READY_TIMEOUT_S
         while time.monotonic() < deadline and all(process.poll() is None for process in self._processes):
             with contextlib.suppress(OSError, ValueError):
@@ -401,7 +438,7 @@ class RabbitMq(Side):
             time.sleep(0.1)
         raise SideFailed('rabbitmq did not become ready; its log is in %s' % self.directory)
 
-    def _launch(self, nodes):
+    def launch(self, nodes):
         amqp, distribution, port_mapper = map(str, self._ports(1))
         files = {'CONF_ENV_FILE': 'rabbitmq-env.conf', 'CONFIG_FILE': 'rabbitmq.conf', 'ENABLED_PLUGINS_FILE': 'plugins',
                  'MNESIA_BASE': 'data', 'LOG_BASE': 'log', 'PID_FILE': 'rabbitmq.pid'}

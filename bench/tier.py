@@ -38,7 +38,7 @@ class Tiered(Milena):
         self.wipe()
         self._options += ['--restore', URL]
         started_at = time.monotonic()
-        self._launch(self.nodes)
+        self.launch(self.nodes)
         _await(lambda: wire.fetches_first_record(self.endpoint, topic), 'a restored record')
         took = time.monotonic() - started_at
         self._finish_start()

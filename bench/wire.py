@@ -1,7 +1,8 @@
-"""Just enough of the Kafka protocol to manage topics, find their leaders and produce one record, without starting a JVM.
+"""Just enough of the Kafka protocol to manage topics, find their leaders, and write and read single records, without starting a JVM.
 
 It is used to time startup, because a tiny request every few milliseconds adds no measurable load.
 """
+import contextlib
 import socket
 import struct
 import time
@@ -10,7 +11,7 @@ from typing import NamedTuple, Optional
 import login
 
 PRODUCE, METADATA, SASL_HANDSHAKE, API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, SASL_AUTHENTICATE = 0, 3, 17, 18, 19, 20, 36
-FETCH, LIST_OFFSETS, INCREMENTAL_ALTER_CONFIGS, DESCRIBE_QUORUM = 1, 2, 44, 55
+FETCH, LIST_OFFSETS, ELECT_LEADERS, INCREMENTAL_ALTER_CONFIGS, DESCRIBE_QUORUM = 1, 2, 43, 44, 55
 NONE, NOT_LEADER_OR_FOLLOWER = 0, 6
 RETRIABLE_CREATE_ERRORS = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
 
@@ -37,6 +38,13 @@ class Partition(NamedTuple):
     leader_address: Optional[tuple]  # host, port
     replicas: list
     isr: list
+
+
+class Quorum(NamedTuple):
+    """The state of the metadata quorum."""
+
+    leader: int  # Kafka calls it the active controller
+    caught_up: set  # the voters that have all committed entries
 
 
 class _Writer:
@@ -104,26 +112,65 @@ def login_steps(user, password):
     yield None
 
 
-def _exchange(endpoint, request, timeout_s):
-    """Sends a request on a new connection and returns the response."""
-    def send(frame):
-        connection.sendall(frame)
+class Connection:
+    """A connection that opens at the first request, and again after it has been closed."""
+
+    def __init__(self, endpoint, timeout_s):
+        self._endpoint, self._timeout_s, self._socket = endpoint, timeout_s, None
+
+    def close(self):
+        if self._socket:
+            self._socket.close()
+            self._socket = None
+
+    def _open(self):
+        self._socket = socket.create_connection(self._endpoint.address, self._timeout_s)
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if self._endpoint.properties:
+            self._socket = login.tls().wrap_socket(self._socket)
+            steps, response = login_steps(*login.credentials(self._endpoint.properties)), None
+            while step := steps.send(response):
+                response = self.exchange(step)
+
+    def exchange(self, request):
+        if not self._socket:
+            self._open()
+        self._socket.sendall(request)
         data = b''
         while not is_complete(data):
-            more = connection.recv(1 << 16)
+            more = self._socket.recv(1 << 16)
             if not more:
-                raise WireError('%s closed the connection' % str(endpoint))
+                raise WireError('%s closed the connection' % str(self._endpoint))
             data += more
         return data
 
-    plain = socket.create_connection(endpoint.address, timeout_s)
-    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    with login.tls().wrap_socket(plain) if endpoint.properties else plain as connection:
-        if endpoint.properties:
-            steps, response = login_steps(*login.credentials(endpoint.properties)), None
-            while step := steps.send(response):
-                response = send(step)
-        return send(request)
+    def produce(self, topic, indexes, value):
+        """Produces one record to each partition with acks=all, and returns the error code and the offset by partition."""
+        records = _single_record_batch(value)
+        body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('i', len(indexes))
+        for index in indexes:
+            body.put('ii%ds' % len(records), index, len(records), records)
+        reader = _Reader(self.exchange(_frame(PRODUCE, 3, body.bytes())))
+        reader.take('i'), reader.text()
+        return {reader.take('i'): reader.take('hq8x') for _ in reader.each()}
+
+    def fetch_batches(self, topic, index, offset, max_bytes, wait_ms):
+        """Returns the bytes of at least one batch from the offset on, or no bytes if there is none or the partition has an error."""
+        body = _Writer().put('iiiibi', -1, wait_ms, 1, max_bytes, 0, 1).text(topic).put('iiqi', 1, index, offset, max_bytes)
+        reader = _Reader(self.exchange(_frame(FETCH, 4, body.bytes())))
+        reader.take('ii'), reader.text()
+        error, size = reader.take('8xh20xi')  # read_uncommitted lists no aborted transactions
+        return reader.take('%ds' % size) if error == NONE and size > 0 else b''
+
+    def fetch(self, topic, index, offset, max_bytes):
+        """Returns the values of records that `produce` has written, by offset."""
+        return dict(_single_records(self.fetch_batches(topic, index, offset, max_bytes, 0)))
+
+
+def _exchange(endpoint, request, timeout_s):
+    """Sends a request on a new connection and returns the response."""
+    with contextlib.closing(Connection(endpoint, timeout_s)) as connection:
+        return connection.exchange(request)
 
 
 def _request(endpoint, api_key, version, body, timeout_s):
@@ -157,27 +204,32 @@ def describe_partitions(endpoint, topic):
     return parse_partitions(_exchange(endpoint, metadata_request(topic), 5.0))
 
 
-def metadata_leader(endpoint):
-    """Returns the ID of the node that leads the metadata quorum. Kafka calls it the active controller."""
+def describe_quorum(endpoint):
     name = b'__cluster_metadata'
     # This API has only flexible versions: lengths are varints of the length plus one, and every structure ends with its tagged fields.
     body = bytes([0, 2, len(name) + 1]) + name + struct.pack('>bibbb', 2, 0, 0, 0, 0)
     reader = _request(endpoint, DESCRIBE_QUORUM, 0, body, 30.0)
     _tags, error = reader.take('bh')
     if error == NONE:
-        error, leader = reader.take('2x%dxx4xhi' % len(name))
+        error, leader, high_watermark, voters = reader.take('2x%dxx4xhi4xqb' % len(name))
     if error != NONE:
         raise WireError('the metadata quorum cannot be described: error %d' % error)
-    return leader
+    end_offsets = dict(reader.take('iqx') for _ in range(voters - 1))
+    return Quorum(leader, {voter for voter, offset in end_offsets.items() if offset >= high_watermark})
 
 
-def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0, replicas=None):
-    """Creates a topic and waits until every partition has a leader. `replicas` lists the nodes of every partition, leader first."""
+def elect_preferred_leaders(endpoint):
+    """Requests an election for all partitions. The caller must check the result in the metadata."""
+    _request(endpoint, ELECT_LEADERS, 1, _Writer().put('bii', 0, -1, 30_000).bytes(), 60.0)
+
+
+def create_topic(endpoint, name, partitions, settings=None, timeout_s=60.0, assignments=None):
+    """Creates a topic and waits until every partition has a leader. `assignments` lists the nodes of each partition, leader first."""
     settings = settings or {}
     body = _Writer().put('i', 1).text(name)
-    if replicas:
+    if assignments:
         body.put('ihi', -1, -1, partitions)
-        for index in range(partitions):
+        for index, replicas in enumerate(assignments):
             body.put('ii%di' % len(replicas), index, len(replicas), *replicas)
     else:
         body.put('ihi', partitions, -1, 0)
@@ -263,14 +315,11 @@ def _lists_offsets(endpoint, topic, indexes):
 
 def fetches_first_record(endpoint, topic):
     """Returns whether the node serves offset 0 of partition 0 within half a second."""
-    body = _Writer().put('iiiibi', -1, 500, 1, 1, 0, 1).text(topic).put('iiqi', 1, 0, 0, 1)
     try:
-        reader = _request(endpoint, FETCH, 4, body.bytes(), 30.0)
+        with contextlib.closing(Connection(endpoint, 30.0)) as connection:
+            return bool(connection.fetch_batches(topic, 0, 0, 1, 500))
     except (OSError, WireError):
         return False
-    reader.take('ii'), reader.text()
-    error, size = reader.take('8xh20xi')  # read_uncommitted lists no aborted transactions
-    return error == NONE and size > 0
 
 
 def alter_topic(endpoint, name, settings):
@@ -310,19 +359,25 @@ def _single_record_batch(value):
     return struct.pack('>qi', 0, len(rest)) + rest
 
 
+def _single_records(batches):
+    """Yields the offset and the value of each complete batch that _single_record_batch has built."""
+    start = 0
+    while start + 12 <= len(batches):
+        offset, size = struct.unpack_from('>qi', batches, start)
+        end = start + 12 + size
+        if end <= len(batches):
+            yield offset, batches[start + 67:end - 1]  # the batch header has 61 bytes, and the record has 6 before its value and 1 after it
+        start = end
+
+
 def produce_one(endpoint, topic, timeout_s=10.0):
     """Produces one record to partition 0 with acks=all, and returns the Kafka error code."""
     return _produce(endpoint, topic, [0], timeout_s)[0]
 
 
 def _produce(endpoint, topic, indexes, timeout_s):
-    records = _single_record_batch(b'hello')
-    body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('i', len(indexes))
-    for index in indexes:
-        body.put('ii%ds' % len(records), index, len(records), records)
-    reader = _request(endpoint, PRODUCE, 3, body.bytes(), timeout_s)
-    reader.take('i'), reader.text()
-    return dict(reader.take('ih16x') for _ in reader.each())
+    with contextlib.closing(Connection(endpoint, timeout_s)) as connection:
+        return {index: error for index, (error, _) in connection.produce(topic, indexes, b'hello').items()}
 
 
 def first_record(endpoint, topic, deadline, new_topic=True):

@@ -18,19 +18,21 @@ BULK = {'acks': 'all', 'batch.size': 262_144, 'linger.ms': 10}
 CATCH_UP_RECORDS = 700_000  # which take 14 s at the default of replica.rebalance.throttled.rate
 CATCH_UP_ROUNDS = 4
 CLIENT_HOST, MTU, CLONE_NEWNET = 254, 16_000, 0x40000000
+# Keeps a new namespace until its input is closed, and then kills the processes that the benchmark has left in it.
+HOLD_NAMESPACE = 'echo ready; read _; cd /proc; for pid in [0-9]*; do [ $pid != $$ ] && [ $pid/ns/net -ef $$/ns/net ] && kill -KILL $pid; done'
 
 
 class Network:
     """Moves this process into a new network namespace, and connects it to one for each node. All of it ends with this process."""
 
     def __init__(self, directory, nodes):
-        if not all(map(shutil.which, ('gcc', 'ip', 'nsenter'))) or ctypes.CDLL(None).unshare(CLONE_NEWNET):
-            raise SystemExit('bench: --rtt requires gcc, iproute2 and the permission to create network namespaces: run it as root')
+        if not all(map(shutil.which, ('gcc', 'ip', 'nsenter'))) or not os.access('/dev/net/tun', os.W_OK) or ctypes.CDLL(None).unshare(CLONE_NEWNET):
+            raise machine.Unavailable('delaying or dropping packets requires gcc, iproute2, /dev/net/tun and network namespaces: run the benchmark as root')
         program = os.path.join(directory, 'router')
         subprocess.run(['gcc', '-O2', '-o', program, os.path.join(HERE, 'router.c')], check=True)
         self._router = self._start(program, 'zone', str(nodes))
         machine.set_priority(self._router.pid, -10)
-        self._holders = {node: self._start('unshare', '--net', 'sh', '-c', 'echo ready; exec cat') for node in range(1, nodes + 1)}
+        self._holders = {node: self._start('unshare', '--net', 'sh', '-c', HOLD_NAMESPACE) for node in range(1, nodes + 1)}
         self._configure([], 0, CLIENT_HOST)
         for node, holder in self._holders.items():
             subprocess.run(['ip', 'link', 'set', 'zone%d' % node, 'netns', str(holder.pid)], check=True)
@@ -57,6 +59,11 @@ class Network:
 
     def set_round_trip(self, milliseconds):
         self._router.stdin.write('%d\n' % (milliseconds * 1000))
+
+    def drop_packets(self, sender=0, receiver=0):
+        """Drops the packets between nodes that have this sender or this receiver. Returns how many the previous setting has dropped."""
+        self._router.stdin.write('drop %d %d\n' % (sender, receiver))
+        return int(self._router.stdout.readline())
 
 
 def measure(side, round_trips_ms, selected, scale):
@@ -104,7 +111,7 @@ def _create(side, partitions, **layout):
 def _catch_up(side, topic, rtt_ms):
     """Measures a producer while another topic gains a replica."""
     side.network.set_round_trip(0)
-    stored = _create(side, PARTITIONS, replicas=[1, 2])
+    stored = _create(side, PARTITIONS, assignments=[[1, 2]] * PARTITIONS)
     side.tools.produce(side.endpoint, stored, CATCH_UP_RECORDS, RECORD_BYTES, BULK)
     side.network.set_round_trip(rtt_ms)
     with side.tools.intervals(side.endpoint, topic, RECORD_BYTES, RECORDS_PER_S) as load:
