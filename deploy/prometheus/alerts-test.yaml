@@ -171,6 +171,12 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaScrubOverdue", alertstate="firing"})', eval_time: 61m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_clock_confirmed{instance="n1"}', values: 0x20}
+      - {series: 'milena_clock_confirmed{instance="n2"}', values: 0x2 1x17}
+    alert_rule_test: [{alertname: MilenaClockNotConfirmed, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaClockNotConfirmed", alertstate="firing"})', eval_time: 11m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'milena_balance_stalled{instance="n1"}', values: 1x19 0x59}
       - {series: 'milena_balance_blocked_nodes{instance="n1"}', values: 0x24 1x19 0x34}
       - {series: 'milena_balance_failing_nodes{instance="n1"}', values: 0x49 1x29}

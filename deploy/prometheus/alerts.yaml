@@ -234,6 +234,14 @@ groups:
           summary: "{{ $labels.instance }} has repaired corrupt records"
           description: "No records were lost, but the disk may be failing."
           runbook_url: docs/operations/runbook.md#milenacorruptionrepaired
+      - alert: MilenaClockNotConfirmed
+        expr: milena_clock_confirmed == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The other nodes do not confirm the clock of {{ $labels.instance }}"
+          description: "The node expires nothing by time and does not compact logs. Synchronize the clocks."
+          runbook_url: docs/operations/runbook.md#milenaclocknotconfirmed
       - alert: MilenaScrubOverdue
         expr: milena_scrub_age_seconds > 2 * (milena_scrub_interval_seconds > 0)
         for: 1h

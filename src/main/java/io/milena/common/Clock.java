@@ -12,11 +12,22 @@ import java.util.concurrent.TimeUnit;
  */
 public interface Clock {
 
+  /** The {@link #expiryTimeMs} at which nothing has expired, because it precedes all timestamps. */
+  long NO_EXPIRY = -1;
+
   /**
    * Returns the wall-clock time in milliseconds since the epoch, which may jump. Use it for
    * timestamps that users and clients see.
    */
   long wallClockMs();
+
+  /**
+   * Returns the wall-clock time for decisions that delete something because of its age, or {@link
+   * #NO_EXPIRY} while this clock may be wrong.
+   */
+  default long expiryTimeMs() {
+    return wallClockMs();
+  }
 
   /**
    * Returns monotonic time in nanoseconds from an arbitrary origin. Use it for intervals and

@@ -89,15 +89,20 @@ public final class TaskFailures {
    * @param isRelevant returns false once the task no longer exists; it must not take a lock
    * @return the backoff in milliseconds, which doubles with each failure from 1 to 30 seconds
    */
+  public long failed(String task, Throwable cause, String remedy, BooleanSupplier isRelevant) {
+    return failed(task, describe(cause), remedy, isRelevant);
+  }
+
+  /** Records a failure that has no exception. The cause is a noun phrase. */
   public synchronized long failed(
-      String task, Throwable cause, String remedy, BooleanSupplier isRelevant) {
+      String task, String cause, String remedy, BooleanSupplier isRelevant) {
     if (entries.size() >= pruneAtSize) {
       prune();
     }
     Failure before = relevantFailure(task);
     long count = before == null ? 1 : before.count() + 1;
     long sinceMs = before == null ? clock.wallClockMs() : before.sinceMs();
-    Failure failure = new Failure(task, describe(cause), remedy, sinceMs, count);
+    Failure failure = new Failure(task, cause, remedy, sinceMs, count);
     entries.put(task, new Entry(failure, isRelevant, false));
     return Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN << Math.min(count - 1, Short.SIZE));
   }

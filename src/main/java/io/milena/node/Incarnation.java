@@ -4,6 +4,7 @@ import io.milena.broker.NodeIdentity;
 import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.MemberIdentity;
 import io.milena.common.Clock;
+import io.milena.common.ClusterClock;
 import io.milena.metadata.actor.RaftStorage;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -43,7 +44,7 @@ record Incarnation(
     ClusterLoad clusterLoad,
     StartingFile starting,
     CompletableFuture<String> disksFailed,
-    Clock clock) {
+    ClusterClock clock) {
 
   /** Opens the metadata and the log directories, loads the plugins and creates the thread pools. */
   static Incarnation of(NodeConfig config, DataDirectory data, ClusterIdentity clusterIdentity) {
@@ -70,7 +71,7 @@ record Incarnation(
         new ClusterLoad(),
         new StartingFile(data.root()),
         new CompletableFuture<>(),
-        Clock.system());
+        new ClusterClock(Clock.system()));
   }
 
   int nodeId() {

@@ -35,6 +35,7 @@ import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.joining.ClusterSystem;
 import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.joining.PeerDiscovery;
+import io.milena.node.monitoring.ClockMonitor;
 import io.milena.node.monitoring.Jmx;
 import io.milena.node.settings.DynamicSettings;
 import io.milena.node.settings.HttpPortSettings;
@@ -269,6 +270,15 @@ final class NodeStarter {
     for (Feature feature : features) {
       created.add(stack.add(feature.getClass().getSimpleName(), feature.create(node)));
     }
+    created.add(
+        stack.add(
+            "the clock monitor",
+            new ClockMonitor(
+                nodeId,
+                incarnation.clock(),
+                services.metadata(),
+                services.nodes(),
+                services.failures())));
     return List.copyOf(created);
   }
 

@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.common.Clock;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.LogConfig;
@@ -65,6 +66,7 @@ final class LogLoader implements LogScan.Listener {
   private final LogConfig config;
   private final OpenState state;
   private final long nowMs;
+  private final long expiryMs;
   private final ManifestStatus status;
   private final LogManifest manifest;
 
@@ -89,13 +91,14 @@ final class LogLoader implements LogScan.Listener {
       Uuid topicId,
       LogConfig config,
       OpenState state,
-      long nowMs)
+      Clock clock)
       throws IOException {
     this.directory = directory;
     this.partition = partition;
     this.config = config;
     this.state = state;
-    this.nowMs = nowMs;
+    this.nowMs = clock.wallClockMs();
+    this.expiryMs = clock.expiryTimeMs();
     this.names = LogFiles.names(directory);
     ManifestFile.Content stored =
         names.contains(ManifestFile.NAME) ? ManifestFile.read(directory) : null;
@@ -307,7 +310,7 @@ final class LogLoader implements LogScan.Listener {
       return false;
     }
     snapshots.reload(
-        producers, logStartOffset, summary.nextOffset(), nowMs, config.producerExpirationMs());
+        producers, logStartOffset, summary.nextOffset(), expiryMs, config.producerExpirationMs());
     return producers.endOffset() >= summary.nextOffset();
   }
 
@@ -317,7 +320,8 @@ final class LogLoader implements LogScan.Listener {
    * @return an empty summary of that segment, or of an earlier one that has a corrupt batch
    */
   private SegmentSummary loadProducers(long baseOffset) throws IOException {
-    snapshots.reload(producers, logStartOffset, baseOffset, nowMs, config.producerExpirationMs());
+    snapshots.reload(
+        producers, logStartOffset, baseOffset, expiryMs, config.producerExpirationMs());
     try {
       ProducerReplay.replay(segments.headMap(baseOffset).values(), producers, true);
       return SegmentSummary.empty(baseOffset);
@@ -334,7 +338,10 @@ final class LogLoader implements LogScan.Listener {
       previous.seal();
       // Neither the indexes nor the producer state may grow on the heap with the size of the log.
       LogFailedException.unlessShortage(() -> previous.writeIndexes(true));
-      producers.removeExpired(nowMs, config.producerExpirationMs());
+      // Until the clock is confirmed, the records show how much time has passed.
+      producers.removeExpired(
+          Math.max(expiryMs, Math.min(nowMs, previous.largestTimestamp())),
+          config.producerExpirationMs());
       producers.onHighWatermark(Math.min(producers.endOffset(), state.recoveryPoint()));
       LogFailedException.unlessShortage(() -> snapshots.take(producers, false));
     }

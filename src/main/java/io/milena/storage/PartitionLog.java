@@ -98,8 +98,7 @@ public final class PartitionLog implements ReplicatedLog {
       if (!Files.isDirectory(directory)) {
         Files.createDirectories(directory);
       }
-      LogLoader loader =
-          new LogLoader(directory, partition, topicId, config, state, clock.wallClockMs());
+      LogLoader loader = new LogLoader(directory, partition, topicId, config, state, clock);
       PartitionLog opened = new PartitionLog(loader.load());
       return new Opened(
           opened,
@@ -464,13 +463,16 @@ public final class PartitionLog implements ReplicatedLog {
    * offset. A segment that extends past the high watermark is never deleted. If the active segment
    * is eligible, it is rolled first.
    *
+   * @param expiryMs the time at which the age of segments is measured; see {@link
+   *     Clock#expiryTimeMs}
    * @return the number of segments deleted
    */
-  public int enforceRetention(long nowMs, long highWatermark) {
+  public int enforceRetention(long nowMs, long expiryMs, long highWatermark) {
     LogConfig config = log.config;
     return config.delete()
-        ? deleteOldSegments("", config.retentionMs(), config.retentionBytes(), nowMs, highWatermark)
-        : deleteOldSegments("", -1, -1, nowMs, highWatermark);
+        ? deleteOldSegments(
+            "", config.retentionMs(), config.retentionBytes(), nowMs, expiryMs, highWatermark)
+        : deleteOldSegments("", -1, -1, nowMs, expiryMs, highWatermark);
   }
 
   /**
@@ -478,21 +480,27 @@ public final class PartitionLog implements ReplicatedLog {
    *
    * @param endOffset the exclusive end of the records that are both committed and in the bucket
    */
-  public int enforceLocalRetention(long nowMs, long endOffset) {
+  public int enforceLocalRetention(long nowMs, long expiryMs, long endOffset) {
     return deleteOldSegments(
         "local.",
         log.config.localRetentionMs(),
         log.config.localRetentionBytes(),
         nowMs,
+        expiryMs,
         endOffset);
   }
 
   private int deleteOldSegments(
-      String prefix, long retentionMs, long retentionBytes, long nowMs, long endOffset) {
+      String prefix,
+      long retentionMs,
+      long retentionBytes,
+      long nowMs,
+      long expiryMs,
+      long endOffset) {
     deleteExpiredFiles(nowMs);
     try {
       LogFailedException.unlessShortage(log.manifest::maintain);
-      int count = Retention.deletable(log.view, retentionMs, retentionBytes, nowMs, endOffset);
+      int count = Retention.deletable(log.view, retentionMs, retentionBytes, expiryMs, endOffset);
       if (count == 0) {
         return 0;
       }

@@ -109,7 +109,7 @@ class CopiedGapsPropertyTest {
     log.roll(0);
     log.advanceLogStartOffset(1);
     disk.fillWhen(() -> true);
-    log.enforceRetention(0, 1);
+    log.enforceRetention(0, 0, 1);
     disk.fillWhen(() -> false);
   }
 

@@ -100,7 +100,7 @@ class CorruptIndexTest {
   @Test
   void retentionDoesNotDeleteSegmentBecauseOfWrongTimeIndex() throws Exception {
     Files.write(directory.resolve(FIRST_TIME_INDEX), new byte[12]); // One entry, with timestamp 0.
-    assertThat(open().enforceRetention(NOW_MS, endOffset)).isZero();
+    assertThat(open().enforceRetention(NOW_MS, NOW_MS, endOffset)).isZero();
   }
 
   private void assertEverythingIsFound(String description) throws Exception {

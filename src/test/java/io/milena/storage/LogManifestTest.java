@@ -223,7 +223,7 @@ class LogManifestTest {
     log.flush(8);
     disk.fillWhen(() -> true);
     log.advanceLogStartOffset(2);
-    assertThat(log.enforceRetention(1, 8)).isOne();
+    assertThat(log.enforceRetention(1, 1, 8)).isOne();
     assertThat(log.truncateTo(4)).isEqualTo(4);
     assertThat(open(KILLED).firstMissingOffset()).isEmpty();
     assertThat(log.logEndOffset()).isEqualTo(4);
@@ -447,7 +447,7 @@ class LogManifestTest {
     }
     long grown = Files.size(manifest());
 
-    log.enforceRetention(1, 8);
+    log.enforceRetention(1, 1, 8);
 
     assertThat(Files.size(manifest())).isLessThan(grown / 5);
     assertThat(open(KILLED).faults()).isEmpty();
@@ -546,7 +546,7 @@ class LogManifestTest {
     new SegmentSnapshot(log)
         .segment(3)
         .overwrite(position, ByteBuffer.wrap(valid).position(position));
-    log.enforceRetention(5_500, 9);
+    log.enforceRetention(5_500, 5_500, 9);
 
     assertThat(log.logStartOffset()).isEqualTo(6);
   }

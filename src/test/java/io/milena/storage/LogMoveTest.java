@@ -163,7 +163,7 @@ class LogMoveTest {
           case 1 ->
               log.advanceLogStartOffset(
                   random.nextLong(log.logStartOffset(), log.logEndOffset() + 1));
-          case 2 -> log.enforceRetention(NOW_MS, log.logEndOffset());
+          case 2 -> log.enforceRetention(NOW_MS, NOW_MS, log.logEndOffset());
           default -> append(random.nextInt(30));
         }
       }

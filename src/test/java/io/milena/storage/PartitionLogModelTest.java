@@ -83,7 +83,7 @@ class PartitionLogModelTest {
         case 4 -> {
           long highWatermark = startOffset + random.nextLong(endOffset - startOffset + 1);
           doing = "retention up to " + highWatermark;
-          log.enforceRetention(nowMs, highWatermark);
+          log.enforceRetention(nowMs, nowMs, highWatermark);
           assertThat(log.logStartOffset()).isBetween(startOffset, highWatermark);
           startOffset = log.logStartOffset();
           forget(batch -> lastOffset(batch) < startOffset);

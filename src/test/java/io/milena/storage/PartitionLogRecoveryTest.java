@@ -95,13 +95,13 @@ class PartitionLogRecoveryTest {
     second.roll(NOW_MS);
 
     PartitionLog crashedAtRoll = open(copy(directory, "at-roll"), 2, false).log();
-    assertThat(crashedAtRoll.enforceRetention(laterMs, 2)).as("deleted segments").isZero();
+    assertThat(crashedAtRoll.enforceRetention(laterMs, laterMs, 2)).as("deleted segments").isZero();
 
     second.appendAsLeader(LogFixtures.batch(NOW_MS, 1, 10), 0, AppendOrigin.CLIENT, NOW_MS);
     second.flush(3);
     assertThat(LogFiles.file(directory, 0, LogFiles.TIME_INDEX)).exists();
     PartitionLog crashedLater = open(copy(directory, "later"), 3, false).log();
-    assertThat(crashedLater.enforceRetention(laterMs, 3)).as("deleted segments").isZero();
+    assertThat(crashedLater.enforceRetention(laterMs, laterMs, 3)).as("deleted segments").isZero();
   }
 
   /** Otherwise the followers of this log would truncate their copies of the lost records. */

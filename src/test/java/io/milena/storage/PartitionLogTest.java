@@ -275,7 +275,7 @@ class PartitionLogTest {
     }
     LogView old = log.view();
     log.advanceLogStartOffset(50);
-    assertThat(log.enforceRetention(NOW_MS, 60)).isPositive();
+    assertThat(log.enforceRetention(NOW_MS, NOW_MS, 60)).isPositive();
     assertThat(LogFixtures.readAll(old, 0, 60, 300)).hasSize(20);
     assertThatThrownBy(() -> log.view().read(0, 300, 60, true))
         .isInstanceOf(OffsetOutOfRangeException.class);
@@ -290,9 +290,9 @@ class PartitionLogTest {
     for (int i = 0; i < 20; i++) {
       append(0);
     }
-    log.enforceRetention(NOW_MS, 30);
+    log.enforceRetention(NOW_MS, NOW_MS, 30);
     assertThat(log.logStartOffset()).isBetween(20L, 30L);
-    log.enforceRetention(NOW_MS, 60);
+    log.enforceRetention(NOW_MS, NOW_MS, 60);
     assertThat(log.logStartOffset()).isEqualTo(48);
     assertThat(log.logEndOffset()).isEqualTo(60);
   }
@@ -300,7 +300,7 @@ class PartitionLogTest {
   @Test
   void retentionByTimeRollsTheActiveSegmentAndEmptiesTheLog() {
     append(0);
-    log.enforceRetention(NOW_MS + 8 * 86_400_000L, 3);
+    log.enforceRetention(NOW_MS + 8 * 86_400_000L, NOW_MS + 8 * 86_400_000L, 3);
     assertThat(log.logStartOffset()).isEqualTo(3);
     assertThat(log.view().sizeBytes()).isZero();
     assertThat(append(0)).isEqualTo(new AppendOutcome.Appended(3, 5, -1));
@@ -552,7 +552,7 @@ class PartitionLogTest {
     }
     PartitionLog.PendingFlush flush = log.prepareFlush(60);
     log.advanceLogStartOffset(50);
-    assertThat(log.enforceRetention(NOW_MS, 60)).isPositive();
+    assertThat(log.enforceRetention(NOW_MS, NOW_MS, 60)).isPositive();
     flush.run();
     log.deleteExpiredFiles(NOW_MS + 60_001);
     flush.run();

@@ -96,7 +96,7 @@ final class RandomLog {
       case 2 -> log.flush(log.logEndOffset());
       case 3, 4, 5, 6 -> flushInBackground();
       case 7 -> checkpoint(log.recoveryPoint());
-      case 8 -> log.enforceRetention(NOW_MS, commit());
+      case 8 -> log.enforceRetention(NOW_MS, NOW_MS, commit());
       case 9, 10 -> compact();
       case 11 -> truncate();
       case 12 -> log.roll(NOW_MS);

@@ -166,7 +166,7 @@ class UnflushedSegmentTest {
     PartitionLog emptied = openCompacted(new MemoryDisk());
     appendSegment(emptied, "expired");
     emptied.advanceLogStartOffset(1);
-    assertThat(emptied.enforceLocalRetention(1, 1)).isOne();
+    assertThat(emptied.enforceLocalRetention(1, 1, 1)).isOne();
 
     emptied.flush(1);
 

@@ -372,7 +372,7 @@ public final class Group implements CoordinatorStateMachine {
   public Effects expire(Moment now) {
     Effects out = new Effects();
     if (!isStopped && !isDeleting) {
-      List<GroupRecord> expired = offsets.expired(protocol, now.wallClockMs());
+      List<GroupRecord> expired = offsets.expired(protocol, now.expiryTimeMs());
       logExpiration(expired);
       if (isUnused() && expired.size() == offsets.tombstonesForAll().size()) {
         appendDeletion(Effects.NO_REQUEST, new Delete(groupId), out);
@@ -400,7 +400,7 @@ public final class Group implements CoordinatorStateMachine {
   @Override
   public boolean hasSomethingToExpire(Moment now) {
     return (isUnused() && offsets.table().isEmpty())
-        || !offsets.expired(protocol, now.wallClockMs()).isEmpty();
+        || !offsets.expired(protocol, now.expiryTimeMs()).isEmpty();
   }
 
   private boolean isUnused() {

@@ -350,7 +350,7 @@ public final class Transaction implements CoordinatorStateMachine {
     TransactionMetadata it = stored;
     return it != null
         && isDormant()
-        && now.wallClockMs() - it.updateTimestampMs() >= config.idExpirationMs();
+        && now.expiryTimeMs() - it.updateTimestampMs() >= config.idExpirationMs();
   }
 
   @Override

@@ -63,6 +63,9 @@ public final class PrivateApiKeys {
   /** Returns the replicas and background tasks of the node that have failed. */
   public static final short TASK_FAILURES = 0x4D19;
 
+  /** Returns the time of the node's machine. */
+  public static final short CLOCK = 0x4D1C;
+
   /** Reads or changes the state of share-partitions; see the package {@code share.state.api}. */
   public static final short SHARE_STATE = 0x4D20;
 

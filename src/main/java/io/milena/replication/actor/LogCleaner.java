@@ -1,6 +1,7 @@
 package io.milena.replication.actor;
 
 import io.milena.common.Clock;
+import io.milena.common.EventLog;
 import io.milena.common.TaskFailures;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -263,11 +264,14 @@ final class LogCleaner {
     state(handle).claimed = false;
   }
 
-  /** Takes a snapshot of a log for compaction. Returns null if the log is no longer available. */
+  /** Takes a snapshot of a log for compaction. Returns null if it cannot be compacted now. */
   private @Nullable CleanableLog snapshot(ReplicaHandle handle, ReplicaConfig config)
       throws InterruptedException {
     long endOffset = handle.view().log().logEndOffset();
-    long nowMs = clock.wallClockMs();
+    long nowMs = clock.expiryTimeMs();
+    if (nowMs == Clock.NO_EXPIRY) {
+      return null; // Compaction both sets and applies the deadlines of tombstones.
+    }
     CleanableLog[] found = new CleanableLog[1];
     try {
       handle.onActor(log ->
@@ -299,23 +303,24 @@ final class LogCleaner {
   private boolean clean(Due due, CompactionThrottle pace) throws InterruptedException {
     ReplicaHandle handle = due.handle();
     try {
-      if (awaitsRepair(handle)) {
+      long nowMs = clock.expiryTimeMs();
+      if (nowMs == Clock.NO_EXPIRY || awaitsRepair(handle)) {
         return false;
       }
       CleanableLog.Result result =
-          due.log()
-              .compact(
-                  settings.dedupeBufferBytesEach(), pace, clock.wallClockMs(), handle::onActor);
+          due.log().compact(settings.dedupeBufferBytesEach(), pace, nowMs, handle::onActor);
       if (!result.completed()) {
         LOG.debug("Compaction of {} was stopped because its log changed", handle.partition());
         return false;
       }
-      LOG.debug(
-          "Compacted {} up to offset {} from {} to {} bytes",
-          handle.partition(),
-          result.cleanedToOffset(),
-          result.bytesRead(),
-          result.bytesWritten());
+      EventLog.log(
+          "compaction",
+          "Compacted %s up to offset %d from %d to %d bytes"
+              .formatted(
+                  handle.partition(),
+                  result.cleanedToOffset(),
+                  result.bytesRead(),
+                  result.bytesWritten()));
       onCompleted(handle);
       failures.recovered(task(handle));
       return true;

@@ -30,6 +30,9 @@ public record ShareEnvironment(
     Clock clock) {
 
   Moment now() {
-    return new Moment(TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos()), clock.wallClockMs());
+    return new Moment(
+        TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos()),
+        clock.wallClockMs(),
+        clock.expiryTimeMs());
   }
 }

@@ -427,7 +427,7 @@ public final class SharePartition {
 
   private boolean hasExpired(int index, Moment now) {
     long expiresAtMs = table.expiresAtMs(index);
-    return expiresAtMs != 0 && expiresAtMs <= now.wallClockMs();
+    return expiresAtMs != 0 && expiresAtMs <= now.expiryTimeMs();
   }
 
   /** Completes a record that was just acquired, but that compaction has removed from the log. */

@@ -386,7 +386,7 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     return isTopicDeleted()
         || (header != null
             && ranges.startOffset() == ShareState.NO_OFFSET
-            && now.wallClockMs() - header.createdAtMs() >= DELETED_RETENTION_MS);
+            && now.expiryTimeMs() - header.createdAtMs() >= DELETED_RETENTION_MS);
   }
 
   @Override

@@ -158,14 +158,15 @@ public final class BackupLeader {
     }
     UploadSettings settings = context.settings();
     long nowMs = context.clock().wallClockMs();
+    long expiryMs = context.clock().expiryTimeMs();
     if (sweep.isDone()
         && areLogsOpen
         && state.lastPointMs() > state.sweptMs()
-        && nowMs - state.sweptMs()
+        && expiryMs - state.sweptMs()
             >= Math.max(
                 INTERVALS_PER_SWEEP_MIN * settings.intervalMs(),
                 settings.graceMs() / SWEEPS_PER_GRACE_PERIOD)) {
-      return new TierCommand.BeginSweep(state.generation(), nowMs, nowMs - settings.graceMs())
+      return new TierCommand.BeginSweep(state.generation(), expiryMs, expiryMs - settings.graceMs())
           .submit(context.metadata())
           .thenRunAsync(this::startSweep, context.executor());
     }

@@ -328,12 +328,15 @@ public final class Uploads {
      */
     private TierPointer next(TierState state, TierPointer before) {
       PartitionUpload latest =
-          new PartitionUpload(bucket, state, settings, policy, view, clock.wallClockMs());
+          new PartitionUpload(bucket, state, settings, policy, view, clock.expiryTimeMs());
       PartitionUpload chosen =
-          cut == null
-              ? latest
-              : new PartitionUpload(
-                  bucket, state, settings, policy, cut.view(), clock.wallClockMs());
+          new PartitionUpload(
+              bucket,
+              state,
+              settings,
+              policy,
+              cut == null ? view : cut.view(),
+              clock.wallClockMs());
       TierPointer after = chosen.align(before);
       try {
         after = checks ? latest.expire(after) : after;

@@ -112,7 +112,8 @@ final class CoordinatorLog {
   }
 
   Moment now() {
-    return new Moment(clock.monotonicNanos() / 1_000_000, clock.wallClockMs());
+    return new Moment(
+        clock.monotonicNanos() / 1_000_000, clock.wallClockMs(), clock.expiryTimeMs());
   }
 
   /**

@@ -2,6 +2,7 @@ package io.milena.replication.actor.replica;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.milena.common.Clock;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.tier.TierPointer;
@@ -573,19 +574,22 @@ final class ServingReplica {
     log.checkFiles();
     log.expireVerifiedRanges();
     long now = environment.clock().wallClockMs();
+    long expiryMs = environment.clock().expiryTimeMs();
     TierPointer tier = handle.tierPointer();
     try {
       if (tier.tiered()) {
         handle.followTierStart(log);
-        log.enforceLocalRetention(now, Math.min(tier.endOffset(), core.highWatermark()));
+        log.enforceLocalRetention(now, expiryMs, Math.min(tier.endOffset(), core.highWatermark()));
       } else {
-        log.enforceRetention(now, core.highWatermark());
+        log.enforceRetention(now, expiryMs, core.highWatermark());
       }
     } catch (LogFailedException failure) {
       requireShortage(failure);
       LOG.warn("Retention is postponed until its next check: {}", failure.getMessage());
     }
-    log.removeExpiredProducers(now);
+    if (expiryMs != Clock.NO_EXPIRY) {
+      log.removeExpiredProducers(expiryMs);
+    }
     flushes.wantSealed(core.isFsync() ? flusher : environment.io());
     publish();
     expiredFiles.schedule();

@@ -1,0 +1,81 @@
+package io.milena.common;
+
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The clock of a node, which expires nothing unless the other nodes confirm it (see {@link
+ * ClockAgreement}). If a majority contradicts the machine's clock, the node uses their time,
+ * because they would otherwise expire its timestamps too early or too late. Any thread may read
+ * this clock.
+ */
+public final class ClusterClock implements Clock {
+
+  private final Clock machine;
+  private volatile ClockAgreement agreement = ClockAgreement.UNKNOWN;
+
+  public ClusterClock(Clock machine) {
+    this.machine = machine;
+  }
+
+  /** Returns the uncorrected time in milliseconds since the epoch, which other nodes compare. */
+  public long machineTimeMs() {
+    return machine.wallClockMs();
+  }
+
+  /** Returns the origin of a clock that shows the given time now. */
+  public long originOf(long timeMs) {
+    return timeMs - monotonicMs();
+  }
+
+  /**
+   * Applies a comparison with the other nodes. Only one thread at a time may call this method.
+   *
+   * @param peers the IDs of all other registered nodes
+   * @param readings the {@linkplain #originOf origins} of those that have responded
+   */
+  public void onCompared(Set<Integer> peers, Map<Integer, Long> readings) {
+    agreement = agreement.next(originOf(machineTimeMs()), peers, readings);
+  }
+
+  /** Returns how far the machine's clock is ahead of the others, or empty if none is known. */
+  public OptionalLong offsetMs() {
+    return agreement.offsetMs(originOf(machineTimeMs()));
+  }
+
+  @Override
+  public long expiryTimeMs() {
+    long nowMs = machineTimeMs();
+    return agreement.confirms(originOf(nowMs)) ? nowMs : NO_EXPIRY;
+  }
+
+  @Override
+  public long wallClockMs() {
+    OptionalLong correction = agreement.correction();
+    return correction.isPresent() ? correction.getAsLong() + monotonicMs() : machineTimeMs();
+  }
+
+  private long monotonicMs() {
+    return TimeUnit.NANOSECONDS.toMillis(monotonicNanos());
+  }
+
+  @Override
+  public long monotonicNanos() {
+    return machine.monotonicNanos();
+  }
+
+  @Override
+  public Executor delayed(long delayMs, Executor executor) {
+    return machine.delayed(delayMs, executor);
+  }
+
+  @Override
+  public <T> T await(Future<T> future) throws InterruptedException, ExecutionException {
+    return machine.await(future);
+  }
+}
