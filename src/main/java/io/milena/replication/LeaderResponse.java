@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     offset. A response with any other error is ignored.
  * @param highWatermark the leader's high watermark (exclusive)
  * @param logStartOffset the leader's log start offset
+ * @param deletedOffset the leader's {@link io.milena.storage.segment.LogView#deletedOffset}
  * @param diverging where the logs diverge, or null if they match; a diverging response has no
  *     records
  * @param compaction which records the leader's log may lack; may be {@link CompactionState#NONE} if
@@ -31,6 +32,7 @@ public record LeaderResponse(
     Errors error,
     long highWatermark,
     long logStartOffset,
+    long deletedOffset,
     @Nullable DivergingEpoch diverging,
     CompactionState compaction,
     MemoryRecords records) {}

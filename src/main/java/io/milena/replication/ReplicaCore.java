@@ -1,5 +1,6 @@
 package io.milena.replication;
 
+import io.milena.common.ClockAgreement;
 import io.milena.common.Durations;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.tier.TierPointer;
@@ -45,6 +46,9 @@ public final class ReplicaCore {
   private long highWatermark;
   private int lossAcceptedEpoch = -1;
   private int unconfirmedEpoch = -1;
+
+  /** The log start offset of the current leader if this follower has rejected it, or else 0. */
+  private long rejectedStartOffset;
 
   /**
    * Creates an idle replica.
@@ -109,7 +113,8 @@ public final class ReplicaCore {
         // A partial copy acknowledges nothing, so that it cannot join the ISR of a shorter log.
         isPartialCopy() ? 0 : durableEndOffset(),
         progress == null ? Long.MAX_VALUE : progress.epochStartOffset(),
-        config.mirror() != null && config.mirror().state().followsSource());
+        config.mirror() != null && config.mirror().state().followsSource(),
+        rejectedStartOffset);
   }
 
   /** An open transaction whose first records were deleted blocks readers from the log start on. */
@@ -151,6 +156,7 @@ public final class ReplicaCore {
       }
       // If this node was already the leader, pending appends keep waiting, as their records remain.
       role = ReplicaRole.LEADER;
+      rejectedStartOffset = 0;
       leaderEpoch = epoch;
       leaderId = nodeId;
       current =
@@ -182,6 +188,7 @@ public final class ReplicaCore {
       log.quarantineFrom(Math.min(highWatermark, tier.endOffset()));
     }
     log.truncateFullyAndStartAt(tier.endOffset());
+    log.advanceLogStartOffset(tier.endOffset());
     setHighWatermark(tier.endOffset());
     return true;
   }
@@ -257,6 +264,7 @@ public final class ReplicaCore {
     role = ReplicaRole.IDLE;
     leaderId = ReplicaView.NO_LEADER;
     progress = null;
+    rejectedStartOffset = 0;
     waiting.fail(error, message);
     deletions.fail(error.exception(message));
   }
@@ -448,7 +456,7 @@ public final class ReplicaCore {
     if (position.logEndOffset() == log.logStartOffset()
         && position.logStartOffset() < position.logEndOffset()) {
       // This log has deleted all the offsets that the follower holds, so its records may have
-      // diverged unnoticed. It must not join the ISR before it has deleted them too.
+      // diverged unnoticed. It must not join the ISR before it has deleted or verified them.
       return false;
     }
     boolean moved = current.onFollower(position);
@@ -566,52 +574,66 @@ public final class ReplicaCore {
       return FollowerAppendResult.Unchanged.UNCHANGED;
     }
     return switch (response.error()) {
-      case OFFSET_OUT_OF_RANGE -> restartAtLeaderStart(response.logStartOffset());
+      case OFFSET_OUT_OF_RANGE -> restartAtLeaderStart(response, nowMs);
       case NONE ->
           response.diverging() == null
               ? continueOrRebuild(response, nowMs)
-              : truncate(response.diverging(), response);
+              : truncate(response.diverging(), response, nowMs);
       default -> FollowerAppendResult.Unchanged.UNCHANGED;
     };
   }
 
   private FollowerAppendResult continueOrRebuild(LeaderResponse response, long nowMs) {
-    dropEpochUnknownToLeader(response);
     long end = log.logEndOffset();
+    boolean restarts =
+        end == response.logStartOffset()
+            && (hasEpochUnknownToLeader(response) || keepsUnverifiedRecords(response, nowMs));
+    if (restarts) {
+      restart(response, nowMs);
+    }
     if (!CompactedCopy.mustRebuild(
         log.view().compaction(), end, response.compaction(), leaderEpoch)) {
-      return append(response, false, nowMs);
+      FollowerAppendResult appended = append(response, false, nowMs);
+      return restarts ? asChange(appended) : appended;
     }
     if (predatesPossibleLoss() && !isPartialCopy()) {
       log.quarantineFrom(response.logStartOffset()); // Compaction can hide a divergence.
     }
-    FollowerAppendResult rebuilding = rebuild(response);
+    restart(response, nowMs);
     if (log.logEndOffset() != end) {
-      return rebuilding;
+      return new FollowerAppendResult.Rebuilding(end);
     }
     // The follower had nothing from the leader's log start on, so the records still fit.
-    FollowerAppendResult appended = append(response, true, nowMs);
+    return asChange(append(response, true, nowMs));
+  }
+
+  private static FollowerAppendResult asChange(FollowerAppendResult appended) {
     return appended instanceof FollowerAppendResult.Unchanged
         ? FollowerAppendResult.Applied.APPLIED
         : appended;
   }
 
-  private FollowerAppendResult rebuild(LeaderResponse response) {
-    long end = log.logEndOffset();
+  /**
+   * Discards the log, and continues at the leader's log start offset. A log cannot have a gap, so
+   * records that the leader has deleted without evidence are quarantined.
+   */
+  private void restart(LeaderResponse response, long nowMs) {
+    if (!mayDelete(response, nowMs)) {
+      log.quarantineFrom(response.deletedOffset());
+    }
     try {
       log.truncateFullyAndStartAt(response.logStartOffset());
+      log.advanceLogStartOffset(response.deletedOffset());
     } finally {
       setHighWatermark(Math.clamp(highWatermark, log.logStartOffset(), log.logEndOffset()));
     }
-    return new FollowerAppendResult.Rebuilding(end);
   }
 
-  private FollowerAppendResult restartAtLeaderStart(long leaderLogStartOffset) {
-    if (leaderLogStartOffset <= log.logEndOffset()) {
+  private FollowerAppendResult restartAtLeaderStart(LeaderResponse response, long nowMs) {
+    if (response.logStartOffset() <= log.logEndOffset()) {
       return FollowerAppendResult.Unchanged.UNCHANGED;
     }
-    log.truncateFullyAndStartAt(leaderLogStartOffset);
-    setHighWatermark(leaderLogStartOffset);
+    restart(response, nowMs);
     return FollowerAppendResult.Applied.APPLIED;
   }
 
@@ -620,7 +642,8 @@ public final class ReplicaCore {
    * records may still differ in an epoch that only one log has, which the next fetch detects.
    * Committed records are never truncated at the leader's word alone.
    */
-  private FollowerAppendResult truncate(DivergingEpoch diverging, LeaderResponse response) {
+  private FollowerAppendResult truncate(
+      DivergingEpoch diverging, LeaderResponse response, long nowMs) {
     long end = log.logEndOffset();
     long before = highWatermark;
     long target =
@@ -645,7 +668,7 @@ public final class ReplicaCore {
     if (losesCommitted || predatesPossibleLoss() || endsInUnexpectedEpoch()) {
       log.quarantineFrom(target);
     }
-    if (isLeadersEmpty || log.logStartOffset() == end) {
+    if ((isLeadersEmpty && mayDelete(response, nowMs)) || log.logStartOffset() == end) {
       // If the leader's log is empty, its earlier records were deleted. Restart at its end, as
       // offsets are never reused. If this log is empty, this only drops an epoch that the leader
       // never had.
@@ -659,7 +682,7 @@ public final class ReplicaCore {
     setHighWatermark(Math.clamp(before, log.logStartOffset(), log.logEndOffset()));
     if (isPartialCopy()) {
       // The truncated records had superseded others, which compaction has removed.
-      rebuild(response);
+      restart(response, nowMs);
     }
     return new FollowerAppendResult.Truncated(end, log.logEndOffset(), before);
   }
@@ -686,6 +709,9 @@ public final class ReplicaCore {
   private FollowerAppendResult append(LeaderResponse response, boolean fromNothing, long nowMs) {
     long end = log.logEndOffset();
     long start = log.logStartOffset();
+    // The append must not change the verdict on which keepsUnverifiedRecords has relied.
+    long justifiedStart =
+        end == response.logStartOffset() && mayDelete(response, nowMs) ? end : start;
     AppendOutcome.@Nullable Rejected rejection = null;
     if (response.records().sizeInBytes() > 0) {
       if (start == end) {
@@ -710,11 +736,7 @@ public final class ReplicaCore {
       setHighWatermark(committed);
       changed = true;
     }
-    long newStart = Math.min(Math.max(start, response.logStartOffset()), highWatermark);
-    if (newStart > log.logStartOffset()) {
-      log.advanceLogStartOffset(newStart);
-      changed = true;
-    }
+    changed |= followLogStart(response, justifiedStart, nowMs);
     if (rejection != null) {
       return new FollowerAppendResult.Rejected(rejection.error(), rejection.message());
     }
@@ -724,28 +746,85 @@ public final class ReplicaCore {
   }
 
   /**
-   * Restarts a log that ends at the leader's log start offset in a later epoch than the leader's
-   * first batch. The leader does not check such a position for divergence. If the epoch stayed in
-   * the history, the next fetch would truncate the new records, which may be committed by then. The
-   * log also restarts if a gap precedes that batch, because its own epoch would seem to cover the
-   * gap.
+   * Deletes the records that the leader has deleted, as far as there is evidence for it.
+   *
+   * @param justifiedStart a log start offset that needs no further evidence
+   * @return whether the view has changed
    */
-  private void dropEpochUnknownToLeader(LeaderResponse response) {
-    long end = log.logEndOffset();
-    if (end != response.logStartOffset()) {
-      return;
+  private boolean followLogStart(LeaderResponse response, long justifiedStart, long nowMs) {
+    long deleted = Math.min(response.deletedOffset(), highWatermark);
+    boolean changed = deleted > log.view().deletedOffset();
+    if (changed) {
+      log.advanceLogStartOffset(deleted);
     }
+    if (justifiedStart > log.logStartOffset()) {
+      log.expireBelow(Math.min(justifiedStart, highWatermark));
+      changed = true;
+    }
+    long leaderStart = Math.min(response.logStartOffset(), highWatermark);
+    if (leaderStart <= Math.max(log.logStartOffset(), rejectedStartOffset)) {
+      return changed;
+    }
+    if (mayDelete(response, nowMs)) {
+      log.expireBelow(leaderStart);
+    } else {
+      rejectedStartOffset = leaderStart;
+    }
+    return true;
+  }
+
+  /**
+   * Returns whether a recorded deletion or this replica's own retention covers all its records
+   * below the leader's log start offset.
+   */
+  private boolean mayDelete(LeaderResponse response, long nowMs) {
+    long end = log.logEndOffset();
+    long leaderStart = response.logStartOffset();
+    if (Math.min(leaderStart, end) <= Math.max(log.logStartOffset(), response.deletedOffset())) {
+      return true;
+    }
+    // The records that a follower has yet to copy count towards retention.bytes.
+    return isExpiredBelow(leaderStart < end ? leaderStart : response.highWatermark(), nowMs);
+  }
+
+  private boolean isExpiredBelow(long offset, long nowMs) {
+    return log.isExpiredBelow(offset, nowMs + ClockAgreement.TOLERANCE_MS);
+  }
+
+  /** Accepts a rejected log start offset if the time, the size or the settings now justify it. */
+  public void reviewLeaderStart(long nowMs) {
+    long offset = Math.min(rejectedStartOffset, highWatermark);
+    if (offset > log.logStartOffset() && isExpiredBelow(offset, nowMs)) {
+      log.expireBelow(offset);
+    }
+  }
+
+  /**
+   * Returns whether a log that ends at the leader's log start offset would keep records that may
+   * have diverged. The leader has nothing to compare them with.
+   */
+  private boolean keepsUnverifiedRecords(LeaderResponse response, long nowMs) {
+    int epoch = log.view().latestLeaderEpoch();
+    boolean isCommitted = highWatermark == log.logEndOffset() && lossAcceptedEpoch <= epoch;
+    return !isCommitted && epoch != leaderEpoch && !mayDelete(response, nowMs);
+  }
+
+  /**
+   * Returns whether a log must restart because it ends at the leader's log start offset in a later
+   * epoch than the leader's first batch. The leader does not check such a position for divergence.
+   * If the epoch stayed in the history, the next fetch would truncate the new records, which may be
+   * committed by then. The log also restarts if a gap precedes that batch, because its own epoch
+   * would seem to cover the gap.
+   */
+  private boolean hasEpochUnknownToLeader(LeaderResponse response) {
     var batches = response.records().batches().iterator();
     int epoch = log.view().latestLeaderEpoch();
     if (epoch < 0 || !batches.hasNext()) {
-      return;
+      return false;
     }
     var first = batches.next();
-    if (first.partitionLeaderEpoch() < epoch
-        || (first.partitionLeaderEpoch() > epoch && first.baseOffset() > end)) {
-      log.truncateFullyAndStartAt(end);
-      setHighWatermark(end);
-    }
+    return first.partitionLeaderEpoch() < epoch
+        || (first.partitionLeaderEpoch() > epoch && first.baseOffset() > log.logEndOffset());
   }
 
   /**

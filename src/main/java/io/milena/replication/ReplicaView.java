@@ -22,6 +22,8 @@ import io.milena.storage.segment.LogView;
  *     Long.MAX_VALUE}. The batches of a mirror do not reveal it, because they have the source's
  *     epochs.
  * @param isCopyOfSource whether the log is a mirror that can only grow by the batches of its source
+ * @param rejectedStartOffset the leader's log start offset if this follower has decided to keep the
+ *     records below it, or else 0
  */
 public record ReplicaView(
     ReplicaRole role,
@@ -32,7 +34,8 @@ public record ReplicaView(
     long lastStableOffset,
     long durableEndOffset,
     long epochStartOffset,
-    boolean isCopyOfSource) {
+    boolean isCopyOfSource,
+    long rejectedStartOffset) {
 
   /** The leader ID if this replica knows of no leader. */
   public static final int NO_LEADER = -1;
@@ -55,7 +58,13 @@ public record ReplicaView(
         lastStableOffset,
         durableEndOffset,
         Long.MAX_VALUE,
-        false);
+        false,
+        0);
+  }
+
+  /** Returns the highest log start offset that this replica has either applied or rejected. */
+  public long checkedStartOffset() {
+    return Math.max(log.logStartOffset(), rejectedStartOffset);
   }
 
   /**

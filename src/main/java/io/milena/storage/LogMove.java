@@ -238,7 +238,8 @@ public final class LogMove {
     while (to.logEndOffset() < from.logEndOffset()) {
       copyChunk(from, to);
     }
-    to.advanceLogStartOffset(from.logStartOffset());
+    to.advanceLogStartOffset(from.deletedOffset());
+    to.expireBelow(from.logStartOffset());
     to.adoptProducers(owned);
     to.updateCompaction(from.compaction().withGapsUpTo(gapsUpTo(to)));
     to.close();

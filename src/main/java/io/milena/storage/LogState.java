@@ -6,6 +6,7 @@ import io.milena.common.files.ResourceShortage;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.manifest.ManifestEvent;
 import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
+import io.milena.storage.manifest.ManifestEvent.DeletionRecorded;
 import io.milena.storage.manifest.ManifestEvent.SegmentFlushed;
 import io.milena.storage.manifest.ManifestEvent.SegmentIdentified;
 import io.milena.storage.manifest.ManifestEvent.StartAdvanced;
@@ -150,6 +151,7 @@ final class LogState {
         segments.array(),
         segments.sealedBytes(),
         logStartOffset,
+        manifest.state().deletedOffset(),
         logEndOffset,
         active.sizeBytes(),
         active.heapOffsetIndex(),
@@ -234,20 +236,24 @@ final class LogState {
   /**
    * Advances the log start offset. Does not publish a new view.
    *
+   * @param isBinding whether all replicas must delete the records
    * @param mayDefer whether to proceed on a full disk whose reserve is exhausted, in order to free
    *     space
    */
-  void moveLogStart(long offset, boolean mayDefer) throws IOException {
+  void moveLogStart(long offset, boolean isBinding, boolean mayDefer) throws IOException {
+    ManifestEvent event = isBinding ? new DeletionRecorded(offset) : new StartAdvanced(offset);
     try {
-      manifest.appendUsingReserve(new StartAdvanced(offset));
+      manifest.appendUsingReserve(event);
     } catch (IOException e) {
       if (!mayDefer || ResourceShortage.of(e) != ResourceShortage.SPACE) {
         throw e;
       }
-      manifest.defer(new StartAdvanced(offset));
+      manifest.defer(event);
     }
-    logStartOffset = offset;
-    producers.onLogStartOffset(offset);
+    if (offset > logStartOffset) {
+      logStartOffset = offset;
+      producers.onLogStartOffset(offset);
+    }
   }
 
   /** Syncs the directory. Safe on any thread. */

@@ -471,8 +471,8 @@ public final class PartitionLog implements ReplicatedLog {
     LogConfig config = log.config;
     return config.delete()
         ? deleteOldSegments(
-            "", config.retentionMs(), config.retentionBytes(), nowMs, expiryMs, highWatermark)
-        : deleteOldSegments("", -1, -1, nowMs, expiryMs, highWatermark);
+            false, config.retentionMs(), config.retentionBytes(), nowMs, expiryMs, highWatermark)
+        : deleteOldSegments(false, -1, -1, nowMs, expiryMs, highWatermark);
   }
 
   /**
@@ -482,7 +482,7 @@ public final class PartitionLog implements ReplicatedLog {
    */
   public int enforceLocalRetention(long nowMs, long expiryMs, long endOffset) {
     return deleteOldSegments(
-        "local.",
+        true,
         log.config.localRetentionMs(),
         log.config.localRetentionBytes(),
         nowMs,
@@ -491,7 +491,7 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   private int deleteOldSegments(
-      String prefix,
+      boolean isUploaded,
       long retentionMs,
       long retentionBytes,
       long nowMs,
@@ -513,12 +513,13 @@ public final class PartitionLog implements ReplicatedLog {
       long newStart = log.segments.get(count).baseOffset();
       long oldStart = log.logStartOffset;
       if (newStart > log.logStartOffset) {
-        log.moveLogStart(newStart, true);
+        log.moveLogStart(newStart, isUploaded, true);
         log.publish();
       }
       log.manifest.sync();
       log.removeSegments(0, count, nowMs);
       log.publish();
+      String prefix = isUploaded ? "local." : "";
       Retention.logDeletion(
           partition(),
           oldStart,
@@ -546,23 +547,37 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Advances the log start offset. Has no effect if the offset is not higher than the current one.
-   * The change survives a crash of the process, and with {@code durability=fsync} also a power
-   * failure.
+   * Advances the log start offset and the {@linkplain LogView#deletedOffset deleted offset}, unless
+   * they are higher already. The change survives a crash of the process, and with {@code
+   * durability=fsync} also a power failure.
    *
    * @param offset at most the log end offset; the caller must keep it at or below the high
    *     watermark
    */
   @Override
   public void advanceLogStartOffset(long offset) {
+    advanceStart(offset, true);
+  }
+
+  @Override
+  public void expireBelow(long offset) {
+    advanceStart(offset, false);
+  }
+
+  @Override
+  public boolean isExpiredBelow(long offset, long nowMs) {
+    return Retention.allows(log.view, log.config, offset, nowMs);
+  }
+
+  private void advanceStart(long offset, boolean isBinding) {
     if (offset > log.logEndOffset) {
       throw new IllegalArgumentException(
           "log start offset " + offset + " is beyond the log end offset " + log.logEndOffset);
     }
     boolean isDurable = log.config.durability() == LogConfig.Durability.FSYNC;
     try {
-      if (offset > log.logStartOffset) {
-        log.moveLogStart(offset, !isDurable);
+      if (offset > (isBinding ? log.view.deletedOffset() : log.logStartOffset)) {
+        log.moveLogStart(offset, isBinding, !isDurable);
         log.publish();
       }
       if (isDurable) {

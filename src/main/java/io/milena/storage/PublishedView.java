@@ -38,6 +38,7 @@ final class PublishedView implements LogView {
   private final Segment[] segments;
   private final long sealedBytes;
   private final long logStartOffset;
+  private final long deletedOffset;
   private final long logEndOffset;
   private final int activeSizeBytes;
   private final SegmentIndex activeOffsets;
@@ -53,6 +54,7 @@ final class PublishedView implements LogView {
       Segment[] segments,
       long sealedBytes,
       long logStartOffset,
+      long deletedOffset,
       long logEndOffset,
       int activeSizeBytes,
       SegmentIndex activeOffsets,
@@ -66,6 +68,7 @@ final class PublishedView implements LogView {
     this.segments = segments;
     this.sealedBytes = sealedBytes;
     this.logStartOffset = logStartOffset;
+    this.deletedOffset = deletedOffset;
     this.logEndOffset = logEndOffset;
     this.activeSizeBytes = activeSizeBytes;
     this.activeOffsets = activeOffsets;
@@ -82,6 +85,11 @@ final class PublishedView implements LogView {
   @Override
   public long logStartOffset() {
     return logStartOffset;
+  }
+
+  @Override
+  public long deletedOffset() {
+    return deletedOffset;
   }
 
   @Override

@@ -54,6 +54,15 @@ public interface ReplicatedLog {
   /** See {@link PartitionLog#advanceLogStartOffset}. */
   void advanceLogStartOffset(long offset);
 
+  /** Like {@link #advanceLogStartOffset}, but does not oblige other replicas to do the same. */
+  void expireBelow(long offset);
+
+  /**
+   * Returns whether this replica's retention settings allow the deletion of its records below an
+   * offset, which may be inside a segment or beyond the log end.
+   */
+  boolean isExpiredBelow(long offset, long nowMs);
+
   /** See {@link PartitionLog#updateCompaction}. */
   void updateCompaction(CompactionState state);
 }

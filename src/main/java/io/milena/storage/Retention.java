@@ -1,6 +1,7 @@
 package io.milena.storage;
 
 import io.milena.common.EventLog;
+import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.Segment;
 import java.io.IOException;
 import org.apache.kafka.common.TopicPartition;
@@ -44,6 +45,26 @@ public final class Retention {
       count = Math.max(count, i + 1);
     }
     return count;
+  }
+
+  /** See {@link ReplicatedLog#isExpiredBelow}. */
+  static boolean allows(PublishedView view, LogConfig config, long offset, long nowMs) {
+    if (!config.delete()) {
+      return false;
+    }
+    // A log that is behind, or compacted on its own schedule, does not know the partition's size.
+    if (config.retentionBytes() >= 0
+        && (offset > view.logEndOffset()
+            || config.compact()
+            || view.availableBytes(offset, Long.MAX_VALUE) >= config.retentionBytes())) {
+      return true;
+    }
+    try {
+      return config.retentionMs() >= 0
+          && view.offsetForTimestamp(Math.max(0, nowMs - config.retentionMs()), offset).isEmpty();
+    } catch (IOException unreadable) {
+      return false; // The records are kept until this replica's own retention deletes them.
+    }
   }
 
   /**

@@ -214,7 +214,8 @@ class MirrorFetchTest {
     MemoryRecords sent =
         RegionReader.read(leader.view().log().readForFollower(4, 1_000, true).region());
     former.onLeaderResponse(
-        new LeaderResponse(EPOCH, 4, 1, Errors.NONE, 10, 0, null, CompactionState.NONE, sent), 0);
+        new LeaderResponse(EPOCH, 4, 1, Errors.NONE, 10, 0, 0, null, CompactionState.NONE, sent),
+        0);
     assertThat(former.highWatermark()).isEqualTo(10);
   }
 }

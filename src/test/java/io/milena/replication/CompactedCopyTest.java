@@ -168,6 +168,7 @@ class CompactedCopyTest {
               Errors.NONE,
               leader.core.highWatermark(),
               0,
+              0,
               divergence instanceof Divergence.Diverging(DivergingEpoch at) ? at : null,
               CompactedCopy.reported(source.compaction(), source),
               agrees ? read(source, end, maxBytes) : MemoryRecords.EMPTY);

@@ -226,6 +226,16 @@ final class ModelLog implements ReplicatedLog, LogView {
   }
 
   @Override
+  public void expireBelow(long offset) {
+    advanceLogStartOffset(offset);
+  }
+
+  @Override
+  public boolean isExpiredBelow(long offset, long nowMs) {
+    return false;
+  }
+
+  @Override
   public void advanceLogStartOffset(long offset) {
     if (offset > logEndOffset) {
       throw new IllegalArgumentException("log start " + offset + " past " + logEndOffset);

@@ -76,6 +76,7 @@ class ReplicaCoreTest {
         error,
         highWatermark,
         leaderLog.logStartOffset(),
+        leaderLog.logStartOffset(),
         diverging,
         leaderLog.reportedCompaction(),
         records);
@@ -193,6 +194,7 @@ class ReplicaCoreTest {
             Errors.NONE,
             0,
             0,
+            0,
             new DivergingEpoch(-1, 0),
             CompactionState.NONE,
             MemoryRecords.EMPTY);
@@ -215,6 +217,7 @@ class ReplicaCoreTest {
             1,
             Errors.NONE,
             4,
+            0,
             0,
             new DivergingEpoch(-1, 4),
             CompactionState.NONE,

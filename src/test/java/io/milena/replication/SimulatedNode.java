@@ -599,6 +599,7 @@ final class SimulatedNode {
                 : Errors.NONE,
             replica.core.highWatermark(),
             replica.log.logStartOffset(),
+            replica.log.logStartOffset(),
             divergence instanceof Divergence.Diverging(DivergingEpoch at) ? at : null,
             replica.log.reportedCompaction(),
             divergence == Divergence.None.NONE
@@ -622,6 +623,7 @@ final class SimulatedNode {
                 response.lastFetchedEpoch(),
                 response.error(),
                 response.highWatermark(),
+                response.logStartOffset(),
                 response.logStartOffset(),
                 response.diverging(),
                 response.compaction(),

@@ -83,6 +83,7 @@ public final class FollowerStream {
         entry.error(),
         entry.highWatermark(),
         entry.logStartOffset(),
+        entry.deletedOffset(),
         entry.diverging(),
         entry.compaction(),
         authenticBatches(entry, position.epoch()));
@@ -128,8 +129,8 @@ public final class FollowerStream {
       // Another connection may have delivered the same records, but with older offsets.
       isEnded |=
           view.highWatermark() < Math.min(entry.highWatermark(), expected.offset())
-              || view.log().logStartOffset()
-                  < Math.min(entry.logStartOffset(), view.highWatermark());
+              || view.log().deletedOffset() < Math.min(entry.deletedOffset(), view.highWatermark())
+              || view.checkedStartOffset() < Math.min(entry.logStartOffset(), view.highWatermark());
       windowBytes =
           Math.min(windowBytes + entry.chargedBytes(), WINDOW_GROWTH_MAX * open.grantedBytes());
     }
@@ -150,7 +151,7 @@ public final class FollowerStream {
     return isEnded
         && view.role() == ReplicaRole.FOLLOWER
         && view.leaderEpoch() == reported.leaderEpoch()
-        && view.log().logStartOffset() == open.position().logStartOffset()
+        && Position.of(view).logStartOffset() == open.position().logStartOffset()
         && LogEnd.of(view.log()).equals(open.position().end());
   }
 

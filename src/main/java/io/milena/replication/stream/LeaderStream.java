@@ -44,6 +44,7 @@ public final class LeaderStream {
   private long sentBytes;
   private long sentHighWatermark = NOT_SENT;
   private long sentLogStartOffset = NOT_SENT;
+  private long sentDeletedOffset = NOT_SENT;
   private boolean isEnded;
 
   /** Starts a stream. */
@@ -100,6 +101,7 @@ public final class LeaderStream {
     }
     return view.highWatermark() == sentHighWatermark
             && view.log().logStartOffset() == sentLogStartOffset
+            && view.log().deletedOffset() == sentDeletedOffset
         ? Due.NOTHING
         : Due.OFFSETS;
   }
@@ -166,6 +168,7 @@ public final class LeaderStream {
       @Nullable LogEnd next) {
     sentHighWatermark = view.highWatermark();
     sentLogStartOffset = view.log().logStartOffset();
+    sentDeletedOffset = view.log().deletedOffset();
     Entry entry =
         new Entry(
             open.handle(),
@@ -173,6 +176,7 @@ public final class LeaderStream {
             view.leaderEpoch(),
             sentHighWatermark,
             sentLogStartOffset,
+            sentDeletedOffset,
             error,
             diverging,
             predicted.offset() < compaction.compactedOffset()

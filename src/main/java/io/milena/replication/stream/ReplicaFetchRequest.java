@@ -33,7 +33,8 @@ public record ReplicaFetchRequest(
    * The state of a follower's log, which acknowledges all records below its end.
    *
    * @param leaderEpoch the epoch in which the replica follows
-   * @param logStartOffset from 0 to the log end offset
+   * @param logStartOffset from 0 to the log end offset. It is the log end offset if the follower
+   *     has only committed records that its leader has deleted.
    * @param durableEndOffset from 0 to the log end offset
    */
   public record Position(int leaderEpoch, long logStartOffset, LogEnd end, long durableEndOffset) {
@@ -42,7 +43,7 @@ public record ReplicaFetchRequest(
       LogEnd end = LogEnd.of(view.log());
       return new Position(
           view.leaderEpoch(),
-          view.log().logStartOffset(),
+          view.checkedStartOffset() == end.offset() ? end.offset() : view.log().logStartOffset(),
           end,
           Math.min(view.durableEndOffset(), end.offset()));
     }

@@ -34,6 +34,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  *             byte contents                     bit 0: diverging, 1: records, 2: error,
  *                                               3: compaction
  *             uvarint leader epoch | varlong high watermark | varlong log start offset
+ *             | varlong deleted offset
  *             if bit 2: int16 error
  *             if bit 0: uvarint epoch + 1 | varlong end offset + 1
  *             if bit 3: varlong compacted offset | varlong purged offset | uvarint purge count
@@ -44,7 +45,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  */
 final class ReplicaFetchFormat {
 
-  static final short VERSION = 4;
+  static final short VERSION = 5;
 
   /** The exclusive upper bound for handles. No node follows this many partitions of another. */
   static final int HANDLES_MAX = 1 << 24;
@@ -57,7 +58,7 @@ final class ReplicaFetchFormat {
       2 * 8 + 2 * 4 + 2 * VARLONG_BYTES_MAX + 3 * VARINT_BYTES_MAX;
 
   /** The maximum size of a request or response entry. */
-  static final int ENTRY_BYTES_MAX = 3 + 7 * VARINT_BYTES_MAX + 6 * VARLONG_BYTES_MAX;
+  static final int ENTRY_BYTES_MAX = 3 + 7 * VARINT_BYTES_MAX + 7 * VARLONG_BYTES_MAX;
 
   private ReplicaFetchFormat() {}
 

@@ -110,6 +110,7 @@ final class ResponseCodec {
     writeUnsignedVarint(entry.leaderEpoch(), out);
     writeVarlong(entry.highWatermark(), out);
     writeVarlong(entry.logStartOffset(), out);
+    writeVarlong(entry.deletedOffset(), out);
     if (entry.error() != Errors.NONE) {
       out.putShort(entry.error().code());
     }
@@ -170,6 +171,7 @@ final class ResponseCodec {
         readUnsigned(in, "a leader epoch"),
         readLong(in, 0, "a high watermark"),
         readLong(in, 0, "a log start offset"),
+        readLong(in, 0, "a deleted offset"),
         (contents & ERROR) == 0 ? Errors.NONE : readError(in),
         (contents & DIVERGING) == 0
             ? null

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.storage.manifest.ManifestEvent.Compacted;
 import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
+import io.milena.storage.manifest.ManifestEvent.DeletionRecorded;
 import io.milena.storage.manifest.ManifestEvent.EpochStarted;
 import io.milena.storage.manifest.ManifestEvent.RestartPrepared;
 import io.milena.storage.manifest.ManifestEvent.Restarted;
@@ -47,6 +48,7 @@ public final class LogManifest {
   private final int partition;
   private final TreeMap<Long, SegmentFlushed> listed = new TreeMap<>();
   private long startOffset;
+  private long deletedOffset;
   private long restartOffset;
   private LeaderEpochHistory epochs = LeaderEpochHistory.EMPTY;
   private CompactionState compaction = CompactionState.NONE;
@@ -83,6 +85,7 @@ public final class LogManifest {
       case Restarted(long offset) -> {
         apply(TruncationStarted.EVERYTHING);
         restartOffset = offset;
+        deletedOffset = Math.min(deletedOffset, offset);
         startOffset = offset;
         epochs = LeaderEpochHistory.EMPTY;
         compaction = CompactionState.NONE;
@@ -91,6 +94,12 @@ public final class LogManifest {
       case StartAdvanced(long offset) -> {
         startOffset = offset;
         epochs = epochs.truncatedFromStart(offset);
+      }
+      case DeletionRecorded(long offset) -> {
+        deletedOffset = offset;
+        if (offset > startOffset) {
+          apply(new StartAdvanced(offset));
+        }
       }
       case Compacted(CompactionState state) -> compaction = state;
       case SwapStarted started -> swap = started;
@@ -124,6 +133,9 @@ public final class LogManifest {
       events.add(new Restarted(restartOffset));
     }
     events.add(new StartAdvanced(startOffset));
+    if (deletedOffset > 0) {
+      events.add(new DeletionRecorded(deletedOffset));
+    }
     events.add(new Compacted(compaction));
     if (!damage.equals(UNDAMAGED)) {
       events.add(damage);
@@ -155,6 +167,11 @@ public final class LogManifest {
   /** Returns the offset below which the records were deleted on purpose. */
   public long startOffset() {
     return startOffset;
+  }
+
+  /** See {@link io.milena.storage.segment.LogView#deletedOffset}. */
+  public long deletedOffset() {
+    return deletedOffset;
   }
 
   /**

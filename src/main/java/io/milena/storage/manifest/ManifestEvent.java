@@ -91,6 +91,17 @@ public sealed interface ManifestEvent {
     }
   }
 
+  /**
+   * Like {@link StartAdvanced}, for a deletion that binds all replicas. The offset may be below the
+   * log start offset.
+   */
+  record DeletionRecorded(long offset) implements ManifestEvent {
+    @Override
+    public void write(BytesWriter out) {
+      numbers(out, 12, offset);
+    }
+  }
+
   /** Records may be missing from now on, because this replica or its leader compacts them. */
   record Compacted(CompactionState state) implements ManifestEvent {
     @Override
@@ -155,6 +166,7 @@ public sealed interface ManifestEvent {
       case 9 -> new SwapEnded(in.bool());
       case 10 -> new DamageRecorded(in.number(), in.number());
       case 11 -> new RestartPrepared();
+      case 12 -> new DeletionRecorded(in.number());
       default -> throw in.corrupt("has an event of the unknown type " + type);
     };
   }

@@ -16,6 +16,15 @@ public interface LogView {
   long logStartOffset();
 
   /**
+   * Returns the offset below which every replica must delete its records, because of DeleteRecords,
+   * a committed upload or the source of a mirror. The records from there to the log start offset
+   * have expired or were lost, which each replica judges for itself.
+   */
+  default long deletedOffset() {
+    return logStartOffset();
+  }
+
+  /**
    * Returns the first offset on this node's disk. Reading earlier offsets of a tiered log throws a
    * {@link RemoteReadException} until they have been downloaded.
    */

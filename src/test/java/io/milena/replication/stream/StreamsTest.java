@@ -47,6 +47,8 @@ class StreamsTest {
         Map.of(
             "logStartOffset",
             start,
+            "deletedOffset",
+            start,
             "logEndOffset",
             end,
             "latestLeaderEpoch",

@@ -91,6 +91,7 @@ class ReplicaFetchFormatTest {
             3,
             9,
             4,
+            3,
             Errors.NONE,
             null,
             CompactionState.of(5, 2, 1),
@@ -100,7 +101,7 @@ class ReplicaFetchFormatTest {
         body(new ResponseCodec(), new ReplicaFetchResponse(Errors.NONE, 0, List.of(entry)));
     assertThat(Utils.toArray(response))
         .asHexString()
-        .isEqualTo("0000000000000D01C8010A0312080A0401011404FF");
+        .isEqualTo("0000000000000E01C8010A031208060A0401011404FF");
   }
 
   private static ByteBuffer body(ResponseCodec codec, ReplicaFetchResponse response) {
@@ -167,6 +168,7 @@ class ReplicaFetchFormatTest {
               anyInt(),
               anyInt(),
               anyInt(),
+              anyLong(),
               anyLong(),
               anyLong(),
               ERRORS.get(random.nextInt(ERRORS.size())),

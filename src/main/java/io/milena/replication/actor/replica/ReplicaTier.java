@@ -52,7 +52,8 @@ public final class ReplicaTier {
         Math.max(local.lastStableOffset(), pointer.startOffset()),
         local.durableEndOffset(),
         local.epochStartOffset(),
-        local.isCopyOfSource());
+        local.isCopyOfSource(),
+        local.rejectedStartOffset());
   }
 
   /** Deletes records from the bucket first, so that a failure leaves no gap in the log. */

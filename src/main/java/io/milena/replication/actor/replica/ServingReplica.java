@@ -3,6 +3,7 @@ package io.milena.replication.actor.replica;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
+import io.milena.common.EventLog;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.tier.TierPointer;
@@ -11,6 +12,7 @@ import io.milena.replication.LeaderResponse;
 import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
+import io.milena.replication.ReplicaView;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.segment.LogFailedException;
@@ -286,7 +288,10 @@ final class ServingReplica {
 
     AppendOutcome.Rejected rejection;
     try {
+      long start = log.logStartOffset();
+      long end = log.logEndOffset();
       rejection = core.appendMirrored(command.append(), environment.clock().wallClockMs());
+      logCopiedDeletion(start, end, "source");
       onFollowed();
     } catch (LogFailedException failure) {
       onNoSpace(failure);
@@ -378,6 +383,8 @@ final class ServingReplica {
 
   private void onLeaderResponded(ReplicaCommand.LeaderResponded response) {
     long recoveryPoint = log.recoveryPoint();
+    long start = log.logStartOffset();
+    long end = log.logEndOffset();
 
     FollowerAppendResult followed;
     try {
@@ -390,6 +397,7 @@ final class ServingReplica {
           .completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(failure.getMessage()));
       return;
     }
+    logCopiedDeletion(start, end, "leader");
     switch (followed) {
       case FollowerAppendResult.Unchanged _ -> {}
       case FollowerAppendResult.Applied _, FollowerAppendResult.Rejected _ -> onFollowed();
@@ -427,6 +435,33 @@ final class ServingReplica {
       response.done().completeExceptionally(error.exception(message));
     } else {
       response.done().complete(null);
+    }
+  }
+
+  private void logCopiedDeletion(long oldStart, long oldEnd, String origin) {
+    long end = Math.min(log.logStartOffset(), oldEnd);
+    if (end > oldStart) {
+      EventLog.log(
+          "replicated deletions",
+          "Deleted offsets %d to %d of %s because its %s has deleted them"
+              .formatted(oldStart, end - 1, handle.partition(), origin));
+    }
+  }
+
+  private void reviewLeaderStart(long nowMs) {
+    long start = log.logStartOffset();
+    core.reviewLeaderStart(nowMs);
+    logCopiedDeletion(start, log.logEndOffset(), "leader");
+    ReplicaView view = core.view();
+    if (view.checkedStartOffset() > log.logStartOffset() && isRejectionLogDue()) {
+      LOG.warn(
+          "Follower {} keeps offsets {} to {}, which its leader on node {} has deleted although"
+              + " they have not expired here. Compare the retention settings and the clocks of the"
+              + " nodes. See docs/operations/deletion.md",
+          handle.partition(),
+          log.logStartOffset(),
+          view.checkedStartOffset() - 1,
+          view.leaderId());
     }
   }
 
@@ -577,6 +612,7 @@ final class ServingReplica {
     long expiryMs = environment.clock().expiryTimeMs();
     TierPointer tier = handle.tierPointer();
     try {
+      reviewLeaderStart(now);
       if (tier.tiered()) {
         handle.followTierStart(log);
         log.enforceLocalRetention(now, expiryMs, Math.min(tier.endOffset(), core.highWatermark()));

@@ -194,7 +194,8 @@ class ReplicaActorTest {
     MemoryRecords corrupt = batch("a");
     corrupt.buffer().put(corrupt.sizeInBytes() - 2, (byte) 'b');
     LeaderResponse response =
-        new LeaderResponse(3, 0, NO_EPOCH, Errors.NONE, 0, 0, null, CompactionState.NONE, corrupt);
+        new LeaderResponse(
+            3, 0, NO_EPOCH, Errors.NONE, 0, 0, 0, null, CompactionState.NONE, corrupt);
     try (LogCapture log = LogCapture.of(ServingReplica.class)) {
       for (int fetch = 0; fetch < 3; fetch++) {
         assertThatThrownBy(() -> await(handle.onLeaderResponse(response)))

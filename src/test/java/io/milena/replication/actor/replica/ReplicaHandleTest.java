@@ -78,6 +78,6 @@ class ReplicaHandleTest {
 
   private static LeaderResponse response() {
     return new LeaderResponse(
-        3, 0, -1, Errors.NONE, 0, 0, null, CompactionState.NONE, MemoryRecords.EMPTY);
+        3, 0, -1, Errors.NONE, 0, 0, 0, null, CompactionState.NONE, MemoryRecords.EMPTY);
   }
 }

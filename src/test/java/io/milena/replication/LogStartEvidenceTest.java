@@ -1,0 +1,203 @@
+package io.milena.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.common.Clock;
+import io.milena.replication.stream.FollowerStream;
+import io.milena.replication.stream.LeaderStream;
+import io.milena.replication.stream.LogEnd;
+import io.milena.replication.stream.ReplicaFetchRequest;
+import io.milena.replication.stream.ReplicaFetchResponse;
+import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks which log start offsets a follower accepts, with real logs and streams. */
+class LogStartEvidenceTest {
+
+  private static final TopicPartition PARTITION = new TopicPartition("t", 0);
+  private static final long DAY_MS = 86_400_000;
+  private static final Map<String, String> ONE_WEEK = Map.of("retention.ms", "604800000");
+
+  @TempDir Path root;
+
+  private final List<Node> nodes = new ArrayList<>();
+  private final Map<String, String> threeBatches =
+      Map.of(
+          "retention.bytes",
+          Integer.toString(3 * batch(0).sizeInBytes()),
+          "index.interval.bytes",
+          "1");
+
+  /** The record at an offset is written on the day with that number. */
+  private static MemoryRecords batch(long offset) {
+    return MemoryRecords.withRecords(
+        offset, Compression.NONE, 0, new SimpleRecord(offset * DAY_MS, new byte[8]));
+  }
+
+  private final class Node {
+    final int id = nodes.size() + 1;
+    final LogConfig config;
+    PartitionLog log;
+    ReplicaCore core;
+
+    /** The first node leads, and has a segment for each record. The others have one segment. */
+    Node(Map<String, String> settings, int records, long highWatermark) {
+      config = LogConfig.of(settings);
+      nodes.add(this);
+      open(0);
+      for (int offset = 0; offset < records; offset++) {
+        log.appendAsFollower(batch(offset), 1);
+        if (id == 1) {
+          log.roll(1);
+        }
+      }
+      restart(highWatermark);
+    }
+
+    void restart(long highWatermark) {
+      log.close();
+      open(highWatermark);
+      if (id == 1) {
+        core.lead(1, List.of(1, 2), List.of(1, 2), 1, 0);
+      } else {
+        core.follow(1, 1);
+      }
+    }
+
+    private void open(long highWatermark) {
+      log =
+          PartitionLog.open(
+                  root.resolve(id + "/" + PARTITION),
+                  PARTITION,
+                  new Uuid(1, 1),
+                  config,
+                  Clock.system(),
+                  OpenState.UNKNOWN)
+              .log();
+      core =
+          new ReplicaCore(
+              id, PARTITION, log, new ReplicaConfig(config, 1), highWatermark, IsrListener.NONE);
+    }
+
+    Node expireOnDay(int day) {
+      log.enforceRetention(day * DAY_MS + 1, day * DAY_MS + 1, core.highWatermark());
+      return this;
+    }
+
+    /** Applies one response of the first node, and returns the stream that has carried it. */
+    FollowerStream fetchOnDay(int day) throws IOException {
+      FollowerStream stream = new FollowerStream(0, 0, core.view(), 1 << 20);
+      LeaderStream serving = new LeaderStream(stream.open());
+      ReplicaView leader = nodes.getFirst().core.view();
+      ReplicaFetchResponse.Entry entry;
+      if (serving.due(leader) == LeaderStream.Due.RECORDS) {
+        LogView.WholeBatches read = leader.log().readForFollower(serving.nextOffset(), 1, false);
+        entry =
+            serving.respond(
+                leader,
+                RegionReader.read(read.region()),
+                new LogEnd(read.nextOffset(), 0),
+                leader.log().compaction());
+      } else {
+        entry = serving.respond(leader);
+      }
+      core.onLeaderResponse(stream.onReceived(entry), day * DAY_MS);
+      stream.onApplied(entry, core.view());
+      return stream;
+    }
+
+    void assertLog(long startOffset, int quarantined) {
+      assertThat(log.logStartOffset()).isEqualTo(startOffset);
+      assertThat(log.directory().getParent().toFile().list((_, name) -> name.endsWith("-stray")))
+          .hasSize(quarantined);
+    }
+  }
+
+  @AfterEach
+  void close() {
+    nodes.forEach(node -> node.log.discard());
+  }
+
+  @Test
+  void followerKeepsRecordsUntilTheyHaveExpiredByItsOwnClock() throws IOException {
+    new Node(ONE_WEEK, 5, 5).expireOnDay(9).assertLog(3, 0);
+    Node follower = new Node(ONE_WEEK, 5, 5);
+    assertThat(follower.fetchOnDay(8).isEnded()).isFalse();
+    follower.core.reviewLeaderStart(8 * DAY_MS);
+    follower.assertLog(0, 0);
+
+    follower.core.reviewLeaderStart(9 * DAY_MS);
+    follower.assertLog(3, 0);
+    assertThat(follower.log.view().deletedOffset()).isZero();
+  }
+
+  @Test
+  void followerOfAnEmptiedLeaderKeepsItsRecordsAndCanJoinTheIsr() throws IOException {
+    new Node(ONE_WEEK, 5, 5).expireOnDay(20).restart(5);
+    Node follower = new Node(ONE_WEEK, 6, 5);
+    follower.fetchOnDay(5);
+    var report =
+        (ReplicaFetchRequest.Acknowledge)
+            follower.fetchOnDay(5).report(follower.core.view(), FollowerStream.Throttling.NONE);
+    follower.assertLog(0, 0);
+    assertThat(report.position().logStartOffset()).isEqualTo(5);
+    assertThat(report.position().end().offset()).isEqualTo(5);
+  }
+
+  @Test
+  void logThatCannotBeContinuedIsQuarantinedUnlessItHasExpired() throws IOException {
+    new Node(ONE_WEEK, 5, 5).expireOnDay(9);
+    for (int records : List.of(2, 3)) {
+      Node early = new Node(ONE_WEEK, records, 2);
+      early.fetchOnDay(5);
+      early.assertLog(3, 1);
+      Node late = new Node(ONE_WEEK, records, 2);
+      late.fetchOnDay(9);
+      late.assertLog(3, 0);
+    }
+  }
+
+  @Test
+  void sizeLimitAppliesRegardlessOfSegmentBoundaries() throws IOException {
+    Node leader = new Node(threeBatches, 7, 7).expireOnDay(0);
+    for (int records : List.of(2, 4, 7)) {
+      Node follower = new Node(threeBatches, records, 2);
+      follower.fetchOnDay(0);
+      follower.assertLog(4, 0);
+    }
+    leader.log.expireBelow(6);
+    nodes.getLast().fetchOnDay(0);
+    nodes.getLast().assertLog(4, 0);
+  }
+
+  @Test
+  void deleteRecordsSurvivesARestartAndAppliesBelowTheLeadersLogStart() throws IOException {
+    Node leader = new Node(ONE_WEEK, 5, 5).expireOnDay(9);
+    leader.core.deleteRecords(2, new CompletableFuture<>());
+    leader.restart(5);
+    Node inSync = new Node(ONE_WEEK, 5, 5);
+    inSync.fetchOnDay(5);
+    inSync.assertLog(2, 0);
+    Node behind = new Node(ONE_WEEK, 1, 1);
+    behind.fetchOnDay(5);
+    behind.assertLog(3, 0);
+    assertThat(nodes).map(node -> node.log.view().deletedOffset()).containsOnly(2L);
+  }
+}
