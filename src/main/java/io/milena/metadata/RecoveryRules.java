@@ -124,6 +124,16 @@ final class RecoveryRules {
         Leadership.electCompared(affected, winner.nodeId(), winner.completeness(), minIsr));
   }
 
+  /**
+   * Returns whether several in-sync replicas contradict a follower outside the ISR. They count as
+   * one if they may have copied a leader whose election could not rule out a loss.
+   */
+  private static boolean isOutranked(ReplicaSetImage set, DisputeLeader dispute) {
+    return set.isr().size() > 1
+        && !set.isr().contains(dispute.nodeId())
+        && set.unconfirmedEpoch() <= dispute.lastEpoch();
+  }
+
   static Decision<MetadataReply.Done> dispute(MetadataImage image, DisputeLeader command) {
     Draft draft = new Draft(image);
     try {
@@ -131,6 +141,11 @@ final class RecoveryRules {
       ReplicaSetImage set = LeadershipRules.existing(image, command.setId());
       LeadershipRules.checkLeaderEpoch(set, command.leaderEpoch());
       if (set.leader() != ReplicaSetImage.NO_LEADER && set.replicas().contains(command.nodeId())) {
+        if (isOutranked(set, command)) {
+          throw new Rejection(
+              Errors.INELIGIBLE_REPLICA,
+              "The in-sync replicas " + set.isr() + " contradict node " + command.nodeId());
+        }
         draft.change(set, Leadership.disputed(set));
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));

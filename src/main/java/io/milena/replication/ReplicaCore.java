@@ -657,6 +657,11 @@ public final class ReplicaCore {
               + partition
               + " has records but no leader epochs, so its log cannot be compared with this one");
     }
+    if (log.logStartOffset() == end && target < end) {
+      // An empty log holds nothing that supports its offsets against the leader's.
+      restart(response, nowMs);
+      return new FollowerAppendResult.Truncated(end, log.logEndOffset(), before);
+    }
     // Records below the leader's log start offset have been deleted, not lost.
     boolean losesCommitted = target < before && response.logStartOffset() < before;
     boolean isLossAccepted = lossAcceptedEpoch > log.view().latestLeaderEpoch();

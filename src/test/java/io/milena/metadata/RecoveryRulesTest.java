@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import static io.milena.metadata.image.Completeness.CONFIRMED;
 import static io.milena.metadata.image.Completeness.LOSS_ACCEPTED;
+import static io.milena.metadata.image.Completeness.UNCONFIRMED;
 import static io.milena.metadata.image.ReplicaSetImage.NO_LEADER;
 import static io.milena.metadata.image.ReplicaState.BEHIND;
 import static io.milena.metadata.image.ReplicaState.CHOSEN;
@@ -169,12 +170,42 @@ class RecoveryRulesTest {
             group
                 .submit(
                     new MetadataCommand.DisputeLeader(
-                        2, epochOf(2), led.id(), led.leaderEpoch() - 1))
+                        2, epochOf(2), led.id(), led.leaderEpoch() - 1, 0))
                 .error())
         .isEqualTo(Errors.FENCED_LEADER_EPOCH);
-    group.submit(new MetadataCommand.DisputeLeader(2, epochOf(2), led.id(), led.leaderEpoch()));
+    group.submit(new MetadataCommand.DisputeLeader(2, epochOf(2), led.id(), led.leaderEpoch(), 0));
     assertThat(set(0).leader()).isEqualTo(NO_LEADER);
     assertThat(replicas).map(set(0)::state).containsOnly(RESET);
+  }
+
+  @Test
+  void followerOutsideTheIsrDoesNotOutrankTwoReplicasThatKeptRunning() {
+    group.start(2, Optional.empty());
+    ReplicaSetImage led = set(0);
+    assertThat(dispute(2, 0)).isEqualTo(Errors.INELIGIBLE_REPLICA);
+    assertThat(set(0)).isEqualTo(led);
+
+    group.fence(1);
+    assertThat(dispute(2, 0)).isEqualTo(Errors.NONE);
+    assertThat(set(0).leader()).isEqualTo(NO_LEADER);
+  }
+
+  @Test
+  void followerMayDisputeAnUnconfirmedElectionAfterItsLastRecord() {
+    restartAll();
+    elect(set(0), new Winner(2, UNCONFIRMED, List.of()));
+    group.catchUp(set(0), 0);
+    assertThat(dispute(1, set(0).leaderEpoch())).isEqualTo(Errors.INELIGIBLE_REPLICA);
+    assertThat(dispute(1, 0)).isEqualTo(Errors.NONE);
+    assertThat(set(0).leader()).isEqualTo(NO_LEADER);
+  }
+
+  private Errors dispute(int node, int lastEpoch) {
+    return group
+        .submit(
+            new MetadataCommand.DisputeLeader(
+                node, epochOf(node), set(0).id(), set(0).leaderEpoch(), lastEpoch))
+        .error();
   }
 
   @Test

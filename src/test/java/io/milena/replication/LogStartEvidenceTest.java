@@ -175,6 +175,16 @@ class LogStartEvidenceTest {
   }
 
   @Test
+  void emptyLogBeyondTheLeadersEndIsCopiedAgainWithoutADispute() throws IOException {
+    new Node(ONE_WEEK, 2, 2);
+    Node follower = new Node(ONE_WEEK, 5, 5);
+    follower.log.advanceLogStartOffset(5);
+    follower.fetchOnDay(5);
+    follower.assertLog(0, 0);
+    assertThat(follower.log.view().deletedOffset()).isZero();
+  }
+
+  @Test
   void sizeLimitAppliesRegardlessOfSegmentBoundaries() throws IOException {
     Node leader = new Node(threeBatches, 7, 7).expireOnDay(0);
     for (int records : List.of(2, 4, 7)) {

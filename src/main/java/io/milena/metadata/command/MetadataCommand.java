@@ -280,11 +280,14 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
 
   /**
    * Reports that the leader of a replica set lacks records that a follower knows to be committed.
-   * The set loses its leader, and a comparison of the logs elects the next one.
+   * The set loses its leader, and a comparison of the logs elects the next one. The command is
+   * rejected with INELIGIBLE_REPLICA if the in-sync replicas outrank the follower.
    *
    * @param leaderEpoch the epoch of the disputed leader; the command is rejected in any other
+   * @param lastEpoch the latest leader epoch in the follower's log, or -1 if it is not an epoch of
+   *     this cluster
    */
-  record DisputeLeader(int nodeId, long nodeEpoch, int setId, int leaderEpoch)
+  record DisputeLeader(int nodeId, long nodeEpoch, int setId, int leaderEpoch, int lastEpoch)
       implements MetadataCommand<MetadataReply.Done> {}
 
   /**

@@ -2,10 +2,12 @@ package io.milena.replication.actor;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.replication.FollowerAppendResult;
+import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Sends the disputes of this node's followers to the metadata quorum. A follower repeats its
@@ -34,13 +36,25 @@ final class LeaderDisputes {
     if (dispute.hasForked()) {
       detach.accept(replica);
     } else if (inFlight.add(setId)) {
+      ReplicaConfig config = replica.config();
+      int lastEpoch =
+          config != null && config.mirror() != null ? -1 : replica.view().log().latestLeaderEpoch();
       var _ =
           context
               .metadata()
               .submit(
                   new MetadataCommand.DisputeLeader(
-                      nodeId, context.nodeEpoch().getAsLong(), setId, dispute.leaderEpoch()))
-              .whenComplete((_, _) -> inFlight.remove(setId));
+                      nodeId,
+                      context.nodeEpoch().getAsLong(),
+                      setId,
+                      dispute.leaderEpoch(),
+                      lastEpoch))
+              .whenComplete((reply, _) -> {
+                inFlight.remove(setId);
+                if (reply != null && reply.error() == Errors.INELIGIBLE_REPLICA) {
+                  detach.accept(replica);
+                }
+              });
     }
   }
 }

@@ -487,7 +487,8 @@ final class ServingReplica {
               ? "The leader has committed other records there, so this replica stays out of the"
                   + " ISR. Set unclean.leader.election.enable=true for the topic to quarantine"
                   + " its records and let it continue"
-              : "It requests another election; check the disk of the leader's node");
+              : "It requests another election, and stays out of the ISR if several in-sync replicas"
+                  + " contradict it. Check the disks of this node and of the leader's node");
     }
   }
 
