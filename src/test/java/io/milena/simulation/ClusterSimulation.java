@@ -62,6 +62,7 @@ final class ClusterSimulation {
   final SafetyChecker checker;
   final SimulatedQuorum quorum;
   final Faults faults;
+  final ClockFaults clocks = new ClockFaults(this);
   final List<SimulatedBroker> nodes = new ArrayList<>();
 
   /** The bucket, if {@link #addTier} was called. */
@@ -119,6 +120,7 @@ final class ClusterSimulation {
       createCluster();
       time.every(100, clients::step);
       time.every(400, faults::step);
+      time.every(400, clocks::step);
       if (tier != null) {
         tier.start();
         // The topic has records by the time that it becomes tiered.

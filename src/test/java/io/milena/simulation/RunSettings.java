@@ -78,7 +78,7 @@ record RunSettings(
                 TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
                 "200",
                 TopicConfig.RETENTION_MS_CONFIG,
-                "-1",
+                Long.toString(ClockFaults.RETENTION_MS),
                 TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG,
                 Integer.toString(segmentBytes % 3 * 500),
                 // The records have the timestamp 0.

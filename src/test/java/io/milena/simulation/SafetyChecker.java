@@ -228,6 +228,7 @@ final class SafetyChecker {
     }
     ReplicaSetImage set = cluster.setOf(cluster.quorum.image(), copy.partition());
     LogView log = view.log();
+    cluster.clocks.onView(copy.nodeId(), copy.partition(), log);
     LogView before =
         isAssigned && set.replicas().contains(copy.nodeId()) ? logs.put(copy, log) : null;
     history.purgedTo =
@@ -244,8 +245,23 @@ final class SafetyChecker {
     }
   }
 
-  /** Returns the offset below which the records are deleted or in the bucket. */
+  /** Returns the offset below which a leader may lack the records. */
   private long dispensableTo(Copy copy) {
+    return Math.max(deletedTo(copy), cluster.clocks.expiredTo(copy.partition()));
+  }
+
+  /**
+   * Returns whether a healthy replica has discarded records that only a wrong clock has expired.
+   */
+  private boolean hasCopiedExpiration(Copy copy, History history, LogView before, LogView log) {
+    long discardedTo = Math.min(log.logStartOffset(), history.endIn(before));
+    return discardedTo > Math.max(deletedTo(copy), before.logStartOffset())
+        && !cluster.clocks.isUnprotected(copy.nodeId())
+        && !isQuarantined(copy, discardedTo - 1);
+  }
+
+  /** Returns the offset below which the records are deleted or in the bucket. */
+  private long deletedTo(Copy copy) {
     MetadataImage image = cluster.quorum.image();
     return Math.max(
         history(copy.partition()).deletedTo,
@@ -275,7 +291,9 @@ final class SafetyChecker {
 
   private void checkNothingDiscarded(
       Copy copy, History history, LogView before, LogView log, long requiredEnd) {
-    if (log.logStartOffset() > Math.max(dispensableTo(copy), before.logStartOffset())) {
+    if (log.logStartOffset() > Math.max(dispensableTo(copy), before.logStartOffset())
+        || (log.logStartOffset() > before.logStartOffset()
+            && hasCopiedExpiration(copy, history, before, log))) {
       time.violate(
           "undamaged %s now starts at %d, but only %d records were deleted",
           copy, log.logStartOffset(), history.deletedTo);

@@ -132,7 +132,7 @@ final class SimulatedBroker {
               INTERVALS,
               new CleanerSettings(true, 1, Duration.ZERO, 1 << 12, 1e12),
               Long.MAX_VALUE,
-              process,
+              cluster.clocks.start(id, process),
               process.threads(),
               new TaskFailures(process));
       replicas.start(
