@@ -60,6 +60,11 @@ public record RaftConfig(
     }
   }
 
+  /** Returns the interval at which a leader writes to its disk even if nothing has changed. */
+  public int diskCheckTicks() {
+    return 4 * electionTicks;
+  }
+
   /** Returns the replacement for {@link #pollTicks} if the server's files are the original ones. */
   public int shortPollTicks() {
     return Math.ceilDiv(pollTicks, 6);

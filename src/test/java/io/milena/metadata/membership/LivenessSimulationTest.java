@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.Seeds;
 import io.milena.metadata.membership.SimulatedQuorum.Fault;
 import io.milena.metadata.membership.SimulatedQuorum.Node;
+import io.milena.metadata.raft.RaftConfig;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +48,19 @@ class LivenessSimulationTest {
         quorum.run(random.nextInt(1_000, 3_000), changeOneIn);
       }
       assertThat(quorum.fencings).as("seed %d", seed).isEmpty();
+    }
+  }
+
+  @Test
+  void idleLeaderWithAStalledDiskIsFenced() {
+    for (long seed : SEEDS) {
+      SimulatedQuorum quorum = started(new SplittableRandom(seed));
+      quorum.run(ELECTIONS_MS, 0);
+      Node victim = quorum.leader().orElseThrow();
+      victim.fault = Fault.DISK_STALLED;
+      quorum.run(
+          RaftConfig.defaults(0).diskCheckTicks() * TICK_MS + SESSION_TIMEOUT_MS + ELECTIONS_MS, 0);
+      assertThat(quorum.fencings).as("seed %d", seed).containsExactly(victim.id);
     }
   }
 

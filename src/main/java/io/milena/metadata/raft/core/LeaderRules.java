@@ -51,6 +51,11 @@ final class LeaderRules {
         && ++leader.ticksSinceTransfer >= server.config.electionTicks()) {
       leader.transferTarget = OptionalInt.empty();
     }
+    if (server.nowTick % server.config.diskCheckTicks() == 0
+        && !server.log.membership().isSoleVoter(server.self())) {
+      // Heartbeats wait for this write, so an idle leader whose disk has stalled is replaced.
+      server.out.markerChanged();
+    }
     leader.ticksSinceHeartbeat++;
     if (leader.ticksSinceHeartbeat >= server.config.heartbeatTicks()) {
       sendHeartbeats(leader);
