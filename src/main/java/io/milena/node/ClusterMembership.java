@@ -198,6 +198,7 @@ final class ClusterMembership {
             cluster,
             services.member(),
             services.nodes(),
+            services.replication().traffic(),
             nodeId,
             services.registration().nodeEpoch(),
             MetadataSettings.isolationTimeout(config),

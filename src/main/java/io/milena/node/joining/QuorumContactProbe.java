@@ -11,6 +11,7 @@ import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.membership.PeerContact;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Empty;
+import io.milena.replication.session.PeerTraffic;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -35,7 +36,8 @@ public final class QuorumContactProbe {
 
   private static final Logger LOG = LoggerFactory.getLogger(QuorumContactProbe.class);
 
-  private static final int REQUEST_TIMEOUT_MS = 1_000;
+  /** How long before the contact counts as lost the queries begin. */
+  private static final int HEAD_START_MS = 1_000;
 
   /** The pause between two queries to one node, each of which opens a connection. */
   private static final Duration QUERY_PAUSE = Duration.ofMillis(500);
@@ -56,6 +58,7 @@ public final class QuorumContactProbe {
   private final ClusterSystem cluster;
   private final MetadataMember metadata;
   private final PrivateClient client;
+  private final PeerTraffic traffic;
   private final int nodeId;
   private final long nodeEpoch;
   private final Duration lostFor;
@@ -80,6 +83,7 @@ public final class QuorumContactProbe {
   private static final class Outage {
     final Set<Integer> queried = ConcurrentHashMap.newKeySet();
     final Map<Integer, Long> confirmedAtNanos = new HashMap<>();
+    final Map<Integer, Long> followerRequests = new HashMap<>();
     boolean isFenced;
     boolean isLost;
     PeerContact published = PeerContact.NONE;
@@ -102,6 +106,7 @@ public final class QuorumContactProbe {
       ClusterSystem cluster,
       MetadataMember metadata,
       PrivateClient client,
+      PeerTraffic traffic,
       int nodeId,
       long nodeEpoch,
       Duration lostFor,
@@ -111,10 +116,11 @@ public final class QuorumContactProbe {
     this.cluster = cluster;
     this.metadata = metadata;
     this.client = client;
+    this.traffic = traffic;
     this.nodeId = nodeId;
     this.nodeEpoch = nodeEpoch;
     this.lostFor = lostFor;
-    this.queryAfter = lostFor.minusMillis(REQUEST_TIMEOUT_MS);
+    this.queryAfter = lostFor.minusMillis(HEAD_START_MS);
     this.onContact = onContact;
     this.unregistered = unregistered;
     // The others fence a node up to a second before it counts its contact as lost.
@@ -181,6 +187,17 @@ public final class QuorumContactProbe {
 
   private void publish(Outage during) {
     long nowNanos = System.nanoTime();
+    // A node that still replicates from this one knows of no successor, even if it is too busy to
+    // accept the connection of a query.
+    traffic
+        .peers()
+        .forEach((peerId, peer) -> {
+          long requests = peer.followerRequests();
+          Long before = during.followerRequests.put(peerId, requests);
+          if (before != null && before < requests) {
+            during.confirmedAtNanos.put(peerId, nowNanos);
+          }
+        });
     during.confirmedAtNanos.values().removeIf(at -> nowNanos - at > lostFor.toNanos());
     PeerContact contact = new PeerContact(during.confirmedAtNanos.keySet(), during.isFenced);
     if (!contact.equals(during.published)) {
@@ -214,7 +231,7 @@ public final class QuorumContactProbe {
               client,
               new InetSocketAddress(endpoint.host(), endpoint.port()),
               Empty.BODY,
-              REQUEST_TIMEOUT_MS);
+              Math.clamp(lostFor.toMillis(), 1, Integer.MAX_VALUE));
       if (info.clusterId().equals(known.clusterId())) {
         onResponse(during, node.id(), info.standing(nodeId, nodeEpoch, known));
       }

@@ -119,6 +119,7 @@ public final class LeaderSession {
     nodeEpoch = request.nodeEpoch();
     checkRegistration();
     if (sessionError == Errors.NONE) {
+      node.traffic().of(follower).requests.increment();
       pacer.onAcknowledged(request.receivedResponses(), nowNanos());
       request.entries().forEach(this::apply);
     }

@@ -13,7 +13,13 @@ public final class PeerTraffic {
   public static final class Peer {
     final LongAdder sent = new LongAdder();
     final LongAdder received = new LongAdder();
+    final LongAdder requests = new LongAdder();
     private volatile long roundTripNanos;
+
+    /** Returns the number of requests that the node has sent as a follower of local leaders. */
+    public long followerRequests() {
+      return requests.sum();
+    }
 
     /** Returns the bytes of records that local leaders have sent to the node. */
     public long sentBytes() {
