@@ -38,9 +38,9 @@ import java.util.function.LongSupplier;
  * <p>It starts no entities if {@code auto.leader.rebalance.enable} is false, because an entity
  * claims leadership from a healthy leader. The metadata quorum then makes all elections.
  *
- * <p>It scans all sets, of which there are typically tens, whenever a set or a node changes, and
- * every {@link #CHECK_INTERVAL} in case a start message was lost. Changes in quick succession are
- * handled in one scan.
+ * <p>It scans all sets, of which there are typically a few for each node, whenever a set or a node
+ * changes, and every {@link #CHECK_INTERVAL} in case a start message was lost. Changes in quick
+ * succession are handled in one scan.
  */
 final class ReplicaSetLeaderStarter
     extends AbstractOnMessageBehavior<ReplicaSetLeaderStarter.Command> {

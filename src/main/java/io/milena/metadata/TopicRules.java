@@ -254,6 +254,7 @@ final class TopicRules {
     private final Map<String, String> nodeConfig;
     private final TopicNameCollisions similarNames = new TopicNameCollisions();
     private final ReplicaSets replicaSets;
+    private final int oldPartitions;
     private int newPartitions;
 
     Creation(Draft draft, DecisionContext context) {
@@ -261,6 +262,8 @@ final class TopicRules {
       this.context = context;
       this.placement = new Placement(CordonedDirs.uncordonedNodes(draft.image()));
       this.replicaSets = new ReplicaSets(draft, context.nodeConfig());
+      this.oldPartitions =
+          draft.image().topics().partitionsBySet().values().stream().reduce(0, Integer::sum);
       this.capacity = new ReplicaCapacity(draft.image());
       this.nodeConfig = EffectiveConfigs.effectiveNodeConfig(draft.image(), context.nodeConfig());
     }
@@ -434,7 +437,7 @@ final class TopicRules {
       }
     }
 
-    private static List<List<Integer>> place(
+    private List<List<Integer>> place(
         Placement placement, int start, int partitions, int replicationFactor) {
       if (replicationFactor > placement.nodeCount()) {
         throw new Rejection(
@@ -456,9 +459,10 @@ final class TopicRules {
                 + " time(s): All brokers are currently fenced, or have all their log directories"
                 + " cordoned.");
       }
+      int first = placement.withNextFollowers(start, oldPartitions + newPartitions);
       List<List<Integer>> lists = new ArrayList<>(partitions);
       for (int i = 0; i < partitions; i++) {
-        lists.add(placement.replicas(start + i, replicationFactor));
+        lists.add(placement.replicas(first + i, replicationFactor));
       }
       return lists;
     }

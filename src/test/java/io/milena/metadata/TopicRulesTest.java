@@ -15,6 +15,8 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LoadBalance;
 import io.milena.metadata.placement.Placement;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -264,15 +267,15 @@ class TopicRulesTest {
 
   @Test
   void preferredLeadersRotateOverTheNodesAndSetsStayFew() {
-    MetadataFixture group = MetadataFixture.withNodes(6);
-    group.create(topic("t", 600, 3));
-    for (int node = 0; node < 6; node++) {
+    MetadataFixture group = MetadataFixture.withNodes(12);
+    group.create(topic("t", 1_200, 3));
+    for (int node = 0; node < 12; node++) {
       int leader = node;
       assertThat(group.replicasOf("t")).filteredOn(r -> r.getFirst() == leader).hasSize(100);
     }
-    assertThat(group.image().replicaSets()).hasSize(6 * Placement.SETS_PER_LEADER_MAX);
+    assertThat(group.image().replicaSets()).hasSize(12 * Placement.SETS_PER_LEADER_MAX);
     group.create(topic("u", 600, 3));
-    assertThat(group.image().replicaSets()).hasSize(6 * Placement.SETS_PER_LEADER_MAX);
+    assertThat(group.image().replicaSets()).hasSize(12 * Placement.SETS_PER_LEADER_MAX);
   }
 
   @Test
@@ -286,6 +289,42 @@ class TopicRulesTest {
             .map(ReplicaSetImage::leader)
             .toList();
     assertThat(successors).containsExactlyInAnyOrder(1, 2, 3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // racks, partitions per topic, successors, copysets
+    "1, 288, 8, 96",
+    "1, 12, 8, 96",
+    "1, 1, 8, 96",
+    "2, 288, 6, 60",
+    "3, 288, 8, 60",
+    "3, 12, 8, 60",
+    "4, 288, 8, 84"
+  })
+  void leadersOfFailedNodeSpreadEvenlyOnTwelveNodes(
+      int racks, int partitions, int successors, int copysets) {
+    MetadataFixture group = new MetadataFixture();
+    for (int node = 0; node < 12; node++) {
+      group.start(node, racks == 1 ? Optional.empty() : Optional.of("rack-" + node % racks));
+    }
+    for (int i = 0; i < 288 / partitions; i++) {
+      group.create(topic("t" + i, partitions, 3));
+    }
+    group.fence(5);
+    Map<Integer, Integer> gained = new HashMap<>();
+    Collection<ReplicaSetImage> sets = group.image().replicaSets().values();
+    sets.stream()
+        .filter(set -> set.replicas().getFirst() == 5)
+        .forEach(set ->
+            gained.merge(set.leader(), ReplicaSets.size(group.image(), set.id()), Integer::sum));
+    assertThat(gained.values()).hasSize(successors).allMatch(count -> count <= 24 / successors + 1);
+    assertThat(sets).hasSize(12 * successors);
+    assertThat(sets.stream().map(set -> new HashSet<>(set.replicas())).distinct().count())
+        .isEqualTo(copysets);
+    for (int node : group.image().nodes().keySet()) {
+      assertThat(sets).filteredOn(set -> set.replicas().contains(node)).hasSize(3 * successors);
+    }
   }
 
   @Test

@@ -3,11 +3,13 @@ package io.milena.metadata.placement;
 import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -20,8 +22,12 @@ import java.util.stream.Stream;
  */
 public final class Placement {
 
-  /** The maximum number of distinct follower lists for each preferred leader. */
-  public static final int SETS_PER_LEADER_MAX = 3;
+  /**
+   * The maximum number of distinct follower lists for each preferred leader, and so of the nodes
+   * that take over its partitions. More lists cost more replica sets, and more combinations of
+   * failed nodes contain all replicas of some partition.
+   */
+  public static final int SETS_PER_LEADER_MAX = 8;
 
   private final List<NodeImage> live;
   private final List<NodeImage> fenced;
@@ -82,6 +88,14 @@ public final class Placement {
     return best;
   }
 
+  /**
+   * Returns a position with the same leader whose follower list depends on the number of partitions
+   * in the cluster. Otherwise consecutive small topics would all use the same lists.
+   */
+  public int withNextFollowers(int index, int partitionsInCluster) {
+    return index % live.size() + partitionsInCluster / live.size() * live.size();
+  }
+
   /** Returns the position in the rotation after a preferred leader. */
   public int after(int preferredLeader) {
     for (int i = 0; i < live.size(); i++) {
@@ -125,12 +139,18 @@ public final class Placement {
    * @param list selects one of the leader's follower lists
    */
   private List<NodeImage> followers(int leader, int list) {
-    int lists = Math.clamp(live.size() - 1, 1, SETS_PER_LEADER_MAX);
-    int shift = Math.floorMod(list, lists);
-    List<NodeImage> followers = new ArrayList<>();
-    for (int i = 0; i < live.size() - 1; i++) {
-      followers.add(
-          live.get((leader + 1 + Math.floorMod(shift + i, live.size() - 1)) % live.size()));
+    List<NodeImage> followers = new ArrayList<>(live);
+    Collections.rotate(followers, -leader);
+    String leaderRack = rack(followers.removeFirst());
+    boolean hasOneRack = followers.stream().allMatch(node -> rack(node).equals(leaderRack));
+    // The first follower succeeds the leader, and is in another rack if there is one.
+    int[] starts =
+        IntStream.range(0, followers.size())
+            .filter(i -> hasOneRack || !rack(followers.get(i)).equals(leaderRack))
+            .limit(SETS_PER_LEADER_MAX)
+            .toArray();
+    if (starts.length > 0) {
+      Collections.rotate(followers, -starts[Math.floorMod(list, starts.length)]);
     }
     return followers;
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.milena.metadata.image.NodeMode;
+import io.milena.metadata.placement.Placement;
 import java.util.List;
 import java.util.Random;
 
@@ -57,6 +58,8 @@ public final class GrowAndShrink {
         });
     assertThat(cluster.image().replicaSets().values())
         .allMatch(set -> cluster.racks(set.replicas()) == 3);
-    assertThat(cluster.sets()).as("replica sets").isLessThanOrEqualTo(7 * nodes);
+    assertThat(cluster.sets())
+        .as("replica sets")
+        .isLessThanOrEqualTo((Placement.SETS_PER_LEADER_MAX + 4) * nodes);
   }
 }

@@ -101,7 +101,7 @@ class InternalTopicReplicasTest {
             assertThat(replicas).hasSize(3).startsWith(0).contains(5).doesNotContain(1, 2));
     assertThat(new HashSet<>(group.replicasOf(OFFSETS)))
         .as("lists that share the partitions of a leader")
-        .hasSize(Placement.SETS_PER_LEADER_MAX);
+        .hasSize(3);
   }
 
   @Test
