@@ -36,9 +36,16 @@ public final class ReplicaSets {
   static final int EMPTY_SETS_MAX = 64;
 
   /** The properties that partitions must have in common to share a set. */
-  record Key(List<Integer> replicas, Map<String, String> configs) {
+  record Key(List<Integer> replicas, Map<String, String> configs) implements Comparable<Key> {
     static Key of(ReplicaSetImage set) {
       return new Key(set.replicas(), set.configs());
+    }
+
+    /** Orders keys arbitrarily. A hash table needs this only if their hash codes collide. */
+    @Override
+    public int compareTo(Key other) {
+      return Comparator.comparing((Key key) -> key.replicas() + " " + new TreeMap<>(key.configs()))
+          .compare(this, other);
     }
   }
 
