@@ -344,11 +344,15 @@ final class SimulatedNode {
       return;
     }
     if (set.leader() == id && mayLead) {
+      int minimum = world.config(image).minInSyncReplicas();
+      boolean ignoresEligible =
+          world.fault == ReplicationFault.MINIMUM_IGNORED
+              || world.fault == ReplicationFault.ALL_REMAIN_ELIGIBLE;
       replica.core.lead(
           set.leaderEpoch(),
           set.replicas(),
           set.isr(),
-          set.isrSizeToCommit(world.config(image).minInSyncReplicas()),
+          ignoresEligible ? set.minInSyncReplicas(minimum) : set.isrSizeToCommit(minimum),
           nowNanos());
     } else if (set.leader() == id || set.leader() == ReplicaSetImage.NO_LEADER) {
       replica.core.stepDown(set.leaderEpoch());
