@@ -1,5 +1,6 @@
 package io.milena.node;
 
+import io.milena.broker.topics.ElectionPreviewApi;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.Policies;
@@ -115,6 +116,7 @@ final class Handlers {
     apis.add(new TaskFailuresApi(services.failures()));
     apis.add(new ReplicaBatchesApi(services.replicas(), io));
     apis.add(new LogSummariesApi(services.replicas()));
+    apis.add(new ElectionPreviewApi(services.replicas(), io));
     apis.addAll(access.joinApis(incarnation.config(), services.metadata(), clock, io));
     features.forEach(feature -> apis.addAll(feature.privateApis()));
     return apis;

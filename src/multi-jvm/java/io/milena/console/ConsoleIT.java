@@ -658,7 +658,7 @@ class ConsoleIT {
     visitor.sees(
         "Node 3 is unavailable",
         "Partition 0 of audit: no leader",
-        "only node 3 has all records",
+        "the only replica is on node 3",
         "a replica is missing");
     visitor.inspect("diagnostics");
     visitor.open("/cluster", "Planned replicas", "Node 3 fenced");

@@ -1,5 +1,10 @@
 package io.milena.cli.cluster;
 
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.ExitCode;
+import io.milena.cli.Failures;
+import org.apache.kafka.common.errors.ApiException;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Empty;
 import io.milena.network.rpc.Rpc;
@@ -10,13 +15,33 @@ import java.util.Optional;
 import org.apache.kafka.common.Node;
 
 /**
- * Requests optional information that every Milena node has, but that the Admin API does not expose.
+ * Sends requests that every Milena node serves, but that the Admin API does not have.
  */
 final class AnyNode {
 
   private static final int TIMEOUT_MS = 2_000;
 
   private AnyNode() {}
+
+  /**
+   * Sends a request that can be repeated safely to the first node that responds.
+   *
+   * @param description the operation, phrased to follow "cannot"
+   * @throws CliException if no node responds, or one rejects the request
+   */
+  static <Q, R> R call(Connection connection, List<Node> nodes, Rpc<Q, R> rpc, Q request, String description) {
+    String reason = "no node is live";
+    for (Node node : nodes) {
+      try {
+        return rpc.call(connection.privateClient(), new InetSocketAddress(node.host(), node.port()), request, (int) connection.timeout().toMillis());
+      } catch (ApiException rejected) {
+        throw Failures.failed(description, rejected);
+      } catch (IOException unreachable) {
+        reason = String.valueOf(unreachable.getMessage());
+      }
+    }
+    throw new CliException(ExitCode.UNREACHABLE, "cannot " + description + ": " + reason);
+  }
 
   /**
    * Returns the response of the first node that responds, or empty if none does, as in a Kafka

@@ -170,7 +170,7 @@ public final class BalanceClient {
     printResult("active: node " + nodeId, status());
   }
 
-  private static void pause(long millis) {
+  static void pause(long millis) {
     try {
       Thread.sleep(millis);
     } catch (InterruptedException interrupted) {

@@ -48,7 +48,8 @@ import picocli.CommandLine.Mixin;
       ConfigCommand.class,
       RebalanceCommand.class,
       DecommissionCommand.class,
-      MaintenanceCommand.class
+      MaintenanceCommand.class,
+      ElectCommand.class
     },
     description = {
       "Show nodes, the metadata quorum, leaders, and unhealthy partitions.",

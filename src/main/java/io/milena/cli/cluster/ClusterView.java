@@ -1,5 +1,6 @@
 package io.milena.cli.cluster;
 
+import java.util.function.Predicate;
 import io.milena.broker.monitor.health.NodeState;
 import io.milena.broker.monitor.health.PartitionState;
 import io.milena.broker.nodes.ControllersApi;
@@ -57,6 +58,7 @@ public record ClusterView(
     List<PartitionState> partitions) {
 
   private static final int NO_CONTROLLER = -1;
+  private static final long POLL_MS = 250;
 
   /** How long to wait for the metadata quorum to elect a leader and respond. */
   private static final int QUORUM_TIMEOUT_MS = 3_000;
@@ -119,6 +121,17 @@ public record ClusterView(
         leaderless,
         topics.size(),
         leaderless.isEmpty() ? withReassignments(admin, partitions) : partitions);
+  }
+
+  /** Queries the cluster until a condition holds or the command's timeout has passed, and returns the last view. */
+  static ClusterView await(Connection connection, Admin admin, Predicate<ClusterView> condition) {
+    long deadlineNanos = System.nanoTime() + connection.timeout().toNanos();
+    ClusterView view = read(connection, admin);
+    while (!condition.test(view) && System.nanoTime() - deadlineNanos < 0) {
+      BalanceClient.pause(POLL_MS);
+      view = read(connection, admin);
+    }
+    return view;
   }
 
   private static List<Node> controllers(Connection connection, List<Node> brokers) {

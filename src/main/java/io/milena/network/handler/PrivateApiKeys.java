@@ -96,6 +96,9 @@ public final class PrivateApiKeys {
   /** Summarizes the logs of replicas, for the node that compares them in an election. */
   public static final short LOG_SUMMARIES = 0x4D42;
 
+  /** Returns the results that unclean elections would have, for the CLI. */
+  public static final short ELECTION_PREVIEW = 0x4D44;
+
   /** Returns the usage of the node's disks and the sizes of its replicas. */
   public static final short REPLICA_USAGE = 0x4D50;
 

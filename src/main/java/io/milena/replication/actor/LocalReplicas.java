@@ -305,6 +305,11 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     return responses;
   }
 
+  /** Returns the elections that this node runs. */
+  public LogElections elections() {
+    return requireNonNull(elections);
+  }
+
   /** Applies new log cleaner settings. */
   public void reconfigureCleaner(CleanerSettings settings) {
     cleaner.reconfigure(settings);

@@ -69,7 +69,7 @@ public record PartitionHealthIssue(
         int leader,
         Set<Integer> inSync,
         Set<Integer> missing,
-        List<Integer> waitsFor) {}
+        List<Integer> waitsFor, String whyNoLeader) {}
     Map<IssueGroup, List<PartitionState>> found = new LinkedHashMap<>();
     Nodes known = new Nodes(nodes, stallReasons);
     for (PartitionState partition : partitions) {
@@ -84,7 +84,7 @@ public record PartitionHealthIssue(
                     kind == Kind.DISK_FULL ? partition.leader() : PartitionState.NO_LEADER,
                     Set.copyOf(partition.inSync()),
                     Set.copyOf(partition.missing()),
-                    kind == Kind.HELD_BACK ? stallReason.waitsFor() : List.of()),
+                    kind == Kind.HELD_BACK ? stallReason.waitsFor() : List.of(), kind == Kind.NO_LEADER ? explainMissingLeader(partition, nodes) : ""),
                 _ -> new ArrayList<>())
             .add(partition);
       }
@@ -170,7 +170,7 @@ public record PartitionHealthIssue(
 
   private static String reason(Kind kind, PartitionState partition, Nodes nodes, int minInSync) {
     return switch (kind) {
-      case NO_LEADER -> whyNoLeader(partition, nodes.states());
+      case NO_LEADER -> "reads and writes fail: " + explainMissingLeader(partition, nodes.states());
       case DISK_FULL ->
           ("writes fail, but reads continue: the disk of the leader, node %d, is full. Free some"
                   + " space or shorten retention, and writes resume automatically. If the disk has"
@@ -198,65 +198,44 @@ public record PartitionHealthIssue(
     };
   }
 
-  private static String whyNoLeader(PartitionState partition, Map<Integer, NodeState> nodes) {
-    Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
-    complete.addAll(partition.eligible());
-    if (complete.isEmpty() && partition.replicas().size() == 1) {
-      return ("reads and writes fail: the only replica, on node %d, may have lost its records. If a"
-              + " disk is not mounted, stop the node, mount the disk and start the node again."
-              + " Otherwise check the node's log, and see docs/operations/replace-a-disk.md")
-          .formatted(partition.replicas().getFirst());
-    }
-    if (complete.isEmpty()) {
-      return "reads and writes fail: no replica is known to have all records. Start the nodes of"
-          + " all replicas, so that an election can compare their logs. If there is still no"
-          + " leader, see docs/operations/recovery.md, or set the topic's"
-          + " unclean.leader.election.enable=true to elect the most complete replica and lose the"
-          + " records it lacks";
-    }
-    List<Integer> live =
-        complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
-    if (!live.isEmpty()) {
-      return "reads and writes fail: a leader election is in progress, and can choose "
-          + nodes(live)
-          + ", unless its log is offline there";
-    }
-    return "reads and writes fail: " + describeAwaitedReplicas(complete, nodes);
-  }
-
-  /** Explains why a partition still has no leader after an election should have completed. */
+  /** States what is known about each replica of a partition without a leader, and the remedy. */
   public static String explainMissingLeader(
       PartitionState partition, Map<Integer, NodeState> nodes) {
-    Set<Integer> complete = new LinkedHashSet<>(partition.inSync());
-    complete.addAll(partition.eligible());
-    if (complete.isEmpty()) {
-      return "no replica is known to have all records";
+    List<Integer> replicas = partition.replicas().stream().sorted().toList();
+    List<Integer> absent =
+        replicas.stream().filter(node -> state(nodes, node) != NodeState.LIVE).toList();
+    if (replicas.size() == 1) {
+      return "the only replica is on %s, which %s".formatted(nodes(replicas),
+          absent.isEmpty()
+              ? "cannot use its log. If a disk is not mounted, stop the node, mount the disk and"
+                  + " start the node again. Otherwise check the node's log, and see"
+                  + " docs/operations/replace-a-disk.md"
+              : state(nodes, absent.getFirst()).asMissingReplica() + ". Start it");
     }
-    List<Integer> live =
-        complete.stream().filter(node -> state(nodes, node) == NodeState.LIVE).toList();
-    return live.isEmpty()
-        ? describeAwaitedReplicas(complete, nodes)
-        : "%s %s running but cannot use %s log of the partition: check what %s logged at startup"
-            .formatted(
-                nodes(live),
-                live.size() == 1 ? "is" : "are",
-                live.size() == 1 ? "its" : "their",
-                live.size() == 1 ? "it" : "they");
+    Map<String, List<Integer>> byState = new LinkedHashMap<>();
+    for (int node : replicas) {
+      String known = "(%s) %s".formatted(state(nodes, node), knownRecords(partition, node));
+      byState.computeIfAbsent(known, _ -> new ArrayList<>()).add(node);
+    }
+    return byState.entrySet().stream()
+            .map(same -> nodes(same.getValue()) + " " + same.getKey())
+            .collect(Collectors.joining("; "))
+        + (absent.isEmpty()
+            ? ". Check the logs of these nodes for lost files and failed disks"
+            : ". Start " + nodes(absent))
+        + (absent.size() == replicas.size()
+            ? ""
+            : ". If no leader is elected, 'bin/milena cluster elect --unclean' shows what"
+                + " would be lost and elects the most complete live replica");
   }
 
-  private static String describeAwaitedReplicas(
-      Set<Integer> complete, Map<Integer, NodeState> nodes) {
-    return "only %s %s all records, and %s; start %s again"
-        .formatted(
-            nodes(complete),
-            complete.size() == 1 ? "has" : "have",
-            complete.stream()
-                .map(node ->
-                    complete.size() == 1
-                        ? "it " + state(nodes, node).asMissingReplica()
-                        : "node " + node + " " + state(nodes, node).asMissingReplica())
-                .collect(Collectors.joining(", ")),
-            complete.size() == 1 ? "it" : "one of them");
+  private static String knownRecords(PartitionState partition, int node) {
+    if (partition.inSync().contains(node) || partition.eligible().contains(node)) {
+      return "had all committed records";
+    }
+    return partition.unconfirmed().contains(node)
+        ? "had all committed records before a restart or a failure"
+        : "may lack committed records";
   }
 
   private static String whyMissing(PartitionState partition, Nodes nodes) {

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the node IDs of the replicas, preferred leader first
  * @param inSync the node IDs of the in-sync replicas
  * @param eligible the node IDs of other replicas that have all committed records (ELR, KIP-966)
+ * @param unconfirmed the node IDs of the replicas that had all committed records before a restart or
+ *     a failure, and need a comparison of logs (the last known ELR)
  * @param adding the node IDs of the replicas that a reassignment in progress adds (KIP-455)
  */
 public record PartitionState(
@@ -24,6 +26,7 @@ public record PartitionState(
     List<Integer> replicas,
     List<Integer> inSync,
     List<Integer> eligible,
+    List<Integer> unconfirmed,
     List<Integer> adding) {
 
   public static final int NO_LEADER = -1;
@@ -32,13 +35,14 @@ public record PartitionState(
     replicas = List.copyOf(replicas);
     inSync = List.copyOf(inSync);
     eligible = List.copyOf(eligible);
+    unconfirmed = List.copyOf(unconfirmed);
     adding = List.copyOf(adding);
   }
 
   /** Describes a partition from the metadata of its replica set. */
   public static PartitionState of(String topic, int partition, ReplicaSetImage set) {
     return new PartitionState(
-        topic, partition, set.leader(), set.replicas(), set.isr(), set.elr(), set.addingReplicas());
+        topic, partition, set.leader(), set.replicas(), set.isr(), set.elr(), set.lastKnownElr(), set.addingReplicas());
   }
 
   /** Describes a partition from a topic description, which does not mention reassignments. */
@@ -50,13 +54,13 @@ public record PartitionState(
         leader == null || leader.isEmpty() ? NO_LEADER : leader.id(),
         ids(info.replicas()),
         ids(info.isr()),
-        ids(info.elr()),
+        ids(info.elr()), ids(info.lastKnownElr()),
         List.of());
   }
 
   /** Returns this partition with the replicas that a reassignment adds to it. */
   public PartitionState withAdding(List<Integer> nodes) {
-    return new PartitionState(topic, partition, leader, replicas, inSync, eligible, nodes);
+    return new PartitionState(topic, partition, leader, replicas, inSync, eligible, unconfirmed, nodes);
   }
 
   private static List<Integer> ids(@Nullable List<Node> nodes) {

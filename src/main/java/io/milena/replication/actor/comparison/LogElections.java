@@ -1,5 +1,7 @@
 package io.milena.replication.actor.comparison;
 
+import io.milena.metadata.placement.ElectionPreview;
+import java.util.Collection;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders;
 import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders.Winner;
@@ -197,20 +199,7 @@ public final class LogElections {
     }
     List<TopicIdPartition> partitions = partitionsOf(image, setId);
     Set<Integer> live = set.replicas().stream().filter(image::canLead).collect(Collectors.toSet());
-    Map<Integer, List<LogSummaries.Response>> responses = new TreeMap<>();
-    for (int node : set.replicas()) {
-      try {
-        if (live.contains(node)) {
-          responses.put(node, read(node, set, partitions));
-        }
-      } catch (IOException unavailable) {
-        LOG.debug(
-            "Node {} has not summarized its logs of replica set {}: {}",
-            node,
-            setId,
-            unavailable.toString());
-      }
-    }
+    Map<Integer, List<LogSummaries.Response>> responses = readAll(set, live, partitions);
     boolean hasTimedOut = hasTimedOut(election, set, responses.keySet());
     Map<TopicIdPartition, LogComparison.Elected> elected = new LinkedHashMap<>();
     Map<LogComparison.Undecided, List<TopicPartition>> undecided =
@@ -264,6 +253,74 @@ public final class LogElections {
     return responses;
   }
 
+  private Map<Integer, List<LogSummaries.Response>> readAll(
+      ReplicaSetImage set, Set<Integer> live, List<TopicIdPartition> partitions) {
+    Map<Integer, List<LogSummaries.Response>> responses = new TreeMap<>();
+    for (int node : set.replicas()) {
+      try {
+        if (live.contains(node)) {
+          responses.put(node, read(node, set, partitions));
+        }
+      } catch (IOException unavailable) {
+        LOG.debug(
+            "Node {} has not summarized its logs of replica set {}: {}",
+            node,
+            set.id(),
+            unavailable.toString());
+      }
+    }
+    return responses;
+  }
+
+  /**
+   * Compares the logs as an unclean election would, and changes nothing. This method blocks.
+   *
+   * @return a preview for each partition that exists, has no leader, and has a replica to elect
+   */
+  public List<ElectionPreview> previewUnclean(List<TopicPartition> partitions) {
+    MetadataImage image = metadata.image();
+    Map<ReplicaSetImage, List<TopicIdPartition>> bySet =
+        new TreeMap<>(Comparator.comparingInt(ReplicaSetImage::id));
+    for (TopicPartition partition :
+        partitions.stream().sorted(Comparator.comparing(TopicPartition::topic)).toList()) {
+      TopicImage topic = image.topic(partition.topic());
+      if (topic != null && topic.has(partition.partition())) {
+        ReplicaSetImage set = image.replicaSetOf(topic.partitions().get(partition.partition()));
+        boolean isSoleReplicaOffline = set.replicas().size() == 1 && !set.offline().isEmpty();
+        if (set.leader() == ReplicaSetImage.NO_LEADER && !isSoleReplicaOffline) {
+          bySet.computeIfAbsent(set, _ -> new ArrayList<>()).add(new TopicIdPartition(topic.id(), partition));
+        }
+      }
+    }
+    List<ElectionPreview> previews = new ArrayList<>();
+    bySet.forEach((set, members) -> previews.addAll(preview(image, set, members)));
+    return previews;
+  }
+
+  private List<ElectionPreview> preview(
+      MetadataImage image, ReplicaSetImage set, List<TopicIdPartition> partitions) {
+    Set<Integer> live = set.replicas().stream().filter(image::canLead).collect(Collectors.toSet());
+    Map<Integer, List<LogSummaries.Response>> responses = readAll(set, live, partitions);
+    ReplicaSetImage unclean = set.next().lossAcceptedEpoch(set.leaderEpoch() + 1).build();
+    Map<Integer, LogComparison.Elected> elected = new TreeMap<>();
+    for (int i = 0; i < partitions.size(); i++) {
+      if (LogComparison.decide(unclean, responsesAt(i, responses, live, true))
+          instanceof LogComparison.Elected outcome) {
+        elected.put(i, outcome);
+      }
+    }
+    Comparator<Integer> preference = preference(set, elected.values());
+    List<ElectionPreview> previews = new ArrayList<>();
+    elected.forEach((index, outcome) ->
+        previews.add(
+            ElectionPreview.of(
+                partitions.get(index).topicPartition(),
+                Collections.min(outcome.candidates(), preference),
+                set.replicas(),
+                responsesAt(index, responses, live, true).logs())));
+    return previews;
+  }
+
   private static LogComparison.Responses responsesAt(
       int index,
       Map<Integer, List<LogSummaries.Response>> responses,
@@ -283,15 +340,18 @@ public final class LogElections {
   }
 
   /** Chooses few different leaders, because each needs a replica set of its own for a while. */
-  private static List<Winner> winners(
-      ReplicaSetImage set, Map<TopicIdPartition, LogComparison.Elected> elected, int size) {
+  private static Comparator<Integer> preference(ReplicaSetImage set, Collection<LogComparison.Elected> elected) {
     Map<Integer, Long> wins =
-        elected.values().stream()
+        elected.stream()
             .flatMap(outcome -> outcome.candidates().stream())
             .collect(Collectors.groupingBy(node -> node, Collectors.counting()));
-    Comparator<Integer> preference =
-        Comparator.<Integer>comparingLong(node -> -wins.getOrDefault(node, 0L))
+    return Comparator.<Integer>comparingLong(node -> -wins.getOrDefault(node, 0L))
             .thenComparingInt(set.leaderOrder()::indexOf);
+  }
+
+  private static List<Winner> winners(
+      ReplicaSetImage set, Map<TopicIdPartition, LogComparison.Elected> elected, int size) {
+    Comparator<Integer> preference = preference(set, elected.values());
     Map<Choice, List<TopicIdPartition>> groups = new LinkedHashMap<>();
     elected.forEach((partition, outcome) ->
         groups
@@ -346,8 +406,8 @@ public final class LogElections {
         partitions.subList(0, Math.min(partitions.size(), NAMED_MAX))
             + (partitions.size() > NAMED_MAX ? " and others" : "");
     String remedy =
-        "To continue with the most complete log and accept the loss, run 'kafka-leader-election.sh"
-            + " --election-type unclean'. See docs/operations/recovery.md";
+        "To see what would be lost and continue with the most complete log, run"
+            + " 'bin/milena cluster elect --unclean'. See docs/operations/recovery.md";
     if (reason == LogComparison.Undecided.LACKS_RECORDS) {
       LOG.error(
           "Partitions {} have no leader, because none of their replicas on nodes {} has all"

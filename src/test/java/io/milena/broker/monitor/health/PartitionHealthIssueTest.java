@@ -64,33 +64,31 @@ class PartitionHealthIssueTest {
   }
 
   @Test
-  void theReplicaThatMustComeBackIsNamed() {
-    assertThat(reason(partition(0, -1, List.of(2, 3), List.of(3))))
-        .contains("only node 3 has all records", "it is fenced", "start it again");
-    assertThat(
-            reason(
-                new PartitionState(
-                    "t", 0, -1, List.of(2, 3, 9), List.of(), List.of(3, 9), List.of())))
+  void statesWhatIsKnownAboutEachReplicaOfALeaderlessPartition() {
+    assertThat(reason(new PartitionState("t", 0, -1, List.of(3, 2, 1), List.of(), List.of(3), List.of(2), List.of())))
         .contains(
-            "only nodes 3, 9 have all records", "node 9 is not registered", "start one of them");
+            "node 1 (live) may lack committed records;",
+            "node 2 (live) had all committed records before a restart or a failure;",
+            "node 3 (fenced) had all committed records. Start node 3.",
+            "'bin/milena cluster elect --unclean'");
   }
 
   @Test
-  void aLiveInSyncReplicaWillLead() {
-    assertThat(reason(partition(0, -1, List.of(2, 3), List.of(2, 3))))
-        .contains("a leader election is in progress, and can choose node 2");
+  void doesNotAdviseAnUncleanElectionWithoutALiveReplica() {
+    assertThat(reason(partition(0, -1, List.of(3, 9), List.of(3)))).endsWith("Start nodes 3, 9");
   }
 
   @Test
-  void reportsRemedyAndDataLossWhenNoReplicaHasAllRecords() {
-    assertThat(reason(partition(0, -1, List.of(2, 3), List.of())))
-        .contains("no replica is known to have all records", "unclean.leader.election.enable");
+  void doesNotAdviseStartingLiveNodes() {
+    assertThat(reason(partition(0, -1, List.of(1, 2), List.of())))
+        .contains("nodes 1, 2 (live) may lack committed records", "failed disks", "--unclean")
+        .doesNotContain("Start");
   }
 
   @Test
   void doesNotAdviseAnUncleanElectionForTheOnlyReplica() {
     assertThat(reason(partition(0, -1, List.of(2), List.of())))
-        .contains("the only replica, on node 2", "mount the disk")
+        .contains("the only replica is on node 2", "mount the disk")
         .doesNotContain("unclean");
   }
 
@@ -151,6 +149,6 @@ class PartitionHealthIssueTest {
 
   private static PartitionState partition(
       int number, int leader, List<Integer> replicas, List<Integer> inSync) {
-    return new PartitionState("t", number, leader, replicas, inSync, List.of(), List.of());
+    return new PartitionState("t", number, leader, replicas, inSync, List.of(), List.of(), List.of());
   }
 }
