@@ -9,7 +9,9 @@ public final class Confirmation {
   @Option(names = "--dry-run", description = "Show the preview, and change nothing.")
   private boolean isDryRun;
 
-  @Option(names = "--yes", description = "Accept the loss without a prompt. Required without a terminal.")
+  @Option(
+      names = "--yes",
+      description = "Accept the loss without a prompt. Required without a terminal.")
   private boolean isAccepted;
 
   public boolean isDryRun() {
@@ -21,6 +23,7 @@ public final class Confirmation {
    *
    * @throws CliException if the user declines, or there is no terminal
    */
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again without a terminal.
   public void require(String question) {
     if (isAccepted) {
       return;

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeoutException;
 public final class MetadataMember {
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(10);
   private static final int STATUS_HOPS_MAX = 2;
   private static final Duration TRANSFER_CHECK_INTERVAL = Duration.ofMillis(20);
   private static final int TRANSFER_CHECKS_MAX = 75;
@@ -193,6 +194,12 @@ public final class MetadataMember {
   /** Returns this member's view of the quorum. */
   public CompletionStage<RaftStatus> status() {
     return AskPattern.ask(group, MetadataQuorum.GetStatus::new, STATUS_TIMEOUT, system.scheduler());
+  }
+
+  /** Returns this member's metadata if it has diverged from the leader's, and otherwise empty. */
+  public CompletionStage<Optional<MetadataImage>> divergedImage() {
+    return AskPattern.ask(
+        group, MetadataQuorum.GetDivergedImage::new, REPLAY_TIMEOUT, system.scheduler());
   }
 
   /** Returns the leader's view of the quorum, or this member's if no leader is known. */

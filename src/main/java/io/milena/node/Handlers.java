@@ -1,6 +1,5 @@
 package io.milena.node;
 
-import io.milena.broker.topics.ElectionPreviewApi;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.Policies;
@@ -23,6 +22,8 @@ import io.milena.broker.nodes.ControllersApi;
 import io.milena.broker.nodes.DescribeClusterHandler;
 import io.milena.broker.nodes.DescribeLogDirsHandler;
 import io.milena.broker.nodes.DescribeQuorumHandler;
+import io.milena.broker.nodes.DivergedMetadataApi;
+import io.milena.broker.nodes.DivergedNodesApi;
 import io.milena.broker.nodes.NodeAddressApi;
 import io.milena.broker.nodes.QuarantinedLogsApi;
 import io.milena.broker.nodes.QuotaUtilizationApi;
@@ -53,6 +54,7 @@ import io.milena.broker.topics.CreateTopicsHandler;
 import io.milena.broker.topics.DeleteTopicsHandler;
 import io.milena.broker.topics.DescribeTopicPartitionsHandler;
 import io.milena.broker.topics.ElectLeadersHandler;
+import io.milena.broker.topics.ElectionPreviewApi;
 import io.milena.broker.topics.ListPartitionReassignmentsHandler;
 import io.milena.broker.topics.MetadataHandler;
 import io.milena.broker.topics.TopicAutoCreation;
@@ -64,6 +66,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.node.certificates.CertificateCheck;
 import io.milena.node.joining.PeerDiscovery;
+import io.milena.node.joining.Registration;
 import io.milena.node.monitoring.LogbackLevels;
 import io.milena.node.settings.NodeConfig;
 import java.util.ArrayList;
@@ -116,7 +119,22 @@ final class Handlers {
     apis.add(new TaskFailuresApi(services.failures()));
     apis.add(new ReplicaBatchesApi(services.replicas(), io));
     apis.add(new LogSummariesApi(services.replicas()));
-    apis.add(new ElectionPreviewApi(services.replicas(), io));
+    apis.add(new ElectionPreviewApi(services.replicas()));
+    Registration registration = services.registration();
+    apis.add(
+        new DivergedNodesApi(
+            incarnation.nodeId(),
+            services.member(),
+            services.nodes(),
+            () -> registration.nodeEpoch() >= 0));
+    apis.add(
+        new DivergedMetadataApi(
+            incarnation.nodeId(),
+            services.member(),
+            () ->
+                incarnation
+                    .metadataDiscarded()
+                    .complete("an operator has discarded its metadata")));
     apis.addAll(access.joinApis(incarnation.config(), services.metadata(), clock, io));
     features.forEach(feature -> apis.addAll(feature.privateApis()));
     return apis;

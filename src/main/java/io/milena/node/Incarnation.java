@@ -29,6 +29,7 @@ import org.apache.kafka.common.Uuid;
  * @param starting receives the progress of the startup
  * @param disksFailed completes with a human-readable reason when this node can no longer use its
  *     storage
+ * @param metadataDiscarded completes with a reason when this node must restart without its metadata
  */
 record Incarnation(
     NodeConfig config,
@@ -44,6 +45,7 @@ record Incarnation(
     ClusterLoad clusterLoad,
     StartingFile starting,
     CompletableFuture<String> disksFailed,
+    CompletableFuture<String> metadataDiscarded,
     ClusterClock clock) {
 
   /** Opens the metadata and the log directories, loads the plugins and creates the thread pools. */
@@ -70,6 +72,7 @@ record Incarnation(
         plugins,
         new ClusterLoad(),
         new StartingFile(data.root()),
+        new CompletableFuture<>(),
         new CompletableFuture<>(),
         new ClusterClock(Clock.system()));
   }

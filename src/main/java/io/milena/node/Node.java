@@ -50,7 +50,8 @@ public final class Node {
    * @param clusterAddress the address at which other nodes reach it, with the port that was
    *     actually bound
    * @param stack stops all components
-   * @param unregistered completes with the reason when its registration was removed or replaced
+   * @param unregistered completes with the reason when its registration was removed or replaced, or
+   *     its metadata was discarded
    * @param disksFailed completes with the reason when storage that the node depends on has failed
    */
   record Parts(

@@ -20,6 +20,7 @@ import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
+import io.milena.metadata.actor.RaftStorage;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.network.KafkaServer;
@@ -45,6 +46,8 @@ import io.milena.node.settings.component.AuthorizerSettings;
 import io.milena.node.settings.component.SaslSettings;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.security.Authorizer;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +56,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts the components of a node in dependency order: actor systems and cluster membership,
@@ -61,6 +66,8 @@ import org.jspecify.annotations.Nullable;
  * component is pushed on a {@link ShutdownStack} as soon as it holds a thread or a port.
  */
 final class NodeStarter {
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStarter.class);
 
   private static final long DRAIN_TIMEOUT_MS = 3_000;
 
@@ -94,13 +101,18 @@ final class NodeStarter {
     ClusterIdentity identity = ClusterIdentity.of(config, data);
     SecuritySetup.prepare(config, identity.clusterId().toString(), !identity.hasOthers());
     while (true) {
+      Incarnation incarnation = Incarnation.of(config, data, identity);
       try {
-        return new NodeStarter(Incarnation.of(config, data, identity)).start(features);
+        return new NodeStarter(incarnation).start(features);
       } catch (NodeIdTakenException taken) {
         if (!identity.isIdChosen()) {
           throw taken;
         }
         identity = identity.withAnotherId(config, data);
+      } catch (StartupException aborted) {
+        if (!incarnation.metadataDiscarded().isDone()) {
+          throw aborted;
+        }
       }
     }
   }
@@ -125,6 +137,7 @@ final class NodeStarter {
   }
 
   private Node.Parts startComponents(List<Feature> features) {
+    stack.push("the metadata files", _ -> discardMetadataIfRequested());
     stack.push("the disk threads", threads::stop);
     stack.add("the plugins", incarnation.plugins());
     Optional<ClusterAddress> inUse =
@@ -218,8 +231,15 @@ final class NodeStarter {
         http,
         jmx,
         stack,
-        unregistered,
+        unregistered.applyToEither(incarnation.metadataDiscarded(), reason -> reason),
         incarnation.disksFailed());
+  }
+
+  private void discardMetadataIfRequested() throws IOException {
+    if (incarnation.metadataDiscarded().isDone()) {
+      Path aside = RaftStorage.discard(incarnation.data().root());
+      LOG.warn("Moved the diverged metadata to {} at the request of an operator", aside);
+    }
   }
 
   private NodeAccess access(MetadataService metadata) {

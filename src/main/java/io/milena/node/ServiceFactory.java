@@ -78,7 +78,9 @@ final class ServiceFactory {
             incarnation.clusterIdentity(),
             incarnation.self(),
             identity.staticConfig(),
-            incarnation.disksFailed(),
+            incarnation
+                .disksFailed()
+                .applyToEither(incarnation.metadataDiscarded(), reason -> reason),
             incarnation.starting());
     PrivateClient nodes =
         PrivateClient.ofNode(

@@ -108,6 +108,16 @@ class LeaderlessPartitionTest {
   }
 
   @Test
+  void electFailsWhileASelectedPartitionHasNoLeader() {
+    assertThat(run("cluster elect --unclean --yes")).isEqualTo(ExitCode.FAILURE);
+    assertThat(err.toString()).contains("t-" + dead + " has no leader", "cannot use its log");
+    assertThat(run("cluster elect")).isEqualTo(ExitCode.FAILURE);
+    assertThat(run("cluster elect t --unclean --partition " + led)).isEqualTo(ExitCode.OK);
+    assertThat(run("cluster elect t --partition 2")).isEqualTo(ExitCode.NOT_FOUND);
+    assertThat(run("cluster elect other")).isEqualTo(ExitCode.NOT_FOUND);
+  }
+
+  @Test
   void produceReportsPartition() {
     assertThat(run("produce t --partition " + dead + " " + lines)).isEqualTo(ExitCode.UNREACHABLE);
     assertThat(err.toString())

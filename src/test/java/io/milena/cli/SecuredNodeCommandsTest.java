@@ -3,7 +3,10 @@ package io.milena.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.broker.nodes.DivergedNodesApi;
+import io.milena.broker.topics.ElectionPreviewApi;
 import io.milena.cli.schemas.Decoding;
+import io.milena.network.peer.PrivateClient;
 import io.milena.node.TestNode;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
@@ -11,6 +14,7 @@ import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
 import io.milena.security.JoinToken;
 import io.milena.security.Pem;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -27,6 +31,8 @@ import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -148,6 +154,33 @@ class SecuredNodeCommandsTest {
     assertThat(new Decoding(eve, "orders", warnings::add).apply(record).value())
         .isEqualTo(record.value());
     assertThat(warnings).hasSize(2).allMatch(each -> each.contains("not authorized to DESCRIBE"));
+  }
+
+  @Test
+  void previewsAndRemediesNeedTheAlterPermission() throws Exception {
+    node.setPassword("watcher", "secret");
+    run(ExitCode.OK, "acls add --user watcher --operation Describe --cluster" + ofNode());
+    Map<String, String> settings =
+        Utils.propsToStringMap(
+            Utils.loadProps(data.resolve(ImplicitClientSettings.FILE_NAME).toString()));
+    settings.put(
+        "sasl.jaas.config",
+        "org.apache.kafka.common.security.scram.ScramLoginModule required username=watcher"
+            + " password=secret;");
+    PrivateClient client = Connection.privateClient(settings);
+    InetSocketAddress address = Connection.parseAll(node.bootstrap()).getFirst();
+
+    assertThat(
+            DivergedNodesApi.RPC.call(client, address, new DivergedNodesApi.Find(), 60_000).nodes())
+        .isEmpty();
+    for (DivergedNodesApi.Request request :
+        List.of(new DivergedNodesApi.Compare(1), new DivergedNodesApi.Discard(1))) {
+      assertThatThrownBy(() -> DivergedNodesApi.RPC.call(client, address, request, 60_000))
+          .isInstanceOf(ClusterAuthorizationException.class);
+    }
+    var preview = new ElectionPreviewApi.Request(List.of());
+    assertThatThrownBy(() -> ElectionPreviewApi.RPC.call(client, address, preview, 60_000))
+        .isInstanceOf(ClusterAuthorizationException.class);
   }
 
   @Test

@@ -10,17 +10,23 @@ import io.milena.replication.actor.LocalReplicas;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+
 /**
  * ELECTION_PREVIEW: returns the results that unclean elections would have. It needs ALTER on the
  * cluster, as ElectLeaders does.
  */
-public final class ElectionPreviewApi extends RpcHandler<ElectionPreviewApi.Request, ElectionPreviewApi.Response> {
+public final class ElectionPreviewApi
+    extends RpcHandler<ElectionPreviewApi.Request, ElectionPreviewApi.Response> {
 
   public static final Rpc<Request, Response> RPC =
-      Rpc.of(PrivateApiKeys.ELECTION_PREVIEW, "ELECTION_PREVIEW", AccessLevel.USER, Request.class, Response.class);
+      Rpc.of(
+          PrivateApiKeys.ELECTION_PREVIEW,
+          "ELECTION_PREVIEW",
+          AccessLevel.USER,
+          Request.class,
+          Response.class);
 
   public record Request(List<TopicPartition> partitions) {}
 
@@ -28,18 +34,17 @@ public final class ElectionPreviewApi extends RpcHandler<ElectionPreviewApi.Requ
   public record Response(List<ElectionPreview> previews) {}
 
   private final LocalReplicas replicas;
-  private final Executor io;
 
-  public ElectionPreviewApi(LocalReplicas replicas, Executor io) {
+  public ElectionPreviewApi(LocalReplicas replicas) {
     super(RPC);
     this.replicas = replicas;
-    this.io = io;
   }
 
   @Override
   protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
     ((Caller) context).requireOnCluster(AclOperation.ALTER);
     return CompletableFuture.supplyAsync(
-        () -> new Response(replicas.elections().previewUnclean(request.partitions())), io);
+        () -> new Response(replicas.elections().previewUnclean(request.partitions())),
+        Thread::startVirtualThread);
   }
 }

@@ -4,7 +4,6 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
-import org.apache.kafka.common.errors.ApiException;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.rpc.Empty;
 import io.milena.network.rpc.Rpc;
@@ -13,10 +12,9 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.ApiException;
 
-/**
- * Sends requests that every Milena node serves, but that the Admin API does not have.
- */
+/** Sends requests that every Milena node serves, but that the Admin API does not have. */
 final class AnyNode {
 
   private static final int TIMEOUT_MS = 2_000;
@@ -29,11 +27,16 @@ final class AnyNode {
    * @param description the operation, phrased to follow "cannot"
    * @throws CliException if no node responds, or one rejects the request
    */
-  static <Q, R> R call(Connection connection, List<Node> nodes, Rpc<Q, R> rpc, Q request, String description) {
+  static <Q, R> R call(
+      Connection connection, List<Node> nodes, Rpc<Q, R> rpc, Q request, String description) {
     String reason = "no node is live";
     for (Node node : nodes) {
       try {
-        return rpc.call(connection.privateClient(), new InetSocketAddress(node.host(), node.port()), request, (int) connection.timeout().toMillis());
+        return rpc.call(
+            connection.privateClient(),
+            new InetSocketAddress(node.host(), node.port()),
+            request,
+            (int) connection.timeout().toMillis());
       } catch (ApiException rejected) {
         throw Failures.failed(description, rejected);
       } catch (IOException unreachable) {

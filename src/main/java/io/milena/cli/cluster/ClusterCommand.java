@@ -49,7 +49,8 @@ import picocli.CommandLine.Mixin;
       RebalanceCommand.class,
       DecommissionCommand.class,
       MaintenanceCommand.class,
-      ElectCommand.class
+      ElectCommand.class,
+      DiscardMetadataCommand.class
     },
     description = {
       "Show nodes, the metadata quorum, leaders, and unhealthy partitions.",
@@ -74,15 +75,33 @@ public final class ClusterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    try {
+      return show();
+    } catch (CliException failure) {
+      // A diverged node does not complete its startup, so it responds to no Kafka request.
+      if (failure.exitCode() == ExitCode.UNREACHABLE) {
+        List<String> diverged =
+            DivergenceReport.request(connection, connection.addresses()).lines();
+        if (!diverged.isEmpty()) {
+          throw new CliException(ExitCode.UNREACHABLE, String.join("; ", diverged), failure);
+        }
+      }
+      throw failure;
+    }
+  }
+
+  private int show() {
     try (Admin admin = connection.admin()) {
       ClusterView view = ClusterView.read(connection, admin);
       // If a node does not respond, the data from the standard Admin API is still shown.
       NodeDiagnosticsClient.Diagnostics diagnostics =
           NodeDiagnosticsClient.query(
               connection.privateClient(), NodeDiagnosticsClient.addresses(view.running()));
+      DivergenceReport divergence = DivergenceReport.request(connection, view);
+      Map<Integer, NodeState> states = view.nodeStates();
+      divergence.nodes().forEach(node -> states.put(node, NodeState.DIVERGED));
       ClusterDiagnosis diagnosis =
-          ClusterDiagnosis.of(
-              view.partitions(), view.nodeStates(), diagnostics, new AdminAccess(admin));
+          ClusterDiagnosis.of(view.partitions(), states, diagnostics, new AdminAccess(admin));
       Optional<LoadInfo> load = ClusterLoads.fetch(connection.privateClient(), view.running());
       QuarantineReport quarantine = QuarantineReport.request(connection, view.running());
       FailureReport failures = FailureReport.request(connection, view.running());
@@ -92,6 +111,7 @@ public final class ClusterCommand implements Callable<Integer> {
         ObjectNode report = json(view, diagnosis, load);
         ObjectNode byNode = report.putObject("modes");
         modes.forEach((node, mode) -> byNode.put(node.toString(), mode.toString()));
+        divergence.nodes().forEach(report.putArray("divergedNodes")::add);
         output.json(failures.addTo(quarantine.addTo(report)));
       } else {
         print(view, diagnosis, load);
@@ -100,6 +120,7 @@ public final class ClusterCommand implements Callable<Integer> {
                 "%s: node %d (see 'bin/milena cluster rebalance --status')".formatted(mode, node)));
         quarantine.lines().forEach(output::line);
         failures.lines().forEach(output::line);
+        divergence.lines().forEach(output::line);
       }
       CertificateReport.warning(connection, view.running()).ifPresent(output::warning);
       return view.leaderless().isPresent() ? ExitCode.UNREACHABLE : ExitCode.OK;

@@ -1,6 +1,5 @@
 package io.milena.cli.cluster;
 
-import java.util.function.Predicate;
 import io.milena.broker.monitor.health.NodeState;
 import io.milena.broker.monitor.health.PartitionState;
 import io.milena.broker.nodes.ControllersApi;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -123,7 +123,10 @@ public record ClusterView(
         leaderless.isEmpty() ? withReassignments(admin, partitions) : partitions);
   }
 
-  /** Queries the cluster until a condition holds or the command's timeout has passed, and returns the last view. */
+  /**
+   * Queries the cluster until a condition holds or the command's timeout has passed, and returns
+   * the last view.
+   */
   static ClusterView await(Connection connection, Admin admin, Predicate<ClusterView> condition) {
     long deadlineNanos = System.nanoTime() + connection.timeout().toNanos();
     ClusterView view = read(connection, admin);

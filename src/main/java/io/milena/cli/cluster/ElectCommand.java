@@ -20,15 +20,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ElectionNotNeededException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import java.util.stream.Gatherers;
-import org.apache.kafka.common.errors.ElectionNotNeededException;
 
 /** Runs preferred and unclean leader elections (KIP-460). */
 @Command(
@@ -66,8 +66,9 @@ final class ElectCommand implements Callable<Integer> {
 
   @Option(
       names = "--unclean",
-      description = "Elect the most complete live replica of each partition that has no leader."
-          + " Committed records that it lacks are lost.")
+      description =
+          "Elect the most complete live replica of each partition that has no leader."
+              + " Committed records that it lacks are lost.")
   private boolean isUnclean;
 
   @Mixin private Confirmation confirmation = new Confirmation();
@@ -92,7 +93,8 @@ final class ElectCommand implements Callable<Integer> {
         output.either("no partition needs an election", Output.array());
         return ExitCode.OK;
       }
-      Set<TopicPartition> possible = isUnclean ? previewUnclean(view, pending) : previewPreferred(pending);
+      Set<TopicPartition> possible =
+          isUnclean ? previewUnclean(view, pending) : previewPreferred(pending);
       List<PartitionState> failed =
           confirmation.isDryRun() || possible.isEmpty()
               ? pending.stream().filter(each -> !possible.contains(id(each))).toList()
@@ -102,10 +104,14 @@ final class ElectCommand implements Callable<Integer> {
             partition.hasLeader()
                 ? "%s is not led by its preferred leader, node %d, which must be live, in sync and not in maintenance"
                     .formatted(id(partition), partition.replicas().getFirst())
-                : id(partition) + " has no leader: " + PartitionHealthIssue.explainMissingLeader(partition, view.nodeStates()));
+                : id(partition)
+                    + " has no leader: "
+                    + PartitionHealthIssue.explainMissingLeader(partition, view.nodeStates()));
       }
       if (!failed.isEmpty()) {
-        throw new CliException(ExitCode.FAILURE, "cannot elect the leaders of %d partition(s)".formatted(failed.size()));
+        throw new CliException(
+            ExitCode.FAILURE,
+            "cannot elect the leaders of %d partition(s)".formatted(failed.size()));
       }
       output.note(
           confirmation.isDryRun()
@@ -122,7 +128,8 @@ final class ElectCommand implements Callable<Integer> {
     }
     if (numbers.stream().anyMatch(number -> number < 0 || number >= count)) {
       throw new CliException(
-          ExitCode.NOT_FOUND, "topic '%s' has only the partitions 0 to %d".formatted(topic, count - 1));
+          ExitCode.NOT_FOUND,
+          "topic '%s' has only the partitions 0 to %d".formatted(topic, count - 1));
     }
   }
 
@@ -159,17 +166,30 @@ final class ElectCommand implements Callable<Integer> {
             .map(ElectCommand::id)
             .gather(Gatherers.windowFixed(PAGE_PARTITIONS))
             .map(ElectionPreviewApi.Request::new)
-            .map(page -> AnyNode.call(connection, view.running(), ElectionPreviewApi.RPC, page, "compare the logs"))
+            .map(page ->
+                AnyNode.call(
+                    connection, view.running(), ElectionPreviewApi.RPC, page, "compare the logs"))
             .flatMap(response -> response.previews().stream())
-            .sorted(Comparator.comparing(ElectionPreview::partition,
-                Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition)))
+            .sorted(
+                Comparator.comparing(
+                    ElectionPreview::partition,
+                    Comparator.comparing(TopicPartition::topic)
+                        .thenComparingInt(TopicPartition::partition)))
             .toList();
     Table table = new Table("TOPIC", "PARTITION", "NEW LEADER", "END OFFSET", "LOSS");
     ArrayNode json = Output.array();
     for (ElectionPreview preview : previews) {
       TopicPartition partition = preview.partition();
-      table.row(partition.topic(), partition.partition(), preview.leader(), preview.endOffset(), preview.loss());
-      json.add(json(partition, preview.leader()).put("endOffset", preview.endOffset()).put("loss", preview.loss()));
+      table.row(
+          partition.topic(),
+          partition.partition(),
+          preview.leader(),
+          preview.endOffset(),
+          preview.loss());
+      json.add(
+          json(partition, preview.leader())
+              .put("endOffset", preview.endOffset())
+              .put("loss", preview.loss()));
     }
     output.either(table, json);
     return previews.stream().map(ElectionPreview::partition).collect(Collectors.toSet());
@@ -190,11 +210,16 @@ final class ElectCommand implements Callable<Integer> {
           }
         });
     return ClusterView.await(
-        connection, admin, view -> pending(view).stream().map(ElectCommand::id).noneMatch(elected::contains));
+        connection,
+        admin,
+        view -> pending(view).stream().map(ElectCommand::id).noneMatch(elected::contains));
   }
 
   private static ObjectNode json(TopicPartition partition, int leader) {
-    return Output.object().put("topic", partition.topic()).put("partition", partition.partition()).put("leader", leader);
+    return Output.object()
+        .put("topic", partition.topic())
+        .put("partition", partition.partition())
+        .put("leader", leader);
   }
 
   private static TopicPartition id(PartitionState partition) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
  * Selects the logs that a command applies to, and locks them so that no node can use them
  * concurrently.
  */
-final class LogTargets {
+public final class LogTargets {
 
   private static final String PARTITIONS = "partitions";
 
@@ -110,6 +110,16 @@ final class LogTargets {
     } finally {
       locked.forEach(LogDirectory::close);
     }
+  }
+
+  /**
+   * Locks a data directory until the result is closed.
+   *
+   * @throws CliException if a node is using it
+   */
+  public static LogDirectory lockNode(Path data) {
+    rejectOldRelease(data.resolve(PARTITIONS));
+    return lock(data.resolve(PARTITIONS));
   }
 
   private static LogDirectory lock(Path holder) {

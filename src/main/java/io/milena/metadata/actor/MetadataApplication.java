@@ -4,6 +4,7 @@ import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
+import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
 import io.milena.metadata.raft.LogPosition;
@@ -27,6 +28,14 @@ final class MetadataApplication {
   MetadataApplication(MetadataPublisher publisher, long snapshotBytes) {
     this.publisher = publisher;
     this.snapshotBytes = snapshotBytes;
+  }
+
+  /** Returns the image after all entries of a log, without publishing it. */
+  static MetadataImage replay(DurableState log) {
+    var application = new MetadataApplication(new MetadataPublisher(), Long.MAX_VALUE);
+    application.install(log.snapshot());
+    log.entries().forEach(application::apply);
+    return application.image;
   }
 
   /** Returns the image with all entries up to {@link #appliedIndex} applied. */

@@ -18,6 +18,7 @@ import io.milena.common.UnreadableBytesException;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.journal.JournalFailed;
 import io.milena.metadata.raft.DurableState;
@@ -35,6 +36,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -140,6 +142,11 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
 
   /** Requests this member's view of the quorum. */
   public record GetStatus(ActorRef<RaftStatus> replyTo) implements Command {}
+
+  /**
+   * Requests the metadata in this member's log. The reply is empty unless the member has diverged.
+   */
+  public record GetDivergedImage(ActorRef<Optional<MetadataImage>> replyTo) implements Command {}
 
   /**
    * Requests the leader's view of the quorum.
@@ -426,6 +433,11 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
           step(new Input.ChangeMembership(Proposals.UNTRACKED_ID, change));
       case TransferLeadership(int toNodeId) -> step(new Input.TransferLeadership(toNodeId));
       case GetStatus(ActorRef<RaftStatus> replyTo) -> replyTo.tell(core().status());
+      case GetDivergedImage(var replyTo) ->
+          replyTo.tell(
+              core().condition() == RaftStatus.Condition.DIVERGED
+                  ? Optional.of(MetadataApplication.replay(core().copyOfLog()))
+                  : Optional.empty());
       case GetLeaderStatus request -> onGetLeaderStatus(request);
       case Written(var from, long sequence) -> {
         if (from.equals(journal)) {

@@ -1,5 +1,6 @@
 package io.milena.metadata.actor;
 
+import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.ResourceShortage;
 import io.milena.metadata.journal.JournalCorruptedException;
 import io.milena.metadata.journal.JournalFiles;
@@ -131,16 +132,37 @@ public final class RaftStorage {
     if (stored.isPresent() ? known.isSoleVoter() : !mayHaveOthers()) {
       throw new UnrecoverableException(damage, stored.map(_ -> file.path()));
     }
-    // A crash between these steps leaves a marker that the journal cannot satisfy.
-    file.write(Long.MAX_VALUE, known.recovering(), MarkerFile.NO_FINGERPRINT);
-    Path aside = JournalFiles.setAside(journal);
-    file.write(0, known.recovering(), MarkerFile.NO_FINGERPRINT);
+    Path aside = JournalFiles.createAside(journal, "corrupt");
+    setAside(file, known, journal, aside);
     marker = Optional.of(known.recovering());
     LOG.error(
         "The metadata of this node is corrupt: {}. The files were moved to {}, and the node copies"
             + " the metadata from the other voters. Check the disk",
         damage,
         aside);
+  }
+
+  /**
+   * Sets the journal and the marker aside, so that the node copies the metadata from the other
+   * voters at its next start. The journal must not be open.
+   *
+   * @return the directory that contains the old files
+   */
+  public static Path discard(Path dataDirectory) throws IOException {
+    var file = new MarkerFile(dataDirectory.resolve(MARKER_FILE));
+    Path journal = dataDirectory.resolve("metadata");
+    Path aside = JournalFiles.createAside(journal, "discarded");
+    AtomicFileWriter.write(aside.resolve(MARKER_FILE), Files.readAllBytes(file.path()));
+    setAside(file, Marker.INITIAL.withUnknownRun(), journal, aside);
+    return aside;
+  }
+
+  private static void setAside(MarkerFile file, Marker known, Path journal, Path aside)
+      throws IOException {
+    // A crash between these steps leaves a marker that the journal cannot satisfy.
+    file.write(Long.MAX_VALUE, known.recovering(), MarkerFile.NO_FINGERPRINT);
+    JournalFiles.setAside(journal, aside);
+    file.write(0, known.recovering(), MarkerFile.NO_FINGERPRINT);
   }
 
   /**

@@ -67,6 +67,8 @@ public final class RegisteredSettings {
   private static final Pattern GROUP_LIMITS =
       Pattern.compile("group\\.(consumer|share|streams)\\.((min|max)\\..+|.+\\.ms)");
 
+  private static final String RESOURCE_PREFIX = "static-";
+
   private RegisteredSettings() {}
 
   /** Returns whether the metadata leader reads a setting when it decides commands. */
@@ -101,6 +103,12 @@ public final class RegisteredSettings {
   }
 
   private static ConfigResource resource(int nodeId) {
-    return new ConfigResource(ConfigResource.Type.BROKER, "static-" + nodeId);
+    return new ConfigResource(ConfigResource.Type.BROKER, RESOURCE_PREFIX + nodeId);
+  }
+
+  /** Returns whether a resource holds the registered settings of a node. */
+  public static boolean isRegistered(ConfigResource resource) {
+    return resource.type() == ConfigResource.Type.BROKER
+        && resource.name().startsWith(RESOURCE_PREFIX);
   }
 }

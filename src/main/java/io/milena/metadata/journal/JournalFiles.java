@@ -57,15 +57,18 @@ public final class JournalFiles {
   }
 
   /**
-   * Moves all events and snapshots into a new subdirectory {@code corrupt-N}, which is never read
-   * or deleted, and returns it.
+   * Creates a new subdirectory {@code REASON-N}, which is never read or deleted, and returns it.
    */
-  public static Path setAside(Path directory) throws IOException {
+  public static Path createAside(Path directory, String reason) throws IOException {
     int number = 1;
-    while (Files.exists(directory.resolve("corrupt-" + number))) {
+    while (Files.exists(directory.resolve(reason + "-" + number))) {
       number++;
     }
-    Path target = Files.createDirectories(directory.resolve("corrupt-" + number));
+    return Files.createDirectories(directory.resolve(reason + "-" + number));
+  }
+
+  /** Moves all events and snapshots into a directory from {@link #createAside}. */
+  public static void setAside(Path directory, Path target) throws IOException {
     for (String name : List.of(JournalDirectory.EVENTS, JournalDirectory.SNAPSHOTS)) {
       if (Files.exists(directory.resolve(name))) {
         Files.move(directory.resolve(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
@@ -73,6 +76,5 @@ public final class JournalFiles {
     }
     AtomicFileWriter.syncDirectory(target);
     AtomicFileWriter.syncDirectory(directory);
-    return target;
   }
 }

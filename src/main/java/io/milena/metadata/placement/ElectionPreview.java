@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
+
 /**
  * The result that an unclean election of one partition would have now.
  *
@@ -16,7 +17,12 @@ import org.apache.kafka.common.TopicPartition;
  * @param uncompared the nodes whose logs could not be read, and may have more records
  */
 public record ElectionPreview(
-    TopicPartition partition, int leader, long endOffset, long lostBefore, boolean isDamaged, List<Integer> uncompared) {
+    TopicPartition partition,
+    int leader,
+    long endOffset,
+    long lostBefore,
+    boolean isDamaged,
+    List<Integer> uncompared) {
 
   /**
    * Describes the election of a node.
@@ -46,7 +52,9 @@ public record ElectionPreview(
     if (lostBefore > endOffset) {
       parts.add("at least the committed offsets %d to %d".formatted(endOffset, lostBefore - 1));
     } else if (lostBefore > 0) {
-      parts.add("committed records before offset %d that differ on another replica".formatted(lostBefore));
+      parts.add(
+          "committed records before offset %d that differ on another replica"
+              .formatted(lostBefore));
     }
     if (isDamaged) {
       parts.add("the records that are corrupt or missing on node " + leader);

@@ -99,6 +99,12 @@ public final class PrivateApiKeys {
   /** Returns the results that unclean elections would have, for the CLI. */
   public static final short ELECTION_PREVIEW = 0x4D44;
 
+  /** Lists the nodes whose metadata has diverged, or makes one discard it, for the CLI. */
+  public static final short DIVERGED_NODES = 0x4D45;
+
+  /** Returns or discards the node's metadata if it has diverged. */
+  public static final short DIVERGED_METADATA = 0x4D46;
+
   /** Returns the usage of the node's disks and the sizes of its replicas. */
   public static final short REPLICA_USAGE = 0x4D50;
 

@@ -55,14 +55,14 @@ public final class Registration {
   private final ClusterIdentity clusterIdentity;
   private final MemberIdentity self;
   private final Map<String, String> staticConfig;
-  private final CompletableFuture<String> disksFailed;
+  private final CompletableFuture<String> aborted;
   private final StartingFile starting;
   private volatile long nodeEpoch = UNKNOWN_NODE_EPOCH;
 
   /**
    * @param staticConfig the node's static configuration, under Kafka's names
-   * @param disksFailed completes with a human-readable reason if the node's storage fails, which
-   *     aborts the wait
+   * @param aborted completes with a human-readable reason if the node must stop waiting, for
+   *     example because its storage has failed
    * @param starting receives progress reports
    */
   public Registration(
@@ -70,14 +70,14 @@ public final class Registration {
       ClusterIdentity clusterIdentity,
       MemberIdentity self,
       Map<String, String> staticConfig,
-      CompletableFuture<String> disksFailed,
+      CompletableFuture<String> aborted,
       StartingFile starting) {
     this.member = member;
     this.metadata = member.service();
     this.clusterIdentity = clusterIdentity;
     this.self = self;
     this.staticConfig = staticConfig;
-    this.disksFailed = disksFailed;
+    this.aborted = aborted;
     this.starting = starting;
   }
 
@@ -202,12 +202,11 @@ public final class Registration {
     Duration timeout = FIRST_PROGRESS;
     while (true) {
       try {
-        var _ =
-            CompletableFuture.anyOf(reply, disksFailed).get(timeout.toSeconds(), TimeUnit.SECONDS);
+        var _ = CompletableFuture.anyOf(reply, aborted).get(timeout.toSeconds(), TimeUnit.SECONDS);
         if (reply.isDone()) {
           return reply.join();
         }
-        throw new StartupException(disksFailed.join());
+        throw new StartupException(aborted.join());
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
         throw new StartupException("interrupted while joining the metadata quorum", interrupted);
@@ -251,7 +250,7 @@ public final class Registration {
                 report(
                     StartingFile.Awaits.OTHERS,
                     "waiting for an operator: the metadata leader lacks committed metadata that"
-                        + " this node has; see the log of this node");
+                        + " this node has; run 'bin/milena cluster' against another node");
               } else if (isAlone) {
                 report(StartingFile.Awaits.ITSELF, "reading and writing the metadata");
               } else if (metadata.image().balance().isDecommissioning(self.nodeId())

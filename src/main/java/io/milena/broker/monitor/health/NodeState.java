@@ -16,6 +16,9 @@ public enum NodeState {
   /** The node is registered, but did not respond to a request. */
   UNRESPONSIVE("does not respond"),
 
+  /** The node is running, but rejects a metadata leader that lacks committed metadata. */
+  DIVERGED("has diverged metadata"),
+
   /** The node is not registered. */
   UNKNOWN("is not registered");
 

@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -69,7 +68,8 @@ public record PartitionHealthIssue(
         int leader,
         Set<Integer> inSync,
         Set<Integer> missing,
-        List<Integer> waitsFor, String whyNoLeader) {}
+        List<Integer> waitsFor,
+        String whyNoLeader) {}
     Map<IssueGroup, List<PartitionState>> found = new LinkedHashMap<>();
     Nodes known = new Nodes(nodes, stallReasons);
     for (PartitionState partition : partitions) {
@@ -84,7 +84,8 @@ public record PartitionHealthIssue(
                     kind == Kind.DISK_FULL ? partition.leader() : PartitionState.NO_LEADER,
                     Set.copyOf(partition.inSync()),
                     Set.copyOf(partition.missing()),
-                    kind == Kind.HELD_BACK ? stallReason.waitsFor() : List.of(), kind == Kind.NO_LEADER ? explainMissingLeader(partition, nodes) : ""),
+                    kind == Kind.HELD_BACK ? stallReason.waitsFor() : List.of(),
+                    kind == Kind.NO_LEADER ? explainMissingLeader(partition, nodes) : ""),
                 _ -> new ArrayList<>())
             .add(partition);
       }
@@ -204,13 +205,20 @@ public record PartitionHealthIssue(
     List<Integer> replicas = partition.replicas().stream().sorted().toList();
     List<Integer> absent =
         replicas.stream().filter(node -> state(nodes, node) != NodeState.LIVE).toList();
+    List<Integer> diverged =
+        absent.stream().filter(node -> state(nodes, node) == NodeState.DIVERGED).toList();
+    if (!diverged.isEmpty()) {
+      return "the metadata of " + nodes(diverged) + " has diverged. Resolve that first";
+    }
     if (replicas.size() == 1) {
-      return "the only replica is on %s, which %s".formatted(nodes(replicas),
-          absent.isEmpty()
-              ? "cannot use its log. If a disk is not mounted, stop the node, mount the disk and"
-                  + " start the node again. Otherwise check the node's log, and see"
-                  + " docs/operations/replace-a-disk.md"
-              : state(nodes, absent.getFirst()).asMissingReplica() + ". Start it");
+      return "the only replica is on %s, which %s"
+          .formatted(
+              nodes(replicas),
+              absent.isEmpty()
+                  ? "cannot use its log. If a disk is not mounted, stop the node, mount the disk"
+                        + " and start the node again. Otherwise check the node's log, and see"
+                        + " docs/operations/replace-a-disk.md"
+                  : state(nodes, absent.getFirst()).asMissingReplica() + ". Start it");
     }
     Map<String, List<Integer>> byState = new LinkedHashMap<>();
     for (int node : replicas) {

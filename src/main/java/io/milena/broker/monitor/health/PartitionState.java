@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the node IDs of the replicas, preferred leader first
  * @param inSync the node IDs of the in-sync replicas
  * @param eligible the node IDs of other replicas that have all committed records (ELR, KIP-966)
- * @param unconfirmed the node IDs of the replicas that had all committed records before a restart or
- *     a failure, and need a comparison of logs (the last known ELR)
+ * @param unconfirmed the node IDs of the replicas that had all committed records before a restart
+ *     or a failure, and need a comparison of logs (the last known ELR)
  * @param adding the node IDs of the replicas that a reassignment in progress adds (KIP-455)
  */
 public record PartitionState(
@@ -42,7 +42,14 @@ public record PartitionState(
   /** Describes a partition from the metadata of its replica set. */
   public static PartitionState of(String topic, int partition, ReplicaSetImage set) {
     return new PartitionState(
-        topic, partition, set.leader(), set.replicas(), set.isr(), set.elr(), set.lastKnownElr(), set.addingReplicas());
+        topic,
+        partition,
+        set.leader(),
+        set.replicas(),
+        set.isr(),
+        set.elr(),
+        set.lastKnownElr(),
+        set.addingReplicas());
   }
 
   /** Describes a partition from a topic description, which does not mention reassignments. */
@@ -54,13 +61,15 @@ public record PartitionState(
         leader == null || leader.isEmpty() ? NO_LEADER : leader.id(),
         ids(info.replicas()),
         ids(info.isr()),
-        ids(info.elr()), ids(info.lastKnownElr()),
+        ids(info.elr()),
+        ids(info.lastKnownElr()),
         List.of());
   }
 
   /** Returns this partition with the replicas that a reassignment adds to it. */
   public PartitionState withAdding(List<Integer> nodes) {
-    return new PartitionState(topic, partition, leader, replicas, inSync, eligible, unconfirmed, nodes);
+    return new PartitionState(
+        topic, partition, leader, replicas, inSync, eligible, unconfirmed, nodes);
   }
 
   private static List<Integer> ids(@Nullable List<Node> nodes) {

@@ -142,6 +142,13 @@ public final class RaftCore {
     return rejoining.absentVoterTicks();
   }
 
+  /** Returns a copy of the log, including the entries that have not been applied. */
+  public DurableState copyOfLog() {
+    long first = server.log.snapshot().position().index() + 1;
+    return new DurableState(
+        server.hardState(), server.log.snapshot(), server.log.slice(first, Integer.MAX_VALUE));
+  }
+
   /** Returns the leader of this epoch as known to this server, or {@link HardState#NO_NODE}. */
   public int leaderId() {
     return server.leaderId();

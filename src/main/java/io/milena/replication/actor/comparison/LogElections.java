@@ -1,7 +1,5 @@
 package io.milena.replication.actor.comparison;
 
-import io.milena.metadata.placement.ElectionPreview;
-import java.util.Collection;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders;
 import io.milena.metadata.command.MetadataCommand.ElectComparedLeaders.Winner;
@@ -13,10 +11,12 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.placement.ElectionPreview;
 import io.milena.metadata.placement.LogComparison;
 import io.milena.metadata.placement.LogSummary;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -288,7 +288,9 @@ public final class LogElections {
         ReplicaSetImage set = image.replicaSetOf(topic.partitions().get(partition.partition()));
         boolean isSoleReplicaOffline = set.replicas().size() == 1 && !set.offline().isEmpty();
         if (set.leader() == ReplicaSetImage.NO_LEADER && !isSoleReplicaOffline) {
-          bySet.computeIfAbsent(set, _ -> new ArrayList<>()).add(new TopicIdPartition(topic.id(), partition));
+          bySet
+              .computeIfAbsent(set, _ -> new ArrayList<>())
+              .add(new TopicIdPartition(topic.id(), partition));
         }
       }
     }
@@ -340,13 +342,14 @@ public final class LogElections {
   }
 
   /** Chooses few different leaders, because each needs a replica set of its own for a while. */
-  private static Comparator<Integer> preference(ReplicaSetImage set, Collection<LogComparison.Elected> elected) {
+  private static Comparator<Integer> preference(
+      ReplicaSetImage set, Collection<LogComparison.Elected> elected) {
     Map<Integer, Long> wins =
         elected.stream()
             .flatMap(outcome -> outcome.candidates().stream())
             .collect(Collectors.groupingBy(node -> node, Collectors.counting()));
     return Comparator.<Integer>comparingLong(node -> -wins.getOrDefault(node, 0L))
-            .thenComparingInt(set.leaderOrder()::indexOf);
+        .thenComparingInt(set.leaderOrder()::indexOf);
   }
 
   private static List<Winner> winners(

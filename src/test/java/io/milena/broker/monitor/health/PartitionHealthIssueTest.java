@@ -65,7 +65,10 @@ class PartitionHealthIssueTest {
 
   @Test
   void statesWhatIsKnownAboutEachReplicaOfALeaderlessPartition() {
-    assertThat(reason(new PartitionState("t", 0, -1, List.of(3, 2, 1), List.of(), List.of(3), List.of(2), List.of())))
+    assertThat(
+            reason(
+                new PartitionState(
+                    "t", 0, -1, List.of(3, 2, 1), List.of(), List.of(3), List.of(2), List.of())))
         .contains(
             "node 1 (live) may lack committed records;",
             "node 2 (live) had all committed records before a restart or a failure;",
@@ -149,6 +152,7 @@ class PartitionHealthIssueTest {
 
   private static PartitionState partition(
       int number, int leader, List<Integer> replicas, List<Integer> inSync) {
-    return new PartitionState("t", number, leader, replicas, inSync, List.of(), List.of(), List.of());
+    return new PartitionState(
+        "t", number, leader, replicas, inSync, List.of(), List.of(), List.of());
   }
 }
