@@ -146,7 +146,8 @@ public final class LogComparison {
 
   private Completeness completeness(int winner) {
     if (witnesses.size() > 1) {
-      return countSuperseded(winner, witnesses) > 1
+      // After a crash of all nodes, the metadata that names the witnesses may be an old copy too.
+      return countSuperseded(winner, witnesses) > 1 && responded.containsAll(set.elr())
           ? Completeness.CONFIRMED
           : Completeness.UNCONFIRMED;
     }

@@ -413,4 +413,11 @@ class LogComparisonTest {
     assertThat(decide(ONE_DOWN, Map.of(1, deleted, 2, log("1|11")), true))
         .isEqualTo(unconfirmed(2));
   }
+
+  @Test
+  void twoWitnessesDoNotRuleOutTheRecordsOfAnAbsentEligibleReplica() {
+    ReplicaSetImage set = RESTARTED.next().state(2, ReplicaState.ELIGIBLE).build();
+    assertThat(decide(set, Map.of(1, log("11|"), 3, log("11|")), false))
+        .isEqualTo(unconfirmed(1, 3));
+  }
 }
