@@ -51,9 +51,9 @@ record DivergenceReport(List<Integer> nodes) {
     return nodes.stream()
         .map(node ->
             ("diverged metadata: node %d is running but cannot join, because it keeps another"
-                 + " metadata history, with committed changes that the quorum lacks. Run"
-                 + " 'bin/milena cluster discard-metadata %d' against another node to see what"
-                 + " would be lost and to continue with the history of the quorum")
+                    + " metadata history, with committed changes that the quorum lacks. Run"
+                    + " 'bin/milena cluster discard-metadata %d' against another node to see what"
+                    + " would be lost and to continue with the history of the quorum")
                 .formatted(node, node))
         .toList();
   }

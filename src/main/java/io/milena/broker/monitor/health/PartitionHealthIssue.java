@@ -216,8 +216,8 @@ public record PartitionHealthIssue(
               nodes(replicas),
               absent.isEmpty()
                   ? "cannot use its log. If a disk is not mounted, stop the node, mount the disk"
-                        + " and start the node again. Otherwise check the node's log, and see"
-                        + " docs/operations/replace-a-disk.md"
+                      + " and start the node again. Otherwise check the node's log, and see"
+                      + " docs/operations/replace-a-disk.md"
                   : state(nodes, absent.getFirst()).asMissingReplica() + ". Start it");
     }
     Map<String, List<Integer>> byState = new LinkedHashMap<>();
