@@ -245,6 +245,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             checkpoints::writeSoon,
             diskSpace,
             failures,
+            tasks,
             handle -> new IsrActor.Reporter(handle, isrManager),
             new LeaderDisputes(nodeId, proposals, detach)::onDisputed);
     opener.start(

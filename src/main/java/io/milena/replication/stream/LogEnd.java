@@ -10,7 +10,7 @@ import io.milena.storage.segment.LogView;
  */
 public record LogEnd(long offset, int epoch) {
 
-  static LogEnd of(LogView log) {
+  public static LogEnd of(LogView log) {
     return new LogEnd(log.logEndOffset(), log.latestLeaderEpoch());
   }
 }

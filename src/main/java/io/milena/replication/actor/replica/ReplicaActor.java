@@ -76,6 +76,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       Checkpoints checkpoints,
       DiskSpace diskSpace,
       Supervisor supervisor,
+      TaskFailures failures,
       Function<ReplicaHandle, IsrListener> inSync,
       BiConsumer<ReplicaHandle, FollowerAppendResult.Disputed> onDisputed) {}
 

@@ -12,13 +12,16 @@ import io.milena.replication.LeaderResponse;
 import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
+import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.stream.LogEnd;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.segment.LogFailedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.slf4j.Logger;
@@ -402,7 +405,7 @@ final class ServingReplica {
       case FollowerAppendResult.Unchanged _ -> {}
       case FollowerAppendResult.Applied _, FollowerAppendResult.Rejected _ -> onFollowed();
       case FollowerAppendResult.Disputed dispute -> {
-        logDispute(dispute);
+        reportDispute(dispute);
         environment.onDisputed().accept(handle, dispute);
         // The error makes the follower back off before its next fetch.
         response
@@ -474,21 +477,31 @@ final class ServingReplica {
     return isDue;
   }
 
-  private void logDispute(FollowerAppendResult.Disputed dispute) {
+  private void reportDispute(FollowerAppendResult.Disputed dispute) {
+    String records =
+        "its committed offsets %d to %d, which the leader of epoch %d does not have"
+            .formatted(dispute.firstOffset(), dispute.highWatermark() - 1, dispute.leaderEpoch());
+    String remedy =
+        (dispute.hasForked()
+                ? "The leader has committed other records there, so this replica stays out of the"
+                    + " ISR."
+                : "This replica requests another election, and stays out of the ISR if several"
+                    + " in-sync replicas contradict it. Check the disks of the nodes.")
+            + " Set unclean.leader.election.enable=true for the topic to quarantine these records"
+            + " and let it continue. See docs/operations/recovery.md.";
+    LogEnd end = LogEnd.of(log.view());
+    BooleanSupplier isUnresolved =
+        () -> {
+          ReplicaView view = handle.view();
+          return view.role() == ReplicaRole.FOLLOWER
+              && view.leaderEpoch() == dispute.leaderEpoch()
+              && LogEnd.of(view.log()).equals(end);
+        };
+    environment
+        .failures()
+        .failed("Replication of " + handle.partition(), records, remedy, isUnresolved);
     if (isRejectionLogDue()) {
-      LOG.error(
-          "Follower {} keeps its committed offsets {} to {}, which the leader of epoch {} does not"
-              + " have. {}. See docs/operations/recovery.md",
-          handle.partition(),
-          dispute.firstOffset(),
-          dispute.highWatermark() - 1,
-          dispute.leaderEpoch(),
-          dispute.hasForked()
-              ? "The leader has committed other records there, so this replica stays out of the"
-                  + " ISR. Set unclean.leader.election.enable=true for the topic to quarantine"
-                  + " its records and let it continue"
-              : "It requests another election, and stays out of the ISR if several in-sync replicas"
-                  + " contradict it. Check the disks of this node and of the leader's node");
+      LOG.error("Follower {} keeps {}. {}", handle.partition(), records, remedy);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.milena.replication.actor.replica;
 
 import io.milena.common.Clock;
+import io.milena.common.TaskFailures;
 import io.milena.replication.IsrListener;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +24,7 @@ public final class RecordingSupervisor implements ReplicaActor.Supervisor {
         () -> {},
         new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
         this,
+        new TaskFailures(Clock.system()),
         _ -> IsrListener.NONE,
         (_, _) -> {});
   }

@@ -9,6 +9,7 @@ import akka.actor.typed.ActorRef;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.node.Await;
+import io.milena.replication.DivergingEpoch;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
@@ -68,6 +69,8 @@ class ReplicaActorTest {
   /** Flushes wait here until the test runs them. */
   private final Queue<Runnable> io = new ConcurrentLinkedQueue<>();
 
+  private final ReplicaActor.Environment environment =
+      new RecordingSupervisor().environment(io::add);
   private int minInSyncReplicas;
 
   @BeforeEach
@@ -105,8 +108,7 @@ class ReplicaActorTest {
   }
 
   private void start(ReplicaCommand.OpenResult result) {
-    ActorRef<ReplicaCommand> actor =
-        testKit.spawn(ReplicaActor.create(handle, new RecordingSupervisor().environment(io::add)));
+    ActorRef<ReplicaCommand> actor = testKit.spawn(ReplicaActor.create(handle, environment));
     actor.tell(result);
     handle.attach(actor);
   }
@@ -205,6 +207,38 @@ class ReplicaActorTest {
           .filteredOn(message -> message.startsWith("Follower " + partition + " rejected"))
           .hasSize(1);
     }
+  }
+
+  @Test
+  void disputeIsReportedUntilItsLossIsAccepted() {
+    open(Map.of(), 1);
+    handle.tell(lead(1, List.of(NODE), List.of(NODE)));
+    await(append(ACKS_LEADER, "a"));
+    await(append(ACKS_LEADER, "b"));
+    handle.tell(new ReplicaCommand.Follow(3, 2, -1, -1));
+    var shorter =
+        new LeaderResponse(
+            3,
+            2,
+            1,
+            Errors.NONE,
+            1,
+            0,
+            0,
+            new DivergingEpoch(1, 1),
+            CompactionState.NONE,
+            MemoryRecords.EMPTY);
+
+    assertThatThrownBy(() -> await(handle.onLeaderResponse(shorter)))
+        .hasMessageContaining("lacks committed records");
+    assertThat(environment.failures().current())
+        .singleElement()
+        .asString()
+        .contains("offsets 1 to 1");
+
+    handle.tell(new ReplicaCommand.Follow(3, 2, 3, -1));
+    await(handle.onLeaderResponse(shorter));
+    assertThat(environment.failures().current()).isEmpty();
   }
 
   @Test
