@@ -19,6 +19,9 @@ public final class ClusterClock implements Clock {
   private final Clock machine;
   private volatile ClockAgreement agreement = ClockAgreement.UNKNOWN;
 
+  /** The origin of the machine's clock when other nodes last confirmed it. */
+  private volatile OptionalLong confirmedOrigin = OptionalLong.empty();
+
   public ClusterClock(Clock machine) {
     this.machine = machine;
   }
@@ -40,7 +43,12 @@ public final class ClusterClock implements Clock {
    * @param readings the {@linkplain #originOf origins} of those that have responded
    */
   public void onCompared(Set<Integer> peers, Map<Integer, Long> readings) {
-    agreement = agreement.next(originOf(machineTimeMs()), peers, readings);
+    long origin = originOf(machineTimeMs());
+    ClockAgreement next = agreement.next(origin, peers, readings);
+    agreement = next;
+    if (next.confirms(origin)) {
+      confirmedOrigin = peers.isEmpty() ? OptionalLong.empty() : OptionalLong.of(origin);
+    }
   }
 
   /** Returns how far the machine's clock is ahead of the others, or empty if none is known. */
@@ -57,7 +65,14 @@ public final class ClusterClock implements Clock {
   @Override
   public long wallClockMs() {
     OptionalLong correction = agreement.correction();
-    return correction.isPresent() ? correction.getAsLong() + monotonicMs() : machineTimeMs();
+    if (correction.isPresent()) {
+      return correction.getAsLong() + monotonicMs();
+    }
+    // A backward jump is ignored until it is confirmed, because its timestamps would expire early.
+    long nowMs = machineTimeMs();
+    OptionalLong confirmed = confirmedOrigin;
+    long expectedMs = confirmed.isPresent() ? confirmed.getAsLong() + monotonicMs() : nowMs;
+    return expectedMs - nowMs > ClockAgreement.TOLERANCE_MS ? expectedMs : nowMs;
   }
 
   private long monotonicMs() {

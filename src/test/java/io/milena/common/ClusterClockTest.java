@@ -84,6 +84,18 @@ class ClusterClockTest {
   }
 
   @Test
+  void timestampsIgnoreABackwardJumpUntilOtherNodesConfirmIt() {
+    compare(PEERS, Map.of(2, 0L, 3, 0L));
+    errorMs = -DAY_MS;
+    assertThat(clock.wallClockMs()).isEqualTo(nowMs);
+    compare(PEERS, Map.of(2, 0L));
+    assertThat(clock.wallClockMs()).isEqualTo(nowMs);
+
+    compare(PEERS, Map.of(2, -DAY_MS, 3, -DAY_MS));
+    assertThat(clock.wallClockMs()).isEqualTo(nowMs - DAY_MS);
+  }
+
+  @Test
   void neitherOfTwoDifferentClocksPrevails() {
     compare(Set.of(2), Map.of(2, ClockAgreement.TOLERANCE_MS + 1));
     assertThat(clock.expiryTimeMs()).isEqualTo(Clock.NO_EXPIRY);
