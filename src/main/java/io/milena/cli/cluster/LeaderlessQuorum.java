@@ -96,7 +96,8 @@ public record LeaderlessQuorum(String reason, Set<Integer> unresponsive) {
     return List.of(
         reason + ".",
         missing,
-        "Until then, metadata cannot be changed, replicated partitions cannot be read or written,"
-            + " and this output shows the last known state.");
+        "Until then, do not restart the running brokers: they keep serving the partitions whose"
+            + " in-sync replicas are all running. Metadata cannot be changed, and this output shows"
+            + " the last known state.");
   }
 }

@@ -158,7 +158,13 @@ public final class NodeLogging extends LogbackServiceProvider {
               && event.getLoggerName().endsWith(".DDataShardCoordinator")
               && message.contains("-state-timeout'")
               && message.contains("(retrying)");
-      return isEarlyResponse || isRepeatedTimeout ? FilterReply.DENY : FilterReply.NEUTRAL;
+      // This is repeated every second without a metadata quorum, which the node reports itself.
+      boolean lacksCoordinator =
+          event.getLoggerName().endsWith(".ShardRegion")
+              && message.contains("No coordinator found to register");
+      return isEarlyResponse || isRepeatedTimeout || lacksCoordinator
+          ? FilterReply.DENY
+          : FilterReply.NEUTRAL;
     }
   }
 }

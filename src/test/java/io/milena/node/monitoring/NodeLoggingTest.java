@@ -24,4 +24,12 @@ class NodeLoggingTest {
     assertThat(decide(Level.WARN, timeout)).isEqualTo(FilterReply.NEUTRAL);
     assertThat(decide(Level.ERROR, "with error")).isEqualTo(FilterReply.NEUTRAL);
   }
+
+  @Test
+  void aMissingShardCoordinatorIsNotLogged() {
+    var logger = new LoggerContext().getLogger("akka.cluster.sharding.ShardRegion");
+    String message = "replica-set: No coordinator found to register. Probably, no seed-nodes";
+    var event = new LoggingEvent("", logger, Level.WARN, message, null, null);
+    assertThat(new NodeLogging.AkkaNoiseFilter().decide(event)).isEqualTo(FilterReply.DENY);
+  }
 }
