@@ -460,7 +460,9 @@ final class ServingReplica {
       LOG.warn(
           "Follower {} keeps offsets {} to {}, which its leader on node {} has deleted although"
               + " they have not expired here. Compare the retention settings and the clocks of the"
-              + " nodes. See docs/operations/deletion.md",
+              + " nodes. Consumers receive these records again if this replica leads, unless you"
+              + " delete them with 'bin/milena topics delete-records'. See"
+              + " docs/operations/deletion.md",
           handle.partition(),
           log.logStartOffset(),
           view.checkedStartOffset() - 1,
