@@ -849,7 +849,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m ${test.jvm.args} @{coverage.jvm.args}</argLine>
+          <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
