@@ -54,7 +54,7 @@ final class Rejoining {
   /** The ticks that this server has waited for the poll, or afterwards for a leader. */
   private int waitedTicks;
 
-  /** The duration of a poll that has timed out, until one of the absent voters returns. */
+  /** The duration of a poll that has timed out, until an absent voter returns or none is left. */
   private int absentVoterTicks;
 
   Rejoining(Server server, Elections elections, DurableState durable) {
@@ -103,6 +103,11 @@ final class Rejoining {
   }
 
   void tick() {
+    if (absentVoterTicks > 0
+        && server.log.membership().voters().stream()
+            .allMatch(finished.orElseThrow()::hasResponded)) {
+      absentVoterTicks = 0;
+    }
     if (server.log.knownCommitted().compareTo(committed) > 0) {
       // Waiting for a tick keeps this write out of the way of the next proposal.
       server.out.markerChanged();

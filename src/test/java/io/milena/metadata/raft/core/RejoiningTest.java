@@ -71,6 +71,17 @@ class RejoiningTest {
   }
 
   @Test
+  void waitForAnAbsentVoterNoLongerCountsAfterItsRemoval() {
+    stopAll();
+    start(1, 2);
+    group.run(A_LONG_TIME);
+    assertThat(group.core(1).absentVoterTicks()).isPositive();
+
+    change(new MembershipChange.Remove(3));
+    assertThat(group.core(1).absentVoterTicks()).isZero();
+  }
+
+  @Test
   void oldCopyIsHarmlessIfTheThirdVoterStartsInTime() {
     loseSecondCommandOnNodes1And2(group.disk(1).restored());
 
