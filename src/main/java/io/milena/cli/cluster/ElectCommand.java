@@ -88,6 +88,7 @@ final class ElectCommand implements Callable<Integer> {
             "cannot elect leaders: the metadata quorum has no leader; see 'bin/milena cluster'");
       }
       topics.forEach(topic -> requireExisting(view, topic));
+      DivergenceReport.request(connection, view).lines().forEach(output::warning);
       List<PartitionState> pending = pending(view);
       if (pending.isEmpty()) {
         output.either("no partition needs an election", Output.array());

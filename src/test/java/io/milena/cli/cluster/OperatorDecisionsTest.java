@@ -124,6 +124,7 @@ class OperatorDecisionsTest {
             "(would be lost): setting min.insync.replicas=3 of topic newer topic newer with 1"
                 + " partition(s) Only",
             "(would be kept): no topics");
+    awaitOutput("cluster elect --unclean --dry-run", "diverged metadata: node 3");
     run(ExitCode.NOT_FOUND, "cluster discard-metadata 2 --yes");
     assertThat(third).isNotDone();
 
