@@ -628,7 +628,10 @@ final class ServingReplica {
     long expiryMs = environment.clock().expiryTimeMs();
     TierPointer tier = handle.tierPointer();
     try {
-      reviewLeaderStart(now);
+
+      if (expiryMs != Clock.NO_EXPIRY) {
+        reviewLeaderStart(expiryMs);
+      }
       if (tier.tiered()) {
         handle.followTierStart(log);
         log.enforceLocalRetention(now, expiryMs, Math.min(tier.endOffset(), core.highWatermark()));
