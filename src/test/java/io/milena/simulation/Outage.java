@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * An event that damages nothing and does not end. It tests the liveness invariant: a partition with
+ * A permanent fault that corrupts no files. It tests the liveness invariant: a partition with
  * {@code min.insync.replicas} undamaged in-sync replicas running serves reads and writes within a
  * bound, without an operator.
  */
