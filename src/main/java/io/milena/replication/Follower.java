@@ -10,7 +10,7 @@ final class Follower {
 
   final int nodeId;
   long nodeEpoch = UNKNOWN;
-  long logStartOffset = UNKNOWN;
+  long justifiedStartOffset = UNKNOWN;
   long logEndOffset = UNKNOWN;
   long durableEndOffset = UNKNOWN;
 
@@ -58,7 +58,7 @@ final class Follower {
     joining = false;
     reported = false;
     targetOffset = UNKNOWN;
-    logStartOffset = UNKNOWN;
+    justifiedStartOffset = UNKNOWN;
     logEndOffset = UNKNOWN;
     durableEndOffset = UNKNOWN;
   }
@@ -75,7 +75,7 @@ final class Follower {
    * @return the lag in nanoseconds, or {@link Long#MAX_VALUE} if this position does not reveal it
    */
   long moveTo(FollowerPosition position, long leaderEndOffset) {
-    logStartOffset = Math.max(logStartOffset, position.logStartOffset());
+    justifiedStartOffset = Math.max(justifiedStartOffset, position.justifiedStartOffset());
     logEndOffset = Math.max(logEndOffset, position.logEndOffset());
     durableEndOffset =
         Math.max(durableEndOffset, Math.min(position.durableEndOffset(), position.logEndOffset()));

@@ -9,7 +9,8 @@ package io.milena.replication;
  * @param nodeEpoch the epoch of the follower's registration; positions from earlier incarnations of
  *     the node are ignored
  * @param leaderEpoch the leader epoch in which it follows
- * @param logStartOffset the follower's log start offset
+ * @param checkedStartOffset see {@link ReplicaView#checkedStartOffset}
+ * @param justifiedStartOffset see {@link io.milena.storage.segment.LogView#justifiedStartOffset}
  * @param logEndOffset the follower's log end offset
  * @param durableEndOffset the exclusive end of the records that the follower acknowledges as
  *     durable under its durability mode; at most {@code logEndOffset}
@@ -19,7 +20,8 @@ public record FollowerPosition(
     int nodeId,
     long nodeEpoch,
     int leaderEpoch,
-    long logStartOffset,
+    long checkedStartOffset,
+    long justifiedStartOffset,
     long logEndOffset,
     long durableEndOffset,
     long nowNanos) {}

@@ -214,10 +214,19 @@ public final class LeaderProgress {
     long smallest = ownLogStartOffset;
     for (Follower follower : followers) {
       if (follower.inSync) {
-        smallest = Math.min(smallest, follower.logStartOffset);
+        smallest = Math.min(smallest, follower.justifiedStartOffset);
       }
     }
     return smallest;
+  }
+
+  /** Returns the highest offset below which a follower has its own evidence for a deletion. */
+  long highestJustifiedStart() {
+    long highest = 0;
+    for (Follower follower : followers) {
+      highest = Math.max(highest, follower.justifiedStartOffset);
+    }
+    return highest;
   }
 
   /**

@@ -454,7 +454,7 @@ public final class ReplicaCore {
     }
     current.trackCatchUp(position, log.view().compaction().compactedOffset());
     if (position.logEndOffset() == log.logStartOffset()
-        && position.logStartOffset() < position.logEndOffset()) {
+        && position.checkedStartOffset() < position.logEndOffset()) {
       // This log has deleted all the offsets that the follower holds, so its records may have
       // diverged unnoticed. It must not join the ISR before it has deleted or verified them.
       return false;
@@ -467,6 +467,26 @@ public final class ReplicaCore {
       deletions.complete(current.lowWatermark(log.logStartOffset()));
     }
     return moved;
+  }
+
+  /**
+   * Records the deletion of the records that have expired both on this leader and on a follower.
+   * The deletion then binds every replica, including one that returns after the retention has been
+   * raised.
+   *
+   * @return true if the view has changed
+   * @throws io.milena.storage.segment.LogFailedException if the log cannot be written
+   */
+  public boolean recordAgreedExpiry() {
+    long agreed =
+        progress == null
+            ? 0
+            : Math.min(log.view().justifiedStartOffset(), progress.highestJustifiedStart());
+    if (agreed <= log.view().deletedOffset()) {
+      return false;
+    }
+    log.advanceLogStartOffset(agreed);
+    return true;
   }
 
   /** See {@link LeaderProgress#join}. */

@@ -152,6 +152,7 @@ final class LogState {
         segments.sealedBytes(),
         logStartOffset,
         manifest.state().deletedOffset(),
+        Math.min(manifest.state().justifiedStartOffset(), logStartOffset),
         logEndOffset,
         active.sizeBytes(),
         active.heapOffsetIndex(),

@@ -39,6 +39,7 @@ final class PublishedView implements LogView {
   private final long sealedBytes;
   private final long logStartOffset;
   private final long deletedOffset;
+  private final long justifiedStartOffset;
   private final long logEndOffset;
   private final int activeSizeBytes;
   private final SegmentIndex activeOffsets;
@@ -55,6 +56,7 @@ final class PublishedView implements LogView {
       long sealedBytes,
       long logStartOffset,
       long deletedOffset,
+      long justifiedStartOffset,
       long logEndOffset,
       int activeSizeBytes,
       SegmentIndex activeOffsets,
@@ -69,6 +71,7 @@ final class PublishedView implements LogView {
     this.sealedBytes = sealedBytes;
     this.logStartOffset = logStartOffset;
     this.deletedOffset = deletedOffset;
+    this.justifiedStartOffset = justifiedStartOffset;
     this.logEndOffset = logEndOffset;
     this.activeSizeBytes = activeSizeBytes;
     this.activeOffsets = activeOffsets;
@@ -90,6 +93,11 @@ final class PublishedView implements LogView {
   @Override
   public long deletedOffset() {
     return deletedOffset;
+  }
+
+  @Override
+  public long justifiedStartOffset() {
+    return justifiedStartOffset;
   }
 
   @Override

@@ -158,7 +158,7 @@ class CompactedCopyTest {
       boolean agrees = divergence == Divergence.None.NONE;
       if (agrees) {
         leader.core.onFollowerPosition(
-            new FollowerPosition(id, 1, epoch, 0, end, own.durableEndOffset(), nowNanos));
+            new FollowerPosition(id, 1, epoch, 0, 0, end, own.durableEndOffset(), nowNanos));
       }
       LeaderResponse response =
           new LeaderResponse(

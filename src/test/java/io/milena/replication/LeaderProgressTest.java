@@ -48,7 +48,7 @@ class LeaderProgressTest {
   }
 
   private static FollowerPosition at(int node, long nodeEpoch, long end, long nowNanos) {
-    return new FollowerPosition(node, nodeEpoch, EPOCH, 0, end, end, nowNanos);
+    return new FollowerPosition(node, nodeEpoch, EPOCH, 0, 0, end, end, nowNanos);
   }
 
   @Test
@@ -126,7 +126,7 @@ class LeaderProgressTest {
   @Test
   void unflushedFollowerDataIsNotDurable() {
     LeaderProgress progress = progress(10, 4, 1, List.of(1, 2), List.of(1, 2));
-    progress.onFollower(new FollowerPosition(2, 0, EPOCH, 0, 10, 6, 0));
+    progress.onFollower(new FollowerPosition(2, 0, EPOCH, 0, 0, 10, 6, 0));
     assertThat(progress.highWatermark()).isEqualTo(6);
   }
 
@@ -256,7 +256,7 @@ class LeaderProgressTest {
   @Test
   void followerThatWritesButDoesNotFlushIsLagging() {
     LeaderProgress progress = progress(10, 6, 1, List.of(1, 2), List.of(1, 2));
-    progress.onFollower(new FollowerPosition(2, 0, EPOCH, 0, 10, 6, 50));
+    progress.onFollower(new FollowerPosition(2, 0, EPOCH, 0, 0, 10, 6, 50));
     progress.review(101, 100);
     assertThat(reports).containsExactly("lagging 2");
   }
@@ -275,8 +275,8 @@ class LeaderProgressTest {
   @Test
   void lowWatermarkIsSmallestLogStartInIsr() {
     LeaderProgress progress = progress(10, 0, 1, REPLICAS, List.of(1, 2));
-    progress.onFollower(new FollowerPosition(2, 0, EPOCH, 3, 10, 10, 0));
-    progress.onFollower(new FollowerPosition(3, 0, EPOCH, 1, 10, 10, 0));
+    progress.onFollower(new FollowerPosition(2, 0, EPOCH, 3, 3, 10, 10, 0));
+    progress.onFollower(new FollowerPosition(3, 0, EPOCH, 1, 1, 10, 10, 0));
     assertThat(progress.lowWatermark(5)).isEqualTo(3);
     assertThat(progress.lowWatermark(2)).isEqualTo(2);
   }

@@ -123,6 +123,23 @@ class LogStartEvidenceTest {
       return stream;
     }
 
+    /** Reports this log's position to the first node, as node 2. */
+    void acknowledge() {
+      var position = new FollowerStream(0, 0, core.view(), 1).open().position();
+      ReplicaCore leader = nodes.getFirst().core;
+      leader.onFollowerPosition(
+          new FollowerPosition(
+              2,
+              0,
+              1,
+              position.checkedStartOffset(),
+              position.justifiedStartOffset(),
+              position.end().offset(),
+              position.durableEndOffset(),
+              0));
+      leader.recordAgreedExpiry();
+    }
+
     void assertLog(long startOffset, int quarantined) {
       assertThat(log.logStartOffset()).isEqualTo(startOffset);
       assertThat(log.directory().getParent().toFile().list((_, name) -> name.endsWith("-stray")))
@@ -157,7 +174,7 @@ class LogStartEvidenceTest {
         (ReplicaFetchRequest.Acknowledge)
             follower.fetchOnDay(5).report(follower.core.view(), FollowerStream.Throttling.NONE);
     follower.assertLog(0, 0);
-    assertThat(report.position().logStartOffset()).isEqualTo(5);
+    assertThat(report.position().checkedStartOffset()).isEqualTo(5);
     assertThat(report.position().end().offset()).isEqualTo(5);
   }
 
@@ -209,5 +226,56 @@ class LogStartEvidenceTest {
     behind.fetchOnDay(5);
     behind.assertLog(3, 0);
     assertThat(nodes).map(node -> node.log.view().deletedOffset()).containsOnly(2L);
+  }
+
+  @Test
+  void expiryOnTwoReplicasBindsOneThatReturnsWithALongerRetention() throws IOException {
+    Node leader = new Node(ONE_WEEK, 5, 5).expireOnDay(9);
+    Node running = new Node(ONE_WEEK, 5, 5);
+    running.fetchOnDay(9);
+    running.acknowledge();
+    leader.restart(5);
+    for (int records : List.of(2, 5)) {
+      Node returning = new Node(Map.of("retention.ms", "-1"), records, records);
+      returning.fetchOnDay(9);
+      returning.assertLog(3, 0);
+    }
+  }
+
+  @Test
+  void followerThatKeepsTheRecordsOrNeverHadThemConfirmsNoExpiry() throws IOException {
+    Node leader = new Node(ONE_WEEK, 5, 5).expireOnDay(9);
+    for (int records : List.of(0, 2, 5)) {
+      Node follower = new Node(ONE_WEEK, records, records);
+      follower.fetchOnDay(5);
+      follower.fetchOnDay(5);
+      follower.acknowledge();
+      follower.restart(follower.core.highWatermark());
+      follower.acknowledge();
+    }
+    assertThat(leader.log.view().deletedOffset()).isZero();
+  }
+
+  @Test
+  void leaderThatNeverHadTheRecordsConfirmsNoExpiry() {
+    Node leader = new Node(ONE_WEEK, 0, 0);
+    leader.log.truncateFullyAndStartAt(5);
+    leader.restart(5);
+    new Node(ONE_WEEK, 5, 5).expireOnDay(20).acknowledge();
+    assertThat(leader.log.view().deletedOffset()).isZero();
+  }
+
+  @Test
+  void deleteRecordsWaitsForAFollowerThatKeepsAllItsRecords() throws IOException {
+    Node leader = new Node(ONE_WEEK, 5, 5).expireOnDay(20);
+    Node follower = new Node(ONE_WEEK, 5, 5);
+    follower.fetchOnDay(5);
+    CompletableFuture<Long> response = new CompletableFuture<>();
+    leader.core.deleteRecords(5, response);
+    follower.acknowledge();
+    assertThat(response).isNotDone();
+    follower.fetchOnDay(5);
+    follower.acknowledge();
+    assertThat(response).isCompletedWithValue(5L);
   }
 }

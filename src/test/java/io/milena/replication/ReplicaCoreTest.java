@@ -152,10 +152,10 @@ class ReplicaCoreTest {
     core = new ReplicaCore(1, new TopicPartition("t", 0), log, config, 6, listener);
     core.lead(3, List.of(1, 2), List.of(1), 1, 0);
 
-    core.onFollowerPosition(new FollowerPosition(2, 0, 3, 0, 6, 6, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 3, 0, 0, 6, 6, 0));
     assertThat(caughtUp).isEmpty();
 
-    core.onFollowerPosition(new FollowerPosition(2, 0, 3, 6, 6, 6, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 3, 6, 6, 6, 6, 0));
     assertThat(caughtUp).containsExactly(2);
   }
 
@@ -416,10 +416,10 @@ class ReplicaCoreTest {
     core = core(Map.of(), 3);
     core.lead(2, REPLICAS, REPLICAS, 1, 0);
     assertThat(core.highWatermark()).isEqualTo(3);
-    assertThat(core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 5, 5, 0)))
+    assertThat(core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 0, 5, 5, 0)))
         .as("a position in another epoch")
         .isFalse();
-    assertThat(core.onFollowerPosition(new FollowerPosition(2, 0, 2, 0, 5, 5, 0))).isTrue();
+    assertThat(core.onFollowerPosition(new FollowerPosition(2, 0, 2, 0, 0, 5, 5, 0))).isTrue();
     assertThat(core.highWatermark()).isEqualTo(5);
   }
 
@@ -431,9 +431,9 @@ class ReplicaCoreTest {
     assertThat(core.view().isHighWatermarkCurrent()).isFalse();
     append(log, 2, 2);
     core.onLogEnd();
-    core.onFollowerPosition(new FollowerPosition(2, 0, 2, 0, 4, 4, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 2, 0, 0, 4, 4, 0));
     assertThat(core.view().isHighWatermarkCurrent()).isFalse();
-    core.onFollowerPosition(new FollowerPosition(2, 0, 2, 0, 5, 5, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 2, 0, 0, 5, 5, 0));
     assertThat(core.view().isHighWatermarkCurrent()).isTrue();
   }
 
@@ -458,7 +458,7 @@ class ReplicaCoreTest {
     assertThat(core.checkAppend(1, ALL)).isNull();
     CompletableFuture<AppendOutcome> committed = appendOne();
     CompletableFuture<AppendOutcome> left = appendOne();
-    core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 1, 1, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 0, 1, 1, 0));
     core.acknowledge();
     assertThat(committed).isCompletedWithValueMatching(AppendOutcome.Appended.class::isInstance);
     assertThat(left).isNotDone();
@@ -516,12 +516,12 @@ class ReplicaCoreTest {
     core.lead(1, REPLICAS, REPLICAS, 1, 0);
     append(log, 1, 4);
     core.onLogEnd();
-    core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 4, 4, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 0, 4, 4, 0));
     CompletableFuture<Long> deleted = new CompletableFuture<>();
     assertThat(core.deleteRecords(3, deleted)).isTrue();
     core.completeDeletions();
     assertThat(deleted).isNotDone();
-    core.onFollowerPosition(new FollowerPosition(2, 0, 1, 3, 4, 4, 0));
+    core.onFollowerPosition(new FollowerPosition(2, 0, 1, 3, 3, 4, 4, 0));
     assertThat(deleted).isCompletedWithValue(3L);
     CompletableFuture<Long> given = new CompletableFuture<>();
     core.deleteRecords(-1, given);

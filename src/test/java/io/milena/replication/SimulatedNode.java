@@ -583,6 +583,7 @@ final class SimulatedNode {
               requesterEpoch,
               epoch,
               position.logStartOffset(),
+              position.logStartOffset(),
               lies ? replica.log.logEndOffset() : position.logEndOffset(),
               lies ? replica.log.logEndOffset() : position.durableEndOffset(),
               nowNanos()))) {

@@ -266,7 +266,8 @@ public final class LeaderSession {
               follower,
               nodeEpoch,
               position.leaderEpoch(),
-              position.logStartOffset(),
+              position.checkedStartOffset(),
+              position.justifiedStartOffset(),
               position.end().offset(),
               position.durableEndOffset(),
               nowNanos()));

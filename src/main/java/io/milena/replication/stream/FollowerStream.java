@@ -151,7 +151,7 @@ public final class FollowerStream {
     return isEnded
         && view.role() == ReplicaRole.FOLLOWER
         && view.leaderEpoch() == reported.leaderEpoch()
-        && Position.of(view).logStartOffset() == open.position().logStartOffset()
+        && Position.of(view).checkedStartOffset() == open.position().checkedStartOffset()
         && LogEnd.of(view.log()).equals(open.position().end());
   }
 

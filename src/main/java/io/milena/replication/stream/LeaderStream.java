@@ -77,7 +77,8 @@ public final class LeaderStream {
       LogEnd end = LogEnd.of(view.log());
       return new Position(
           reported.leaderEpoch(),
-          reported.logStartOffset(),
+          reported.checkedStartOffset(),
+          reported.justifiedStartOffset(),
           end,
           Math.min(reported.durableEndOffset(), end.offset()));
     }

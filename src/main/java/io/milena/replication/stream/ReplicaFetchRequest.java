@@ -33,17 +33,24 @@ public record ReplicaFetchRequest(
    * The state of a follower's log, which acknowledges all records below its end.
    *
    * @param leaderEpoch the epoch in which the replica follows
-   * @param logStartOffset from 0 to the log end offset. It is the log end offset if the follower
-   *     has only committed records that its leader has deleted.
+   * @param checkedStartOffset see {@link ReplicaView#checkedStartOffset}; at most the log end
+   *     offset
+   * @param justifiedStartOffset see {@link io.milena.storage.segment.LogView#justifiedStartOffset}
    * @param durableEndOffset from 0 to the log end offset
    */
-  public record Position(int leaderEpoch, long logStartOffset, LogEnd end, long durableEndOffset) {
+  public record Position(
+      int leaderEpoch,
+      long checkedStartOffset,
+      long justifiedStartOffset,
+      LogEnd end,
+      long durableEndOffset) {
 
     static Position of(ReplicaView view) {
       LogEnd end = LogEnd.of(view.log());
       return new Position(
           view.leaderEpoch(),
-          view.checkedStartOffset() == end.offset() ? end.offset() : view.log().logStartOffset(),
+          Math.min(view.checkedStartOffset(), end.offset()),
+          view.log().justifiedStartOffset(),
           end,
           Math.min(view.durableEndOffset(), end.offset()));
     }

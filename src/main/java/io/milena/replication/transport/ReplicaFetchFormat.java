@@ -23,7 +23,8 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  *             2 OPEN         uvarint stream id | position | varlong granted bytes
  *             3 ACKNOWLEDGE  position | varlong granted bytes
  *
- * position  uvarint leader epoch | varlong log start offset | varlong log end - log start offset
+ * position  uvarint leader epoch | varlong checked start offset | varlong justified start offset
+ *           | varlong log end - checked start offset
  *           | varlong log end - durable end offset | uvarint latest epoch in the log + 1
  *
  * response  int16 error                         if not NONE, nothing follows
@@ -45,7 +46,7 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  */
 final class ReplicaFetchFormat {
 
-  static final short VERSION = 5;
+  static final short VERSION = 6;
 
   /** The exclusive upper bound for handles. No node follows this many partitions of another. */
   static final int HANDLES_MAX = 1 << 24;

@@ -75,8 +75,9 @@ final class RequestCodec {
 
   private void write(Position position, long grantedBytes) {
     writeUnsignedVarint(position.leaderEpoch(), out);
-    writeVarlong(position.logStartOffset(), out);
-    writeVarlong(position.end().offset() - position.logStartOffset(), out);
+    writeVarlong(position.checkedStartOffset(), out);
+    writeVarlong(position.justifiedStartOffset(), out);
+    writeVarlong(position.end().offset() - position.checkedStartOffset(), out);
     writeVarlong(position.end().offset() - position.durableEndOffset(), out);
     writeUnsignedVarint(position.end().epoch() + 1, out);
     writeVarlong(grantedBytes, out);
@@ -144,6 +145,7 @@ final class RequestCodec {
   private static Position readPosition(ByteBuffer body) throws MalformedFrameException {
     int leaderEpoch = readUnsigned(body, "a leader epoch");
     long start = readLong(body, 0, "a log start offset");
+    long justified = readLong(body, 0, "a justified start offset");
     long length = readLong(body, 0, "a distance to the log end");
     if (length > Long.MAX_VALUE - start) {
       throw new MalformedFrameException(
@@ -156,7 +158,8 @@ final class RequestCodec {
           "the durable end offset is negative: " + unflushed + " below log end offset " + end);
     }
     int latestEpoch = readUnsigned(body, "the latest epoch") - 1;
-    return new Position(leaderEpoch, start, new LogEnd(end, latestEpoch), end - unflushed);
+    return new Position(
+        leaderEpoch, start, justified, new LogEnd(end, latestEpoch), end - unflushed);
   }
 
   private static Uuid readUuid(ByteBuffer body) throws MalformedFrameException {

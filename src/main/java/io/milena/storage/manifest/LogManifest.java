@@ -174,6 +174,11 @@ public final class LogManifest {
     return deletedOffset;
   }
 
+  /** See {@link io.milena.storage.segment.LogView#justifiedStartOffset}. */
+  public long justifiedStartOffset() {
+    return startOffset > restartOffset ? startOffset : deletedOffset;
+  }
+
   /**
    * Returns the offset at which the log last restarted without segments. No crash leaves a segment
    * below it, so such a file has been restored from elsewhere.

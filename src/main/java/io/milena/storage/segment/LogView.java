@@ -17,11 +17,20 @@ public interface LogView {
 
   /**
    * Returns the offset below which every replica must delete its records, because of DeleteRecords,
-   * a committed upload or the source of a mirror. The records from there to the log start offset
-   * have expired or were lost, which each replica judges for itself.
+   * a committed upload, the source of a mirror, or their expiry on two replicas. The records from
+   * there to the log start offset have expired or were lost, which each replica judges for itself.
    */
   default long deletedOffset() {
     return logStartOffset();
+  }
+
+  /**
+   * Returns the offset below which this replica has its own evidence for the deletion of records: a
+   * recorded deletion, or its retention. It is below the log start offset if the log was merely
+   * copied from there.
+   */
+  default long justifiedStartOffset() {
+    return deletedOffset();
   }
 
   /**

@@ -439,7 +439,7 @@ class LocalReplicasTest {
     long end = view.log().logEndOffset();
     replica.onFollowerPosition(
         new FollowerPosition(
-            2, nodeEpoch, view.leaderEpoch(), 0, end, end, Clock.system().monotonicNanos()));
+            2, nodeEpoch, view.leaderEpoch(), 0, 0, end, end, Clock.system().monotonicNanos()));
   }
 
   private static void awaitTrue(BooleanSupplier condition) {

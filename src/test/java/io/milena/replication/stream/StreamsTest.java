@@ -47,6 +47,8 @@ class StreamsTest {
         Map.of(
             "logStartOffset",
             start,
+            "justifiedStartOffset",
+            0L,
             "deletedOffset",
             start,
             "logEndOffset",

@@ -50,7 +50,7 @@ class ReplicaFetchFormatTest {
       try {
         for (Entry entry : RequestCodec.decode(corrupted(body), hasHello).entries()) {
           if (entry instanceof Open(_, _, Position position, _)) {
-            assertThat(position.logStartOffset()).isBetween(0L, position.end().offset());
+            assertThat(position.checkedStartOffset()).isBetween(0L, position.end().offset());
             assertThat(position.durableEndOffset()).isBetween(0L, position.end().offset());
           }
         }
@@ -79,10 +79,10 @@ class ReplicaFetchFormatTest {
   @Test
   void layoutDoesNotChangeWithinAVersion() {
     List<Entry> entries =
-        List.of(new Open(1, 200, new Position(3, 4, new LogEnd(9, 2), 8), 0), new Remove(1));
+        List.of(new Open(1, 200, new Position(3, 4, 3, new LogEnd(9, 2), 8), 0), new Remove(1));
 
     ByteBuffer request = new RequestCodec().encode(new ReplicaFetchRequest(null, 7, 1, entries));
-    assertThat(Utils.toArray(request)).asHexString().isEqualTo("0E0206C80103080A02030004");
+    assertThat(Utils.toArray(request)).asHexString().isEqualTo("0E0206C8010308060A02030004");
 
     ReplicaFetchResponse.Entry entry =
         new ReplicaFetchResponse.Entry(
@@ -139,6 +139,7 @@ class ReplicaFetchFormatTest {
           new Position(
               anyInt(),
               Math.min(end, anyLong()),
+              anyLong(),
               new LogEnd(end, anyInt() - 1),
               Math.min(end, anyLong()));
       entries.add(

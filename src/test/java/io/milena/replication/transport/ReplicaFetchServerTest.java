@@ -67,7 +67,7 @@ class ReplicaFetchServerTest {
   }
 
   private static Open open(int handle, int leaderEpoch, long end) {
-    return new Open(handle, 1, new Position(leaderEpoch, 0, new LogEnd(end, -1), end), 1_000);
+    return new Open(handle, 1, new Position(leaderEpoch, 0, 0, new LogEnd(end, -1), end), 1_000);
   }
 
   private static ByteBuffer request(Hello hello, long nodeEpoch, Entry... entries) {
@@ -150,7 +150,7 @@ class ReplicaFetchServerTest {
       {new Add(1, TOPIC, 0)},
       {ADD, ADD},
       {ADD, new Acknowledge(0, open(0, 1, 0).position(), 0)},
-      {ADD, open(0, 1, 4), new Acknowledge(0, new Position(1, 0, new LogEnd(4, -1), 5), 0)}
+      {ADD, open(0, 1, 4), new Acknowledge(0, new Position(1, 0, 0, new LogEnd(4, -1), 5), 0)}
     };
     for (Entry[] entries : wrong) {
       assertThatThrownBy(() -> responseTo(HELLO, entries))

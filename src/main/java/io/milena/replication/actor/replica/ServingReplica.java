@@ -335,6 +335,13 @@ final class ServingReplica {
       publish();
       core.acknowledge();
     }
+    try {
+      if (core.recordAgreedExpiry()) {
+        publish();
+      }
+    } catch (LogFailedException failure) {
+      requireShortage(failure); // The next position or retention check tries again.
+    }
   }
 
   private void onDeleteRecords(ReplicaCommand.DeleteRecords delete) {
@@ -638,6 +645,7 @@ final class ServingReplica {
       } else {
         log.enforceRetention(now, expiryMs, core.highWatermark());
       }
+      core.recordAgreedExpiry();
     } catch (LogFailedException failure) {
       requireShortage(failure);
       LOG.warn("Retention is postponed until its next check: {}", failure.getMessage());

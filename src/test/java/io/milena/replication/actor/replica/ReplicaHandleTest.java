@@ -23,7 +23,7 @@ class ReplicaHandleTest {
 
   private static final ReplicaCommand.Lead LEAD =
       new ReplicaCommand.Lead(3, List.of(1, 2), List.of(1, 2), 1);
-  private static final FollowerPosition POSITION = new FollowerPosition(2, 7, 3, 0, 0, 0, 1);
+  private static final FollowerPosition POSITION = new FollowerPosition(2, 7, 3, 0, 0, 0, 0, 1);
 
   private final ReplicaHandle handle =
       new ReplicaHandle(
