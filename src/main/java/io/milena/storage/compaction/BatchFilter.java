@@ -18,6 +18,7 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes records from a batch, with the same result as Kafka's {@code MemoryRecords.filterTo}.
@@ -31,11 +32,13 @@ final class BatchFilter {
   /**
    * How to treat one batch.
    *
-   * @param retains selects the records, whose values and headers are not read
+   * @param retains selects the records, whose values and headers are not read. If it is null, no
+   *     record remains, and the batch is not decompressed.
    * @param keepsEmpty whether the header remains if no record does
    * @param isEmptyTransaction whether the batch is the marker of a transaction without records
    */
-  record Rule(Predicate<LogRecord> retains, boolean keepsEmpty, boolean isEmptyTransaction) {}
+  record Rule(
+      @Nullable Predicate<LogRecord> retains, boolean keepsEmpty, boolean isEmptyTransaction) {}
 
   private BatchFilter() {}
 
@@ -48,12 +51,15 @@ final class BatchFilter {
       MutableRecordBatch batch, Rule rule, long deleteHorizonMs, ByteBufferOutputStream out) {
     BitSet retained = new BitSet();
     boolean needsHorizon = rule.isEmptyTransaction();
-    try (BatchReader records = BatchReader.open(batch)) {
-      for (int index = 0; records.advance(); index++) {
-        LogRecord record = records.readKey();
-        if (rule.retains().test(record)) {
-          retained.set(index);
-          needsHorizon |= !record.hasValue();
+    Predicate<LogRecord> retains = rule.retains();
+    if (retains != null) {
+      try (BatchReader records = BatchReader.open(batch)) {
+        for (int index = 0; records.advance(); index++) {
+          LogRecord record = records.readKey();
+          if (retains.test(record)) {
+            retained.set(index);
+            needsHorizon |= !record.hasValue();
+          }
         }
       }
     }

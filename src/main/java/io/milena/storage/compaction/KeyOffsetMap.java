@@ -2,15 +2,16 @@ package io.milena.storage.compaction;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.security.DigestException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import org.bouncycastle.crypto.macs.SipHash128;
+import org.bouncycastle.crypto.params.KeyParameter;
 
 /**
  * Maps each key to its latest offset in bounded memory, using 24 bytes per key regardless of the
- * key's length. Keys are identified by the first 128 bits of their SHA-256 hash, so finding a
- * collision is infeasible. The map starts small and grows up to its limit. This class is not
- * thread-safe.
+ * key's length. Keys are identified by their 128-bit SipHash-2-4 with a random secret, so a
+ * producer cannot find a collision. The map starts small and grows up to its limit. This class is
+ * not thread-safe.
  *
  * <p>It is modeled on Kafka's SkimpyOffsetMap, which uses MD5.
  */
@@ -19,10 +20,11 @@ final class KeyOffsetMap {
   private static final int LONGS_PER_SLOT = 3;
   private static final int SLOT_BYTES = LONGS_PER_SLOT * Long.BYTES;
   private static final int INITIAL_SLOTS = 1024;
-  private static final int DIGEST_BYTES = 32;
+  private static final int DIGEST_BYTES = 16;
+  private static final SecureRandom RANDOM = new SecureRandom();
 
   private final int slotsMax;
-  private final MessageDigest digest;
+  private final SipHash128 digest = new SipHash128();
   private final byte[] digestBytes = new byte[DIGEST_BYTES];
   private final ByteBuffer digestView = ByteBuffer.wrap(digestBytes).order(ByteOrder.BIG_ENDIAN);
 
@@ -48,11 +50,9 @@ final class KeyOffsetMap {
     this.slotsMax = (int) Math.min(wanted, Integer.MAX_VALUE / LONGS_PER_SLOT - 8);
     this.slotCount = Math.min(slotsMax, INITIAL_SLOTS);
     this.slots = new long[slotCount * LONGS_PER_SLOT];
-    try {
-      this.digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
-    }
+    byte[] secret = new byte[DIGEST_BYTES];
+    RANDOM.nextBytes(secret);
+    digest.init(new KeyParameter(secret));
   }
 
   /**
@@ -87,6 +87,18 @@ final class KeyOffsetMap {
     return slots[find(digestView.getLong(0), digestView.getLong(Long.BYTES)) + 2] - 1;
   }
 
+  /** Returns the latest offsets of all keys in ascending order. */
+  long[] sortedOffsets() {
+    long[] offsets = new long[size];
+    for (int at = 0, count = 0; count < size; at += LONGS_PER_SLOT) {
+      if (slots[at + 2] != 0) {
+        offsets[count++] = slots[at + 2] - 1;
+      }
+    }
+    Arrays.sort(offsets);
+    return offsets;
+  }
+
   /** Returns the number of keys. */
   int size() {
     return size;
@@ -98,16 +110,12 @@ final class KeyOffsetMap {
   }
 
   private void hash(ByteBuffer key) {
-    digest.update(key.duplicate());
-    try {
-      digest.digest(digestBytes, 0, DIGEST_BYTES);
-    } catch (DigestException e) {
-      throw new IllegalStateException("The digest buffer is too small", e);
-    }
+    digest.update(key.array(), key.arrayOffset() + key.position(), key.remaining());
+    digest.doFinal(digestBytes, 0);
   }
 
   private int find(long high, long low) {
-    int slot = (int) Long.remainderUnsigned(high, slotCount);
+    int slot = (int) Math.unsignedMultiplyHigh(high, slotCount);
     while (true) {
       int at = slot * LONGS_PER_SLOT;
       if (slots[at + 2] == 0 || (slots[at] == high && slots[at + 1] == low)) {

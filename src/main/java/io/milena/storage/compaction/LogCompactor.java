@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -136,6 +137,7 @@ public final class LogCompactor {
     if (!run.buildMap(sources)) {
       return run.stopped();
     }
+    run.latestOffsets = run.newest.sortedOffsets();
     // A transaction's marker can follow the compacted range, and an unclean election can lose it.
     long compactedOffset = run.endsWithinTransaction || run.mapFull ? highWatermark : run.endOffset;
     List<CompactionSource> rewritten =
@@ -178,6 +180,14 @@ public final class LogCompactor {
 
     /** The leader epoch of the batch that was filtered last. */
     private int leaderEpoch = RecordBatch.NO_PARTITION_LEADER_EPOCH;
+
+    /**
+     * The sorted values of the offset map, by which the dirty range is filtered without hashing.
+     */
+    private long[] latestOffsets = {};
+
+    /** Whether the dirty range has a key that is too large for the offset map. */
+    private boolean hasOversizedKey;
 
     private boolean endsWithinTransaction;
     private boolean mapFull;
@@ -268,6 +278,7 @@ public final class LogCompactor {
         try (BatchReader records = BatchReader.open(batch)) {
           while (records.advanceTo(candidate.firstDirtyOffset())) {
             LogRecord record = records.readKey();
+            hasOversizedKey |= record.isKeyMissing();
             ByteBuffer key = record.isKeyMissing() ? null : record.key();
             if (key != null) {
               if (!newest.put(key, record.offset())) {
@@ -283,6 +294,21 @@ public final class LogCompactor {
       }
       endOffset = Math.max(endOffset, batch.nextOffset());
       return true;
+    }
+
+    /** Returns whether the offset map has a value in an inclusive range. */
+    boolean hasLatestIn(long firstOffset, long lastOffset) {
+      int found = Arrays.binarySearch(latestOffsets, firstOffset);
+      int next = found >= 0 ? found : -found - 1;
+      return next < latestOffsets.length && latestOffsets[next] <= lastOffset;
+    }
+
+    /** Returns whether the offsets of a data batch prove that none of its records remains. */
+    boolean isSuperseded(RecordBatch batch) {
+      return batch.baseOffset() >= candidate.firstDirtyOffset()
+          && batch.lastOffset() < endOffset
+          && !hasOversizedKey
+          && !hasLatestIn(batch.baseOffset(), batch.lastOffset());
     }
 
     /** Writes the segment that replaces a group and swaps it in. Returns false if stopped. */
@@ -381,9 +407,6 @@ public final class LogCompactor {
     private final CompactionTransactions transactions;
     private final CompactedSegmentWriter writer;
 
-    /** Whether all records of the current batch are dropped, regardless of their keys. */
-    private boolean dropsRecords;
-
     Retention(Run run, CompactionTransactions transactions, CompactedSegmentWriter writer) {
 
       this.run = run;
@@ -393,6 +416,7 @@ public final class LogCompactor {
 
     BatchFilter.Rule ruleFor(RecordBatch batch) {
       boolean emptyTransaction = false;
+      boolean dropsRecords;
       if (batch.isControlBatch()) {
         CompactionTransactions.Marker marker = transactions.onControlBatch(batch);
         TransactionIndex.Entry aborted = marker.aborted();
@@ -402,14 +426,14 @@ public final class LogCompactor {
         emptyTransaction = marker.discardable();
         dropsRecords = marker.discardable() && purge(batch, batch.lastOffset());
       } else {
-        dropsRecords = transactions.onBatch(batch);
+        dropsRecords = transactions.onBatch(batch) || run.isSuperseded(batch);
       }
 
       boolean startsEpoch =
           batch.baseOffset() > 0 && batch.partitionLeaderEpoch() != run.leaderEpoch;
       run.leaderEpoch = batch.partitionLeaderEpoch();
       return new BatchFilter.Rule(
-          record -> retains(batch, record),
+          dropsRecords ? null : record -> retains(batch, record),
           startsEpoch || isLastOfProducer(batch) || batch.nextOffset() == run.endOffset,
           emptyTransaction);
     }
@@ -448,9 +472,7 @@ public final class LogCompactor {
     }
 
     private boolean retains(RecordBatch batch, LogRecord record) {
-      if (dropsRecords) {
-        return false;
-      }
+
       if (batch.isControlBatch() || record.offset() >= run.endOffset) {
         return true;
       }
@@ -462,7 +484,10 @@ public final class LogCompactor {
         // A record without a key predates the topic's compaction policy and is dropped.
         return false;
       }
-      boolean newest = record.offset() >= run.newest.get(key);
+      boolean newest =
+          record.offset() >= run.candidate.firstDirtyOffset()
+              ? run.hasLatestIn(record.offset(), record.offset())
+              : run.newest.get(key) < 0;
       return newest && (record.hasValue() || !purge(batch, record.offset()));
     }
   }
