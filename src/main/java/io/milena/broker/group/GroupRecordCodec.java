@@ -6,8 +6,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -149,19 +147,24 @@ public final class GroupRecordCodec {
   }
 
   private static ByteBuffer offsetValue(CommittedOffset committed) {
-    Map<Integer, Consumer<RecordWriter>> tagged = new TreeMap<>();
-    if (!committed.topicId().equals(Uuid.ZERO_UUID)) {
-      tagged.put(TOPIC_ID_TAG, field -> field.uuid(committed.topicId()));
+    RecordWriter out =
+        new RecordWriter()
+            .int16(OFFSET_VALUE)
+            .int64(committed.offset())
+            .int32(committed.leaderEpoch())
+            .compactString(committed.metadata())
+            .int64(committed.commitTimestampMs());
+    // This is the most frequent record, and the sizes of its tagged fields are constant.
+    boolean hasTopicId = !committed.topicId().equals(Uuid.ZERO_UUID);
+    OptionalLong expiryMs = committed.expireTimestampMs();
+    out.varint((hasTopicId ? 1 : 0) + (expiryMs.isPresent() ? 1 : 0));
+    if (hasTopicId) {
+      out.varint(TOPIC_ID_TAG).varint(2 * Long.BYTES).uuid(committed.topicId());
     }
-    committed.expireTimestampMs().ifPresent(ms -> tagged.put(EXPIRY_TAG, field -> field.int64(ms)));
-    return new RecordWriter()
-        .int16(OFFSET_VALUE)
-        .int64(committed.offset())
-        .int32(committed.leaderEpoch())
-        .compactString(committed.metadata())
-        .int64(committed.commitTimestampMs())
-        .taggedFields(tagged)
-        .toBuffer();
+    if (expiryMs.isPresent()) {
+      out.varint(EXPIRY_TAG).varint(Long.BYTES).int64(expiryMs.getAsLong());
+    }
+    return out.toBuffer();
   }
 
   private static CommittedOffset readOffset(RecordReader in, short version) {
