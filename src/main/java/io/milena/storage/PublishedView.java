@@ -197,10 +197,12 @@ final class PublishedView implements LogView {
         break;
       }
       SegmentReader reader = reader(i);
-      if (i < segments.length - 1 || verifiesAll || budget != null) {
+      SegmentReader.Located first = reader.find(startOffset);
+      boolean isFresh =
+          budget != null && first != null && budget.trusts(segments[i], first.positionBytes());
+      if (!isFresh && (i < segments.length - 1 || verifiesAll || budget != null)) {
         reader.requireOriginalFile();
       }
-      SegmentReader.Located first = reader.find(startOffset);
       if (first == null) {
         checkGap(i, budget != null);
         continue;
@@ -226,7 +228,7 @@ final class PublishedView implements LogView {
       }
       if (budget == null) {
         size = reader.replicaBytes(first, size, verifiesAll);
-      } else if (size >= first.header().sizeBytes()) {
+      } else if (!isFresh && size >= first.header().sizeBytes()) {
         size = reader.clientBytes(first, size, budget);
       }
       return size <= 0

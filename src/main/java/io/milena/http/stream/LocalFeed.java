@@ -67,7 +67,7 @@ record LocalFeed(Replica replica, ViewHub hub) implements Feed {
     }
     FileRegion region;
     try {
-      region = log.readVerified(from, bytes, bound, true, new CheckBudget());
+      region = log.readVerified(from, bytes, bound, true, new CheckBudget(System.nanoTime()));
     } catch (CorruptSegmentException e) {
       var _ = replica.onCorruptRead(from);
       throw e;

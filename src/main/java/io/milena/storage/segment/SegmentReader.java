@@ -297,9 +297,9 @@ public record SegmentReader(
   }
 
   /**
-   * Returns how much of a range may be sent to a client. The batches are verified even if this
-   * process wrote them. The first batch is verified on every call, because the client may be
-   * fetching it again after finding it corrupt.
+   * Returns how much of a range may be sent to a client. A batch that does not fit is left to the
+   * next read, so that it is verified only once. The first batch is verified on every call, because
+   * the client may be fetching it again after finding it corrupt.
    *
    * @param first the batch at which the range starts, as {@link #find} has returned it
    * @throws CorruptSegmentException if the first batch is corrupt
@@ -309,24 +309,27 @@ public record SegmentReader(
 
     int second = from + first.header().sizeBytes();
     int to = Math.max(second, Math.min(from + bytes, sizeBytes));
-    boolean isRestKnown = to == second || segment.verifiedRanges().contains(second, to);
-    long enough = isRestKnown ? second : Math.clamp((long) from + budget.leftBytes(), second, to);
-    int end = verifiedEnd(first, enough, isRestKnown ? second : sizeBytes);
-    if (end == from) {
+    if (verifiedEnd(first, second, second) == from) {
       throw corrupt(first);
     }
-    if (!isRestKnown) {
-      budget.use(end - from);
+    VerifiedRanges.Range known = segment.verifiedRanges().at(from);
+    int end = known == null ? second : known.to();
+    if (end < to && budget.leftBytes() > 0) {
+      long offset = known == null ? first.header().nextOffset() : known.nextOffset();
+      int validEnd =
+          verify(end, offset, Math.min(to, (long) end + budget.leftBytes()), to).validEnd();
+      budget.use(validEnd - end);
+      end = validEnd;
     }
-    return isRestKnown || end >= to ? bytes : end - from;
+    return Math.min(end, to) - from;
   }
 
   /** Returns the leading batches of a region that are in this segment and known to be valid. */
   public SegmentRegion verifiedPrefix(SegmentRegion region) throws IOException {
-    int bytes =
-        segment.channel().equals(region.channel())
-            ? segment.verifiedRanges().bytesFrom(Math.toIntExact(region.positionBytes()))
-            : 0;
+    int from = Math.toIntExact(region.positionBytes());
+    VerifiedRanges.Range known =
+        segment.channel().equals(region.channel()) ? segment.verifiedRanges().at(from) : null;
+    int bytes = known == null ? 0 : known.to() - from;
     return new SegmentRegion(
         region.channel(),
         region.positionBytes(),
@@ -457,7 +460,7 @@ public record SegmentReader(
       batch = verifier.next();
     } while (batch != null && verifier.validEnd() < enough);
     if (!ranges.contains(from, verifier.validEnd())) {
-      ranges.add(from, verifier.validEnd());
+      ranges.add(new VerifiedRanges.Range(from, verifier.validEnd(), verifier.nextOffset()));
     }
     return verifier;
   }

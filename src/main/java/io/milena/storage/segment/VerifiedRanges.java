@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,29 @@ final class VerifiedRanges {
   /** Readers at this many distant positions do not make each other verify the same bytes again. */
   private static final int RANGES_MAX = 8;
 
-  private record Range(int from, int to) {}
+  /**
+   * How long a batch is trusted after its append, which has verified it. The kernel normally has
+   * not even written it to the disk by then.
+   */
+  static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /**
+   * A range of bytes that consists of whole batches.
+   *
+   * @param nextOffset the offset after its last batch
+   */
+  record Range(int from, int to, long nextOffset) {}
+
+  /** States that the bytes from a position on were appended after a monotonic time. */
+  private record Mark(int position, long nanos) {
+    boolean provesFresh(int from, long nowNanos) {
+      return position <= from && nowNanos - nanos < FRESH_NANOS;
+    }
+  }
+
+  // Readers set the marks, so that appends pay nothing. A mark lost to a race costs a verification.
+  private volatile @Nullable Mark olderMark;
+  private volatile @Nullable Mark newerMark;
 
   /** The ranges of valid batches, with the most recently extended one last. */
   private volatile List<Range> known = List.of();
@@ -41,14 +64,33 @@ final class VerifiedRanges {
     return false;
   }
 
-  /** Returns the number of consecutive verified bytes that begin at a position. */
-  int bytesFrom(int position) {
+  /** Returns the verified range that contains a position, or null. */
+  @Nullable Range at(int position) {
     for (Range range : known) {
       if (range.from <= position && position < range.to) {
-        return range.to - position;
+        return range;
       }
     }
-    return 0;
+    return null;
+  }
+
+  /** Records that a reader has seen the segment's size at or after a monotonic time. */
+  void onSize(int sizeBytes, long nowNanos) {
+    Mark newer = newerMark;
+    if (newer == null || nowNanos - newer.nanos >= FRESH_NANOS / 2) {
+      olderMark = newer;
+      newerMark = new Mark(sizeBytes, nowNanos);
+    }
+  }
+
+  /**
+   * Returns whether the bytes from a position on are known to be at most {@link #FRESH_NANOS} old.
+   */
+  boolean isFresh(int from, long nowNanos) {
+    Mark older = olderMark;
+    Mark newer = newerMark;
+    return (older != null && older.provesFresh(from, nowNanos))
+        || (newer != null && newer.provesFresh(from, nowNanos));
   }
 
   /** Forgets all ranges. */
@@ -57,15 +99,16 @@ final class VerifiedRanges {
   }
 
   /** Records that a range of whole batches is valid. */
-  synchronized void add(int from, int to) {
-    if (from >= to) {
+  synchronized void add(Range added) {
+    if (added.from >= added.to) {
       return;
     }
     List<Range> ranges = new ArrayList<>();
-    Range merged = new Range(from, to);
+    Range merged = added;
     for (Range range : known) {
-      if (from <= range.to && range.from <= to) {
-        merged = new Range(Math.min(merged.from, range.from), Math.max(merged.to, range.to));
+      if (added.from <= range.to && range.from <= added.to) {
+        Range last = range.to > merged.to ? range : merged;
+        merged = new Range(Math.min(merged.from, range.from), last.to, last.nextOffset);
       } else {
         ranges.add(range);
       }

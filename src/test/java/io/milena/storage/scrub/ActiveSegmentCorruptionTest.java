@@ -126,4 +126,34 @@ class ActiveSegmentCorruptionTest {
     assertThatThrownBy(() -> log.readVerified(6, 1 << 20, 16, true, new CheckBudget()))
         .isInstanceOf(CorruptSegmentException.class);
   }
+
+  @Test
+  void onlyBatchesOfTheLastFiveSecondsAreTrusted() throws IOException {
+    assertThat(readAtSecond(0, 14)).isEqualTo(BATCH_BYTES);
+    replica.append(Batches.batch().ofCount(2), 1);
+    // These are the last bytes of the batches before and after that read.
+    flipInSecondBatch(7 * BATCH_BYTES - 1, 1);
+    flipInSecondBatch(8 * BATCH_BYTES - 1, 1);
+
+    assertThatThrownBy(() -> readAtSecond(1, 14)).isInstanceOf(CorruptSegmentException.class);
+    assertThat(readAtSecond(4, 16)).isEqualTo(BATCH_BYTES);
+    assertThatThrownBy(() -> readAtSecond(5, 16)).isInstanceOf(CorruptSegmentException.class);
+  }
+
+  private int readAtSecond(int second, long offset) throws IOException {
+    CheckBudget budget = new CheckBudget(second * 1_000_000_000L);
+    return replica
+        .log
+        .view()
+        .readVerified(offset, 1 << 20, Long.MAX_VALUE, true, budget)
+        .sizeInBytes();
+  }
+
+  @Test
+  void batchThatDoesNotFitIsNeitherVerifiedNorSent() throws IOException {
+    LogView log = replica.log.view();
+    assertThat(log.readVerified(0, 3 * BATCH_BYTES - 1, 16, true, new CheckBudget()).sizeInBytes())
+        .isEqualTo(2 * BATCH_BYTES);
+    assertThat(log.readAgain(0, 16).sizeInBytes()).isEqualTo(2 * BATCH_BYTES);
+  }
 }
