@@ -128,7 +128,9 @@ final class ResponseBatch {
       ByteBuffer target = overflow == null ? memory.bytes : overflow.bytes;
       int start = target.position();
       target.putInt(frameBytes).putInt(correlationId);
-      long partsBytes = writer.write(target, overflow, body);
+      int spareBytes =
+          Math.clamp((long) target.remaining() - inMemoryBytes - HEADER_BYTES_MAX, 0, FLUSH_BYTES);
+      long partsBytes = writer.write(target, spareBytes, overflow, body);
       if (target.position() - start + partsBytes != 4L + frameBytes) {
         throw new IllegalStateException(
             "A response has %d bytes, but its declared size is %d"

@@ -14,8 +14,8 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a response body into a buffer without copying its records. They become separate parts of
- * the batch, between the bytes before and after them.
+ * Writes a response body into a buffer. Records that are in a file or too large to copy become
+ * separate parts of the batch, between the bytes before and after them.
  */
 final class ResponseWriter implements Writable {
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
@@ -25,6 +25,7 @@ final class ResponseWriter implements Writable {
   private @Nullable PooledBuffer overflow;
   private int overflowSealed;
   private long partsBytes;
+  private int spareBytes;
 
   ResponseWriter(ResponseBatch batch) {
     this.batch = batch;
@@ -34,15 +35,18 @@ final class ResponseWriter implements Writable {
    * Writes a body.
    *
    * @param target a buffer with space for the entire body except records and zero-copy fields
+   * @param spareBytes the space in {@code target} beyond that, into which small records are copied
    * @param overflow the owner of {@code target} if that is not the loop's buffer. Each part made
    *     from it holds one reference.
    * @return the number of bytes that were not copied into {@code target}
    */
-  long write(ByteBuffer target, @Nullable PooledBuffer overflow, Consumer<Writable> body) {
+  long write(
+      ByteBuffer target, int spareBytes, @Nullable PooledBuffer overflow, Consumer<Writable> body) {
     this.target = target;
     this.overflow = overflow;
     this.overflowSealed = 0;
     this.partsBytes = 0;
+    this.spareBytes = spareBytes;
     try {
       body.accept(this);
       if (overflow != null) {
@@ -75,7 +79,10 @@ final class ResponseWriter implements Writable {
 
   @Override
   public void writeByteBuffer(ByteBuffer bytes) {
-    if (bytes.hasRemaining()) {
+    if (bytes.remaining() <= spareBytes) {
+      spareBytes -= bytes.remaining();
+      target.put(bytes.duplicate());
+    } else {
       seal();
       partsBytes += bytes.remaining();
       batch.addPart(new OutputPart.Bytes(bytes.duplicate(), null, false));

@@ -16,6 +16,7 @@ import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.RegionReader;
 import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -71,6 +73,15 @@ final class FetchRead implements Runnable {
    */
   static final int UNREADABLE_PARTITIONS_MAX = 100;
 
+  /** A file region needs two more writes to the socket, which cost more than copying this much. */
+  private static final int COPIED_REGION_BYTES_MAX = 32 * 1024;
+
+  /** The most that one response copies to the heap. */
+  private static final int COPIED_BYTES_MAX = 128 * 1024;
+
+  /** A consumer that is this far behind may wait for the disk, which must not delay producers. */
+  private static final int BACKLOG_BYTES_MIN = 4 * 1024 * 1024;
+
   private final LeaderLookup lookup;
   private final ClosestReplica closest;
   private final RequestContext context;
@@ -87,6 +98,8 @@ final class FetchRead implements Runnable {
   private List<Replica> watched = List.of();
   private ConnectionContext.@Nullable TimerTask timer;
   private boolean timedOut;
+  private boolean hasBacklog;
+  private int copiedBytes;
 
   /** Set when the wait has ended. All other fields then belong to the disk task. */
   private boolean isReading;
@@ -244,9 +257,9 @@ final class FetchRead implements Runnable {
             || diverges(state, view)) {
           return true;
         }
-        available +=
-            Math.min(
-                state.maxBytes, view.log().availableBytes(state.fetchOffset, upperBound(view)));
+        long bytes = view.log().availableBytes(state.fetchOffset, upperBound(view));
+        hasBacklog |= bytes >= BACKLOG_BYTES_MIN;
+        available += Math.min(state.maxBytes, bytes);
         if (available >= minBytes) {
           return true;
         }
@@ -257,6 +270,14 @@ final class FetchRead implements Runnable {
 
   private void complete() {
     isReading = true;
+    if (hasBacklog) {
+      DiskTasks.inBackground(this::startRead);
+    } else {
+      startRead();
+    }
+  }
+
+  private void startRead() {
     DiskTasks.run(() -> {
       try {
         result.complete(readAll());
@@ -278,7 +299,7 @@ final class FetchRead implements Runnable {
     FetchableTopicResponse topic = null;
     int remaining = maxBytes;
     int unreadable = 0;
-    CheckBudget budget = new CheckBudget();
+    CheckBudget budget = new CheckBudget(System.nanoTime());
     for (FetchPartitionState state : states) {
       PartitionData data = read(state, remaining, withRecords.isEmpty(), budget, response);
       int bytes = data.records().sizeInBytes();
@@ -438,7 +459,7 @@ final class FetchRead implements Runnable {
               upperBound(view),
               first,
               budget);
-      data.setRecords(region);
+      data.setRecords(copyIfSmall(region));
       if (!region.isEmpty()) {
         count(replica, view, region.sizeInBytes());
       }
@@ -477,6 +498,15 @@ final class FetchRead implements Runnable {
       data.setErrorCode(reportedError.code()).setRecords(MemoryRecords.EMPTY);
     }
     return data;
+  }
+
+  private BaseRecords copyIfSmall(FileRegion region) throws IOException {
+    int bytes = region.sizeInBytes();
+    if (bytes == 0 || bytes > COPIED_REGION_BYTES_MAX || copiedBytes + bytes > COPIED_BYTES_MAX) {
+      return region;
+    }
+    copiedBytes += bytes;
+    return RegionReader.read(region);
   }
 
   /**
