@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -75,7 +76,7 @@ public final class FetchHandler implements ApiHandler {
       sessions.remove(request.sessionId());
     }
     LinkedHashMap<FetchPartitionState.Key, FetchPartitionState> partitions = new LinkedHashMap<>();
-    addPartitions(request, usesTopicIds, partitions);
+    addPartitions(request, usesTopicIds, partitions, _ -> {});
     FetchSession session =
         request.sessionEpoch() == FetchSession.INITIAL_EPOCH && !partitions.isEmpty()
             ? sessions.create(context.tenant(), usesTopicIds, partitions)
@@ -99,10 +100,15 @@ public final class FetchHandler implements ApiHandler {
       int known = session.partitions.size();
       for (ForgottenTopic topic : request.forgottenTopicsData()) {
         for (int partition : topic.partitions()) {
-          session.partitions.remove(key(usesTopicIds, topic.topicId(), topic.topic(), partition));
+          FetchPartitionState state =
+              session.partitions.remove(
+                  key(usesTopicIds, topic.topicId(), topic.topic(), partition));
+          if (state != null) {
+            session.watch.forget(state);
+          }
         }
       }
-      addPartitions(request, usesTopicIds, session.partitions);
+      addPartitions(request, usesTopicIds, session.partitions, session.watch::markPending);
       if (session.partitions.isEmpty()) {
         sessions.remove(session.id);
         return read(context, request, session.partitions, null, false);
@@ -113,9 +119,7 @@ public final class FetchHandler implements ApiHandler {
         return failed(Errors.FETCH_SESSION_ID_NOT_FOUND);
       }
       session.advanceEpoch();
-      if (usesTopicIds) {
-        resolveNames(session);
-      }
+      reviewIfDue(session);
     }
     return read(context, request, session.partitions, session, true);
   }
@@ -143,7 +147,8 @@ public final class FetchHandler implements ApiHandler {
   private void addPartitions(
       FetchRequestData request,
       boolean usesTopicIds,
-      SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions) {
+      SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions,
+      Consumer<FetchPartitionState> onUpdated) {
     MetadataImage image = lookup.image();
     for (FetchTopic topic : request.topics()) {
       String name = usesTopicIds ? nameOf(image, topic.topicId()) : topic.topic();
@@ -156,18 +161,25 @@ public final class FetchHandler implements ApiHandler {
           partitions.put(key, state);
         }
         state.update(partition);
+        onUpdated.accept(state);
       }
     }
   }
 
   /**
-   * Resolves topic IDs again, because a topic may have become known or been deleted since the last
-   * request.
+   * Makes all partitions pending, and resolves their topic IDs again, because a topic may have
+   * become known or been deleted.
    */
-  private void resolveNames(FetchSession session) {
+  private void reviewIfDue(FetchSession session) {
     MetadataImage image = lookup.image();
+    if (!session.startsReview(image.appliedIndex())) {
+      return;
+    }
     for (FetchPartitionState state : session.partitions.values()) {
-      state.topic = nameOf(image, state.key.topicId());
+      if (session.usesTopicIds) {
+        state.topic = nameOf(image, state.key.topicId());
+      }
+      session.watch.markPending(state);
     }
   }
 

@@ -46,6 +46,12 @@ final class FetchPartitionState {
   long sentLogStartOffset = -1;
   boolean sentError;
 
+  /** Whether the log had records from the fetch offset on when it was last read. */
+  boolean hadRecords;
+
+  /** Whether the partition has left its session. It is guarded by the {@link FetchWatch}. */
+  boolean isForgotten;
+
   FetchPartitionState(Key key, @Nullable String topic) {
     this.key = key;
     this.topic = topic;

@@ -20,6 +20,7 @@ import io.milena.storage.segment.RegionReader;
 import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,9 +55,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The execution of one Fetch request. It reads published replica views without querying an actor,
- * and waits for {@code min.bytes} only if necessary. While waiting, it holds one timer and a
- * listener on each of its replicas. It waits on the connection's network thread, and reads the logs
- * in a disk task.
+ * and waits for {@code min.bytes} only if necessary. It examines only the partitions that its
+ * {@link FetchWatch} reports. It waits on the connection's network thread, and reads the logs in a
+ * disk task.
  */
 final class FetchRead implements Runnable {
 
@@ -95,7 +96,10 @@ final class FetchRead implements Runnable {
   private final CompletableFuture<FetchResponseData> result = new CompletableFuture<>();
   private final AtomicBoolean woken = new AtomicBoolean();
   private final Runnable listener = this::wake;
-  private List<Replica> watched = List.of();
+
+  /** The watch of the session. A request without a session has its own while it waits. */
+  private @Nullable FetchWatch watch;
+
   private ConnectionContext.@Nullable TimerTask timer;
   private boolean timedOut;
   private boolean hasBacklog;
@@ -135,6 +139,7 @@ final class FetchRead implements Runnable {
     this.partitions = partitions;
     this.sessions = sessions;
     this.session = session;
+    this.watch = session == null ? null : session.watch;
     this.incremental = incremental;
   }
 
@@ -155,7 +160,7 @@ final class FetchRead implements Runnable {
   }
 
   private Stream<TopicPartition> topicPartitions() {
-    return partitions.values().stream()
+    return candidates().stream()
         .filter(state -> state.topic != null)
         .map(state -> new TopicPartition(state.topic, state.key.partition()));
   }
@@ -214,24 +219,21 @@ final class FetchRead implements Runnable {
   }
 
   private void watch() {
-    synchronized (monitor()) {
-      watched = new ArrayList<>(partitions.size());
-      for (FetchPartitionState state : partitions.values()) {
-        Replica replica =
-            state.topic == null ? null : lookup.find(state.topic, state.key.partition());
-        if (replica != null) {
-          watched.add(replica);
-          replica.addListener(listener);
-        }
-      }
+    if (watch == null) {
+      watch = new FetchWatch();
+      partitions.values().forEach(watch::markPending);
     }
+    watch.startWaiting(listener);
   }
 
   private void unwatch() {
-    for (Replica replica : watched) {
-      replica.removeListener(listener);
+    if (watch != null) {
+      watch.stopWaiting(listener);
+      if (session == null) {
+        watch.close();
+        watch = null;
+      }
     }
-    watched = List.of();
     if (timer != null) {
       timer.cancel();
       timer = null;
@@ -246,9 +248,8 @@ final class FetchRead implements Runnable {
     synchronized (monitor()) {
       hasError = false;
       long available = 0;
-      for (FetchPartitionState state : partitions.values()) {
-        Replica replica =
-            state.topic == null ? null : lookup.find(state.topic, state.key.partition());
+      for (FetchPartitionState state : candidates()) {
+        Replica replica = watchReplica(state);
         ReplicaView view = replica == null ? null : replica.clientView();
         hasError = view == null || error(state, replica, view) != Errors.NONE;
         if (hasError
@@ -266,6 +267,22 @@ final class FetchRead implements Runnable {
       }
       return false;
     }
+  }
+
+  /** Returns the partitions that may have something to report. */
+  private Collection<FetchPartitionState> candidates() {
+    return watch == null ? partitions.values() : watch.pending();
+  }
+
+  /**
+   * Returns the local replica of a partition, or null, and watches it if this request has a watch.
+   */
+  private @Nullable Replica watchReplica(FetchPartitionState state) {
+    Replica replica = state.topic == null ? null : lookup.find(state.topic, state.key.partition());
+    if (replica != null && watch != null) {
+      watch.watch(state, replica);
+    }
+    return replica;
   }
 
   private void complete() {
@@ -289,12 +306,11 @@ final class FetchRead implements Runnable {
 
   /** The session is not locked while the logs are read, because network threads also lock it. */
   private FetchResponseData readAll() {
-    FetchPartitionState[] states;
-    synchronized (monitor()) {
-      states = partitions.values().toArray(new FetchPartitionState[partitions.size()]);
-    }
+    Collection<FetchPartitionState> states =
+        watch == null ? partitions.values() : watch.takePending();
     FetchResponseData response = new FetchResponseData();
     List<FetchPartitionState> withRecords = new ArrayList<>();
+    List<FetchPartitionState> unserved = new ArrayList<>();
     Map<Object, FetchableTopicResponse> topics = null; // Most responses have one topic.
     FetchableTopicResponse topic = null;
     int remaining = maxBytes;
@@ -309,7 +325,11 @@ final class FetchRead implements Runnable {
       } else if (isUnreadable(data.errorCode())) {
         unreadable++;
       }
-      if (recordChanges(state, data) || !incremental) {
+      boolean hasNews = recordChanges(state, data);
+      if (session != null && bytes == 0 && (hasNews || state.hadRecords)) {
+        unserved.add(state);
+      }
+      if (hasNews || !incremental) {
         if (topic == null) {
           topic = addTopic(response, state);
         } else if (!isOf(topic, state)) {
@@ -329,9 +349,7 @@ final class FetchRead implements Runnable {
       sessions.remove(session.id);
     } else if (session != null) {
       response.setSessionId(session.id);
-      synchronized (session) {
-        rotate(session, withRecords);
-      }
+      session.watch.requeue(unserved, withRecords);
     }
     return response;
   }
@@ -360,21 +378,6 @@ final class FetchRead implements Runnable {
             .setPartitions(new ArrayList<>());
     response.responses().add(topic);
     return topic;
-  }
-
-  /**
-   * Moves the partitions that returned records to the end, so that full responses do not starve the
-   * others.
-   */
-  private static void rotate(FetchSession session, List<FetchPartitionState> served) {
-    if (served.size() == session.partitions.size()) {
-      return;
-    }
-    for (FetchPartitionState state : served) {
-      if (session.partitions.remove(state.key, state)) {
-        session.partitions.put(state.key, state);
-      }
-    }
   }
 
   private void count(Replica replica, ReplicaView view, int bytes) {
@@ -421,7 +424,7 @@ final class FetchRead implements Runnable {
             .setLogStartOffset(-1)
             .setAbortedTransactions(null)
             .setRecords(MemoryRecords.EMPTY);
-    Replica replica = state.topic == null ? null : lookup.find(state.topic, state.key.partition());
+    Replica replica = watchReplica(state);
     ReplicaView view = replica == null ? null : replica.clientView();
     Errors error = error(state, replica, view);
     if (error != Errors.NONE || replica == null || view == null) {
@@ -437,6 +440,7 @@ final class FetchRead implements Runnable {
     TopicTraffic.Counters counters = lookup.traffic().topics().of(replica.partition().topic());
     counters.add(Measure.FETCHES, 1);
     LogView log = view.log();
+    state.hadRecords = state.fetchOffset < upperBound(view);
     data.setHighWatermark(reportedOffset(view, view.highWatermark()))
         .setLastStableOffset(reportedOffset(view, view.lastStableOffset()))
         .setLogStartOffset(log.logStartOffset());
@@ -502,7 +506,10 @@ final class FetchRead implements Runnable {
 
   private BaseRecords copyIfSmall(FileRegion region) throws IOException {
     int bytes = region.sizeInBytes();
-    if (bytes == 0 || bytes > COPIED_REGION_BYTES_MAX || copiedBytes + bytes > COPIED_BYTES_MAX) {
+    if (bytes == 0) {
+      return MemoryRecords.EMPTY;
+    }
+    if (bytes > COPIED_REGION_BYTES_MAX || copiedBytes + bytes > COPIED_BYTES_MAX) {
       return region;
     }
     copiedBytes += bytes;
@@ -603,6 +610,7 @@ final class FetchRead implements Runnable {
   /** Returns the consumer's preferred read replica, if any. Only the leader selects one. */
   private OptionalInt preferredReadReplica(FetchPartitionState state, ReplicaView view) {
     if (context.apiVersion() < FIRST_VERSION_WITH_CLOSEST_REPLICA
+        || request.rackId().isEmpty()
         || state.topic == null
         || view.role() != ReplicaRole.LEADER) {
       return OptionalInt.empty();

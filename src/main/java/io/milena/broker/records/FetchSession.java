@@ -15,16 +15,23 @@ final class FetchSession {
   /** Epoch of a request outside any session. */
   static final int FINAL_EPOCH = -1;
 
-  /** The heap of a partition's state, key, topic ID and map entry, without its topic's name. */
-  private static final int PARTITION_BYTES = 148;
+  /**
+   * The heap of a partition's state, key, topic ID, listener and map entries, without its topic's
+   * name.
+   */
+  private static final int PARTITION_BYTES = 252;
 
-  /** The heap of a partition's slots in the hash table, which never shrinks. */
-  private static final int SLOT_BYTES = 12;
+  /** The heap of a partition's slots in the hash tables, which never shrink. */
+  private static final int SLOT_BYTES = 36;
+
+  /** Permissions and the contact with the quorum can change without an event. */
+  private static final long REVIEW_INTERVAL_NANOS = 1_000_000_000;
 
   final int id;
   final String tenant;
   final boolean usesTopicIds;
   final SequencedMap<FetchPartitionState.Key, FetchPartitionState> partitions;
+  final FetchWatch watch = new FetchWatch();
 
   /** The epoch that the next request must carry. */
   int nextEpoch = 1;
@@ -36,6 +43,8 @@ final class FetchSession {
   long chargedBytes;
 
   private int partitionsMax;
+  private long reviewedIndex = -1;
+  private long reviewedNanos;
 
   FetchSession(
       int id,
@@ -48,6 +57,21 @@ final class FetchSession {
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;
     this.lastUsedNanos = nowNanos;
+    partitions.values().forEach(watch::markPending);
+  }
+
+  /**
+   * Returns whether the current request must examine all partitions, and not only the pending ones.
+   *
+   * @param metadataIndex the applied index of the current metadata image
+   */
+  boolean startsReview(long metadataIndex) {
+    if (metadataIndex == reviewedIndex && lastUsedNanos - reviewedNanos < REVIEW_INTERVAL_NANOS) {
+      return false;
+    }
+    reviewedIndex = metadataIndex;
+    reviewedNanos = lastUsedNanos;
+    return true;
   }
 
   /** Returns the estimated heap of the partitions. It takes time for each of them. */

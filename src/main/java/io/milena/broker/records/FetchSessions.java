@@ -100,6 +100,7 @@ public final class FetchSessions {
   }
 
   private void release(FetchSession session) {
+    session.watch.close();
     slots.release(session.tenant, 1);
     bytes.release(session.tenant, session.chargedBytes);
   }

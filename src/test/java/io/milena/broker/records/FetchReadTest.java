@@ -1,7 +1,6 @@
 package io.milena.broker.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.broker.DirectMetadata;
 import io.milena.broker.LeaderLookup;
@@ -61,9 +60,8 @@ class FetchReadTest {
   void failureWhileStartingToWaitLeaksNoListener() {
     TestConnection connection = TestConnection.onInsideListener();
     listenersMax = 1;
-    assertThatThrownBy(
-            () -> fetch(connection, new FetchPartition(), new FetchPartition().setPartition(1)))
-        .hasMessage("no more listeners");
+    assertThat(fetch(connection, new FetchPartition(), new FetchPartition().setPartition(1)))
+        .isCompletedExceptionally();
     assertThat(listeners).isEmpty();
     assertThat(connection.pendingTimers()).isZero();
   }

@@ -42,25 +42,25 @@ class FetchSessionsTest {
   }
 
   @Test
-  void defaultHeapHoldsFourSessionsOfAllPartitionsAndThoseOfAnotherTenant() {
+  void defaultHeapHoldsFourSessionsOfManyPartitionsAndThoseOfAnotherTenant() {
     FetchSessions cache = new FetchSessions(1_000, 512 * 1024 * 1024 / 8, clock, new Random(1));
     for (int i = 0; i < 4; i++) {
-      assertThat(create(cache, "eve", 100_000)).isNotNull();
+      assertThat(create(cache, "eve", 50_000)).isNotNull();
     }
-    assertThat(create(cache, "eve", 100_000)).isNull();
-    assertThat(create(cache, "ana", 100_000)).isNotNull();
+    assertThat(create(cache, "eve", 50_000)).isNull();
+    assertThat(create(cache, "ana", 50_000)).isNotNull();
     assertThat(cache.size()).isEqualTo(5);
 
     clock.advanceMs(121_000);
-    assertThat(create(cache, "eve", 100_000)).isNotNull();
+    assertThat(create(cache, "eve", 50_000)).isNotNull();
     assertThat(cache.evictions()).isEqualTo(2);
   }
 
   @Test
   void sessionThatOutgrowsTheBudgetIsRemoved() {
-    FetchSessions cache = new FetchSessions(10, 20_000, clock, new Random(1));
+    FetchSessions cache = new FetchSessions(10, 40_000, clock, new Random(1));
     FetchSession session = Objects.requireNonNull(create(cache, "eve", 100));
-    assertThat(cache.resize(session, 20_001)).isFalse();
+    assertThat(cache.resize(session, 40_001)).isFalse();
     assertThat(cache.find(session.id)).isNull();
     assertThat(create(cache, "eve", 100)).as("its bytes are released").isNotNull();
   }

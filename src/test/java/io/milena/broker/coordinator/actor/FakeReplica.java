@@ -75,6 +75,10 @@ public final class FakeReplica implements Replica {
     }
   }
 
+  public boolean hasListeners() {
+    return !listeners.isEmpty();
+  }
+
   /** Flips a bit in the newest batch. */
   public synchronized void corruptLastBatch() {
     byte[] last = batches.getLast();
