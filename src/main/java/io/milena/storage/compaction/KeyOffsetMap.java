@@ -1,17 +1,18 @@
 package io.milena.storage.compaction;
 
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.security.SecureRandom;
+import java.security.GeneralSecurityException;
 import java.util.Arrays;
-import org.bouncycastle.crypto.macs.SipHash128;
-import org.bouncycastle.crypto.params.KeyParameter;
+import javax.crypto.Cipher;
+import javax.crypto.KeyGenerator;
+import javax.crypto.spec.IvParameterSpec;
 
 /**
  * Maps each key to its latest offset in bounded memory, using 24 bytes per key regardless of the
- * key's length. Keys are identified by their 128-bit SipHash-2-4 with a random secret, so a
- * producer cannot find a collision. The map starts small and grows up to its limit. This class is
- * not thread-safe.
+ * key's length. Keys are identified by their 128-bit AES CBC-MAC with a random secret, so a
+ * producer cannot find a collision. The input begins with its length, which makes that MAC secure
+ * for keys of different lengths (Petrank and Rackoff, 2000). The map starts small and grows up to
+ * its limit. This class is not thread-safe.
  *
  * <p>It is modeled on Kafka's SkimpyOffsetMap, which uses MD5.
  */
@@ -20,13 +21,12 @@ final class KeyOffsetMap {
   private static final int LONGS_PER_SLOT = 3;
   private static final int SLOT_BYTES = LONGS_PER_SLOT * Long.BYTES;
   private static final int INITIAL_SLOTS = 1024;
-  private static final int DIGEST_BYTES = 16;
-  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final int BLOCK_BYTES = 16;
 
   private final int slotsMax;
-  private final SipHash128 digest = new SipHash128();
-  private final byte[] digestBytes = new byte[DIGEST_BYTES];
-  private final ByteBuffer digestView = ByteBuffer.wrap(digestBytes).order(ByteOrder.BIG_ENDIAN);
+  private final Cipher cipher;
+  private ByteBuffer plain = ByteBuffer.allocate(0);
+  private ByteBuffer encrypted = ByteBuffer.allocate(0);
 
   /**
    * Each slot has three longs: two for the hash, and the offset plus one, so that 0 means empty.
@@ -50,9 +50,15 @@ final class KeyOffsetMap {
     this.slotsMax = (int) Math.min(wanted, Integer.MAX_VALUE / LONGS_PER_SLOT - 8);
     this.slotCount = Math.min(slotsMax, INITIAL_SLOTS);
     this.slots = new long[slotCount * LONGS_PER_SLOT];
-    byte[] secret = new byte[DIGEST_BYTES];
-    RANDOM.nextBytes(secret);
-    digest.init(new KeyParameter(secret));
+    try {
+      cipher = Cipher.getInstance("AES/CBC/NoPadding");
+      cipher.init(
+          Cipher.ENCRYPT_MODE,
+          KeyGenerator.getInstance("AES").generateKey(),
+          new IvParameterSpec(new byte[BLOCK_BYTES]));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("AES is not available", e);
+    }
   }
 
   /**
@@ -61,9 +67,9 @@ final class KeyOffsetMap {
    * @return false if the map is full and the key was not added
    */
   boolean put(ByteBuffer key, long offset) {
-    hash(key);
-    long high = digestView.getLong(0);
-    long low = digestView.getLong(Long.BYTES);
+    ByteBuffer hash = hash(key);
+    long high = hash.getLong();
+    long low = hash.getLong();
     int at = find(high, low);
     if (slots[at + 2] == 0) {
       if (isFull(slotCount)) {
@@ -83,8 +89,8 @@ final class KeyOffsetMap {
 
   /** Returns the latest offset of a key, or -1 if the key is absent. */
   long get(ByteBuffer key) {
-    hash(key);
-    return slots[find(digestView.getLong(0), digestView.getLong(Long.BYTES)) + 2] - 1;
+    ByteBuffer hash = hash(key);
+    return slots[find(hash.getLong(), hash.getLong()) + 2] - 1;
   }
 
   /** Returns the latest offsets of all keys in ascending order. */
@@ -109,9 +115,22 @@ final class KeyOffsetMap {
     return size + 1 > Math.min(count - 1, (int) (count * 0.9));
   }
 
-  private void hash(ByteBuffer key) {
-    digest.update(key.array(), key.arrayOffset() + key.position(), key.remaining());
-    digest.doFinal(digestBytes, 0);
+  /** Returns the hash of a key, in a buffer that the next call reuses. */
+  private ByteBuffer hash(ByteBuffer key) {
+    int length = key.remaining();
+    int padded = Math.ceilDiv(Integer.BYTES + length, BLOCK_BYTES) * BLOCK_BYTES;
+    if (padded > plain.capacity()) {
+      plain = ByteBuffer.allocate(padded);
+      encrypted = ByteBuffer.allocate(padded);
+    }
+    plain.putInt(0, length).put(Integer.BYTES, key, key.position(), length);
+    Arrays.fill(plain.array(), Integer.BYTES + length, padded, (byte) 0);
+    try {
+      cipher.doFinal(plain.array(), 0, padded, encrypted.array());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("A key cannot be hashed", e);
+    }
+    return encrypted.position(padded - BLOCK_BYTES);
   }
 
   private int find(long high, long low) {

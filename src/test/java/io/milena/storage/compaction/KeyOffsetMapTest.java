@@ -3,7 +3,9 @@ package io.milena.storage.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -42,5 +44,25 @@ class KeyOffsetMapTest {
     assertThat(map.put(key(3), 77)).isTrue();
     assertThat(map.get(key(3))).isEqualTo(77);
     assertThat(map.get(ByteBuffer.allocate(0))).isEqualTo(-1);
+  }
+
+  @Test
+  void keysThatDifferOnlyInTheirLengthOrInOneByteAreDistinct() {
+    List<ByteBuffer> keys = new ArrayList<>();
+    for (int length = 0; length < 50; length++) {
+      keys.add(ByteBuffer.allocate(length));
+      for (int at = 0; at < length; at++) {
+        keys.add(ByteBuffer.allocate(length).put(at, (byte) 1));
+      }
+    }
+    KeyOffsetMap map = new KeyOffsetMap(1 << 20);
+    for (int offset = 0; offset < keys.size(); offset++) {
+      map.put(keys.get(offset), offset);
+    }
+
+    assertThat(map.sortedOffsets())
+        .hasSameSizeAs(keys)
+        .isSorted()
+        .containsExactly(keys.stream().mapToLong(map::get).toArray());
   }
 }
