@@ -37,3 +37,11 @@ SELECT SUM(c) IS NULL, AVG(c) = 6e37 FROM tb_large;
 CREATE TABLE tb_exact AS SELECT g, SUM(d) AS s, AVG(d) AS m, STDDEV_SAMP(d) AS e, CORRELATION(d, -d) AS r, SUM(c) AS t FROM tb_large GROUP BY g;
 SELECT * FROM tb_exact;
 < ["x",6.0,2.0,1.0,-1.0,7]
+-- Decimals are joined exactly even if no type of 38 digits holds both sides.
+CREATE TABLE tb_wide (id STRING PRIMARY KEY, a DECIMAL(38, 18), z DECIMAL(38, 2)) WITH (KAFKA_TOPIC = 'tb_wide', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
+> tb_wide 1 a {"a": 0.0000004, "z": 0}
+> tb_wide 2 b {"a": 0, "z": 1e30}
+SELECT x.id, y.id FROM tb_wide x JOIN tb_wide y ON x.a = y.z;
+< ["b","a"]
+SELECT id FROM tb_wide WHERE a NOT IN (SELECT z FROM tb_wide);
+< ["a"]

@@ -10,15 +10,24 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.List;
 
-/** The operators on numbers. An overflow fails the evaluation, as a division by zero does. */
+/**
+ * The operators on numbers. An overflow fails the evaluation, as a division by zero does. So does
+ * the loss of a nonzero digit of a decimal, except in a division.
+ */
 public final class Arithmetic {
   private static final int MIN_DIVISION_SCALE = 6;
+
+  /** The most places of a quotient that exceeds 38 digits, so that it can still be multiplied. */
+  private static final int WIDE_QUOTIENT_SCALE = 18;
+
+  /** The places that a product keeps if it exceeds 38 digits. This leaves 12 before the point. */
+  private static final int WIDE_PRODUCT_SCALE = 26;
 
   private Arithmetic() {}
 
   static Term negate(Term operand) {
     if (operand.type() instanceof Decimal) {
-      // A subtraction needs one more digit, which it would take from the fraction.
+
       return Term.strict(
           "NEGATE", operand.type(), List.of(operand), a -> Casts.toDecimal(a.get(0)).negate());
     }
@@ -34,6 +43,12 @@ public final class Arithmetic {
           operator.symbol() + " cannot be applied to " + left.type() + " and " + right.type() + ".",
           "Convert the operands with CAST. For dates and times, use TIMESTAMPADD or"
               + " UNIX_TIMESTAMP.");
+    }
+    if ((operator == Operator.DIVIDE || operator == Operator.MODULO)
+        && right.constant() instanceof Number divisor
+        && divisor.doubleValue() == 0) {
+      throw new InvalidCallException(
+          "A division by zero cannot be evaluated.", "Correct the divisor.");
     }
     String name = operator.name();
     List<Term> operands = List.of(left, right);
@@ -57,13 +72,34 @@ public final class Arithmetic {
   private static Decimal resultType(Operator operator, Decimal a, Decimal b) {
     int scale = Math.max(a.scale(), b.scale());
     return switch (operator) {
-      case MULTIPLY -> Types.decimal(digits(a) + digits(b) + 1, a.scale() + b.scale());
-      case DIVIDE ->
-          Types.decimal(
-              digits(a) + b.scale(), Math.max(MIN_DIVISION_SCALE, a.scale() + b.precision() + 1));
-      case MODULO -> Types.decimal(Math.min(digits(a), digits(b)), scale);
-      default -> Types.decimal(Math.max(digits(a), digits(b)) + 1, scale);
+      case MULTIPLY -> productType(a, b);
+      case DIVIDE -> quotientType(a, b);
+      case MODULO -> limited(Math.min(digits(a), digits(b)), scale);
+      default -> limited(Math.max(digits(a), digits(b)) + 1, scale);
     };
+  }
+
+  private static Decimal productType(Decimal a, Decimal b) {
+    int digits = digits(a) + digits(b) + 1;
+    int kept = Math.max(WIDE_PRODUCT_SCALE, Math.max(a.scale(), b.scale()));
+    return limited(
+        digits, Math.min(a.scale() + b.scale(), Math.max(kept, Decimal.MAX_PRECISION - digits)));
+  }
+
+  private static Decimal quotientType(Decimal a, Decimal b) {
+    int digits = digits(a) + b.scale();
+    int scale = Math.max(MIN_DIVISION_SCALE, a.scale() + b.precision() + 1);
+    int available = Decimal.MAX_PRECISION - digits;
+    return limited(
+        digits,
+        scale <= available
+            ? scale
+            : Math.max(a.scale(), Math.clamp(available, MIN_DIVISION_SCALE, WIDE_QUOTIENT_SCALE)));
+  }
+
+  /** Returns a type with a scale, and as many of the digits before the point as fit. */
+  private static Decimal limited(int digits, int scale) {
+    return Types.decimal(Math.min(digits, Decimal.MAX_PRECISION - scale), scale);
   }
 
   private static long apply(Operator operator, long a, long b) {
@@ -96,7 +132,7 @@ public final class Arithmetic {
           case DIVIDE -> a.divide(b, type.scale(), RoundingMode.HALF_UP);
           default -> a.remainder(b);
         };
-    return Casts.fit(result, type, RoundingMode.HALF_UP);
+    return Casts.fit(result, type, RoundingMode.UNNECESSARY);
   }
 
   /** Rejects infinity and NaN, which JSON cannot hold and which would spoil every later SUM. */

@@ -122,6 +122,28 @@ public final class Casts {
     return terms.stream().map(t -> convert(t, common, t.type() == Primitive.STRING)).toList();
   }
 
+  /** Limits the decimals of a term to 38 digits. The evaluation fails if a number would change. */
+  public static Term storable(Term term) {
+    int max = Decimal.MAX_PRECISION;
+    return convert(
+        term,
+        Types.replaceOversized(term.type(), wide -> new Decimal(max, Math.min(wide.scale(), max))),
+        true);
+  }
+
+  /**
+   * Converts two terms to values that Flink can test for equality. Decimals whose common type has
+   * more than 38 digits become text with the same scale.
+   *
+   * @param usage the operator, for the error message
+   */
+  public static List<Term> equalityKeys(Term left, Term right, String usage) {
+    return unify(List.of(left, right), usage).stream()
+        .map(
+            term -> convert(term, Types.replaceOversized(term.type(), _ -> Primitive.STRING), true))
+        .toList();
+  }
+
   /** Returns a numeric type that also holds a string constant, such as '1.5' for an INTEGER. */
   private static SqlType widened(SqlType type, Term string) {
     if (convertOrNull(string, type, true).constant() != null) {
@@ -298,8 +320,9 @@ public final class Casts {
 
   /** Gives a number the scale of a type, and fails if it exceeds the precision. */
   public static BigDecimal fit(BigDecimal number, Decimal type, RoundingMode rounding) {
-    BigDecimal scaled = number.setScale(type.scale(), rounding);
-    if (scaled.precision() > type.precision()) {
+    boolean isExact = rounding == RoundingMode.UNNECESSARY;
+    BigDecimal scaled = number.setScale(type.scale(), isExact ? RoundingMode.DOWN : rounding);
+    if (scaled.precision() > type.precision() || (isExact && scaled.compareTo(number) != 0)) {
       throw new ArithmeticException(number + " does not fit in " + type);
     }
     return scaled;

@@ -12,15 +12,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The rules for combining types. */
 public final class Types {
-  private static final int MIN_ADJUSTED_SCALE = 6;
 
   private Types() {}
 
-  /** Returns the narrowest type to which both types widen, or null if there is none. */
+  /**
+   * Returns the narrowest type to which both types widen, or null if there is none. Its decimals
+   * hold every value of both types, so they can have more digits than a column; see {@link
+   * Casts#storable}.
+   */
   public static @Nullable SqlType common(SqlType a, SqlType b) {
     if (a.equals(b) || b == Primitive.NULL) {
       return a;
@@ -81,11 +85,28 @@ public final class Types {
     return type.precision() - type.scale();
   }
 
-  /** Returns a decimal type. Beyond the largest precision, it gives up fractional digits first. */
+  /** Returns the type with these digits before and after the point, however many they are. */
   static Decimal decimal(int digits, int scale) {
-    int fitting = Math.max(Decimal.MAX_PRECISION - digits, MIN_ADJUSTED_SCALE);
-    int adjusted = Math.min(scale, fitting);
-    return new Decimal(Math.clamp((long) digits + adjusted, 1, Decimal.MAX_PRECISION), adjusted);
+    return new Decimal(Math.max(1, digits + scale), scale);
+  }
+
+  /** Replaces the decimals in a type that have more digits than a column can have. */
+  static SqlType replaceOversized(SqlType type, Function<Decimal, SqlType> replacement) {
+    return switch (type) {
+      case Decimal decimal when decimal.precision() > Decimal.MAX_PRECISION ->
+          replacement.apply(decimal);
+      case ArrayOf array -> new ArrayOf(replaceOversized(array.element(), replacement));
+      case MapOf map ->
+          new MapOf(
+              replaceOversized(map.key(), replacement), replaceOversized(map.value(), replacement));
+      case Struct struct ->
+          new Struct(
+              struct.fields().stream()
+                  .map(
+                      field -> new Field(field.name(), replaceOversized(field.type(), replacement)))
+                  .toList());
+      default -> type;
+    };
   }
 
   /** Returns a struct for internal use, whose field names do not matter. */

@@ -104,7 +104,7 @@ final class Binder {
   }
 
   private Term bindPart(Expression expression) {
-    return grouped(checked(expression.position(), () -> build(expression)));
+    return grouped(checked(expression.position(), () -> Casts.storable(build(expression))));
   }
 
   private Term build(Expression expression) {

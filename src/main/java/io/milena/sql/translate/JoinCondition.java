@@ -20,9 +20,9 @@ record JoinCondition(List<Equality> equalities, List<Term> others) {
    * @param test the whole comparison
    */
   record Equality(Term left, Term right, Term test) {
-    /** Returns both sides in their common type. */
+    /** Returns both sides as keys of the same type. */
     List<Term> unified() {
-      return Casts.unify(List.of(left, right), "=");
+      return Casts.equalityKeys(left, right, "=");
     }
   }
 

@@ -2,6 +2,7 @@ package io.milena.sql.translate;
 
 import static io.milena.sql.translate.Grouping.concat;
 
+import io.milena.sql.expression.Casts;
 import io.milena.sql.expression.Operators;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
@@ -86,7 +87,8 @@ record JoinKeys(Plan plan, JoinType type, Relation left, Relation right, JoinCon
     }
     List<Term> sides = List.of(equality.left(), equality.right());
     List<Term> preferred = type == JoinType.RIGHT ? sides.reversed() : sides;
-    Term value = type == JoinType.FULL ? Operators.coalesce(sides) : preferred.getFirst();
+    Term value =
+        type == JoinType.FULL ? Casts.storable(Operators.coalesce(sides)) : preferred.getFirst();
     List<String> fingerprints = new ArrayList<>(List.of(value.fingerprint()));
     if (type == JoinType.RIGHT) {
       // If both sides are selected, ksqlDB names the key after the left one.

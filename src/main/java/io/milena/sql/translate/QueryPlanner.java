@@ -236,8 +236,7 @@ final class QueryPlanner {
       throw new InvalidCallException("The subquery has several columns.", "Select only one.");
     }
     Term value = inner.items.getFirst().term();
-    List<Term> sides =
-        operand == null ? List.of(value) : Casts.unify(List.of(operand, value), "IN");
+    List<Term> sides = operand == null ? List.of(value) : Casts.equalityKeys(operand, value, "IN");
     String sql =
         "(SELECT "
             + plan.sql(sides.getLast())
