@@ -1,9 +1,11 @@
 package io.milena.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.Seeds;
+import io.milena.node.Await;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,6 +134,36 @@ class RandomQueriesIT {
         isStream ? "STREAM" : "TABLE",
         "SELECT x.id || '' AS c0, y.id || '' AS c1, %s AS c2 FROM %s"
             .formatted(r.number(1, "x.", "y."), from));
+  }
+
+  /** A stored time must be retracted with its old value, although the clock has advanced. */
+  @RepeatedTest(2)
+  void aRowIsRetractedAfterTheClockHasAdvanced(RepetitionInfo repetition) throws Exception {
+    RandomQueries r = random(repetition, 6);
+    String sums =
+        "SELECT a IS NULL AS c0, SUM(%s) AS c1, "
+            + r.aggregate("")
+            + " AS c2 FROM %s GROUP BY a IS NULL";
+    String stored = sums.formatted("seen", "rq_stamped");
+    try (SqlSession temporary = new SqlSession()) {
+      assertThatThrownBy(() ->
+              temporary.run(
+                  "CREATE TABLE rq_result AS " + sums.formatted("UNIX_TIMESTAMP()", "rq_left"), 0))
+          .hasMessageContaining("The current time");
+      temporary.run(
+          "CREATE TABLE rq_stamped AS SELECT *, UNIX_TIMESTAMP() AS seen FROM rq_left", 0);
+      temporary.run("CREATE TABLE rq_result AS " + stored, 0);
+      compare("SELECT id, a FROM rq_stamped", "SELECT id, a FROM rq_left");
+      long stampedMs = System.currentTimeMillis();
+      Await.until(() -> System.currentTimeMillis() > stampedMs, "a later time");
+      for (int i = 0; i < ROWS / 2; i++) {
+        write("rq_left", false, r);
+      }
+      compare("SELECT id, a FROM rq_stamped", "SELECT id, a FROM rq_left");
+      assertThat(session.run("SELECT c0, c1, c2 FROM rq_result", 0))
+          .as("seed %d: %s", SEED, stored)
+          .containsExactlyInAnyOrderElementsOf(session.run(stored, 0));
+    }
   }
 
   private static RandomQueries random(RepetitionInfo repetition, int test) {

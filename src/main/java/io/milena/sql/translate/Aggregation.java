@@ -105,7 +105,11 @@ final class Aggregation {
     return input.isTable() && plan.isContinuous();
   }
 
-  Term add(Aggregator aggregator, Term argument) {
+  Term add(Position position, Aggregator aggregator, Term argument) {
+    return add(aggregator, plan.repeatable(input, position, argument));
+  }
+
+  private Term add(Aggregator aggregator, Term argument) {
     boolean canRetract =
         aggregator.flinkCall() != null || aggregator instanceof Aggregator.Retractable;
     if (retractsRows() && !canRetract) {

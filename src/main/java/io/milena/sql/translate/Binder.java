@@ -207,14 +207,13 @@ final class Binder {
     }
     String name = call.distinct() ? "COUNT_DISTINCT" : call.name();
     if (!Functions.isAggregate(name)) {
-      return Functions.call(name, new Call(call.operands(), this));
+      return Functions.call(name, new Call(call, this));
     } else if (aggregation == null) {
       throw new InvalidCallException(
           "The aggregate function " + name + " is not allowed here.",
           "Use it in SELECT, HAVING or ORDER BY, and not inside another aggregate function.");
     }
-    return Functions.call(
-        name, new Call(call.operands(), new Binder(plan, aggregation.input(), subqueries)));
+    return Functions.call(name, new Call(call, new Binder(plan, aggregation.input(), subqueries)));
   }
 
   private void requireNoLambda(String subject) {
@@ -226,12 +225,14 @@ final class Binder {
 
   /** A call in this binder's clause, whose arguments can belong to an earlier stage. */
   private final class Call implements CallSite {
+    private final Position position;
     private final List<Expression> operands;
     private final Binder binder;
     private final Map<Integer, Term> bound = new HashMap<>();
 
-    Call(List<Expression> operands, Binder binder) {
-      this.operands = operands;
+    Call(Expression.Call call, Binder binder) {
+      this.position = call.position();
+      this.operands = call.operands();
       this.binder = binder;
     }
 
@@ -271,7 +272,7 @@ final class Binder {
 
     @Override
     public Term aggregate(Aggregator aggregator, Term input) {
-      return requireNonNull(aggregation).add(aggregator, input);
+      return requireNonNull(aggregation).add(position, aggregator, input);
     }
 
     @Override

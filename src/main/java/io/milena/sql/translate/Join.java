@@ -57,6 +57,7 @@ final class Join {
         };
     Binder binder = new Binder(plan, new Scope(concat(left.fields(), right.fields())), none);
     condition = JoinCondition.of(clause.on(), binder, right);
+    var _ = plan.repeatable(left, clause.on().position(), binder.condition(clause.on()));
   }
 
   /**

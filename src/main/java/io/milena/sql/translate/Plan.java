@@ -62,6 +62,25 @@ final class Plan {
     return mode != Mode.ONE_SHOT;
   }
 
+  /**
+   * Returns a term that decides which rows exist, or whose value a later clause reads. An update of
+   * a table retracts the old row by evaluating such terms again, so they must return the same
+   * value.
+   *
+   * @throws SqlException if the rows can change and the term is not deterministic
+   */
+  Term repeatable(Relation rows, Position position, Term term) {
+    if (isContinuous() && rows.isTable() && !term.deterministic()) {
+      throw new SqlException(
+          position,
+          "The current time or a random value cannot be used here, because it would differ when a"
+              + " row of the table is updated or deleted.",
+          "Use ROWTIME, store the value in a column with CREATE TABLE AS first, or run a one-shot"
+              + " query.");
+    }
+    return term;
+  }
+
   Slot slot(String name, SqlType type) {
     return new Slot(++slots, name, type);
   }

@@ -68,9 +68,9 @@ final class QueryPlanner {
     Expression where = query.where();
     if (where != null && query.joins().isEmpty() && query.from() instanceof Query.Named) {
       Source only = sources.getLast();
-      only.filter(plain.condition(where));
+      only.filter(plan.repeatable(rows, where.position(), plain.condition(where)));
     } else if (where != null) {
-      rows.stage().filter(plain.condition(where));
+      rows.stage().filter(plan.repeatable(rows, where.position(), plain.condition(where)));
     }
     if (aggregates) {
       return aggregate(
@@ -127,8 +127,11 @@ final class QueryPlanner {
     Term condition = having == null ? null : binder.condition(having);
     List<Term> order = order(query, items, binder);
     Relation groups = aggregation.apply();
-    if (condition != null) {
-      groups.stage().filter(condition);
+    if (having != null && condition != null) {
+      boolean isFinal = query.emit() == Query.Emit.FINAL;
+      groups
+          .stage()
+          .filter(isFinal ? condition : plan.repeatable(groups, having.position(), condition));
     }
     return finish(query, groups, items, order);
   }
@@ -206,7 +209,8 @@ final class QueryPlanner {
     List<Field> fields = new ArrayList<>();
     List<KeyColumn> keys = new ArrayList<>(rows.keys());
     for (Item item : inner.items) {
-      Slot slot = rows.stage().compute(item.name(), item.term());
+      Slot slot =
+          rows.stage().compute(item.name(), plan.repeatable(rows, item.position(), item.term()));
       fields.add(new Field(alias, item.name(), slot, false));
       keys.replaceAll(key ->
           key.exact().equals(item.term().fingerprint())
@@ -258,10 +262,10 @@ final class QueryPlanner {
         slot);
   }
 
-  private static List<KeyColumn> keys(List<Expression> expressions, Binder binder, Relation rows) {
+  private List<KeyColumn> keys(List<Expression> expressions, Binder binder, Relation rows) {
     List<KeyColumn> keys = new ArrayList<>();
     for (Expression expression : expressions) {
-      Term term = binder.bind(expression);
+      Term term = plan.repeatable(rows, expression.position(), binder.bind(expression));
       requireComparable(expression.position(), term);
       String name =
           switch (expression) {

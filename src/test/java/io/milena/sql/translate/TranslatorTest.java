@@ -224,4 +224,35 @@ class TranslatorTest {
   private static String names(Definition definition, Column.Role role) {
     return definition.columns(role).stream().map(Column::name).collect(joining(" "));
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '#',
+      textBlock =
+          """
+          SELECT r, SUM(CASE WHEN id > ? THEN 1 ELSE 0 END) FROM t GROUP BY r # false
+          SELECT COUNT(*) FROM t GROUP BY r + ?                              # false
+          SELECT id FROM t WHERE r > ?                                       # false
+          SELECT id FROM t JOIN u ON id = k WHERE r + k > ?                  # false
+          SELECT id FROM t JOIN u ON id = k AND r > ?                        # false
+          SELECT c FROM s GROUP BY c HAVING MAX(n) > ?                       # false
+          SELECT r, MAX(x) FROM (SELECT r, ? AS x FROM t) GROUP BY r         # false
+          SELECT id FROM t WHERE TRANSFORM(ARRAY[r], x => x > ?)[1]          # false
+          SELECT id, ? FROM t JOIN u ON id = k                               # true
+          SELECT r, ? - MAX(id) FROM t GROUP BY r                            # true
+          SELECT c, SUM(?) FROM s WHERE n > ? GROUP BY c, ?                  # true
+          SELECT n FROM s JOIN t ON c = t.id AND r > ? WHERE r > ?           # true
+          """)
+  void nondeterministicTermIsRejectedIfARetractionDependsOnIt(String template, boolean isAccepted) {
+    for (String term : List.of("UNIX_TIMESTAMP()", "UNIX_DATE()", "RANDOM()", "LEN(UUID())")) {
+      String query = template.replace("?", term);
+      assertThat(CATALOG.translate(query).sql()).isNotEmpty();
+      if (isAccepted) {
+        assertThat(CATALOG.translate(query + " EMIT CHANGES").sql()).isNotEmpty();
+      } else {
+        assertThatThrownBy(() -> CATALOG.translate(query + " EMIT CHANGES"))
+            .hasMessageContaining("The current time or a random value");
+      }
+    }
+  }
 }
