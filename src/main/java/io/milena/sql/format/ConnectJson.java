@@ -48,11 +48,8 @@ final class ConnectJson {
       case "int64" -> Primitive.BIGINT;
       case "float", "double" -> Primitive.DOUBLE;
       case "bytes" -> Primitive.BYTES;
-      case "array" -> new SqlType.ArrayOf(type(schema.path("items")));
-      case "map" ->
-          hasStringKeys(schema)
-              ? new SqlType.MapOf(Primitive.STRING, type(schema.path("values")))
-              : Primitive.STRING;
+      case "array" -> MapEntries.asMap(new SqlType.ArrayOf(type(schema.path("items"))));
+      case "map" -> map(type(schema.path("keys")), type(schema.path("values")));
       case "struct" ->
           SchemaTypes.struct(
               schema
@@ -63,8 +60,8 @@ final class ConnectJson {
     };
   }
 
-  private static boolean hasStringKeys(JsonNode map) {
-    return map.path("keys").path("type").asText().equals("string");
+  private static SqlType map(SqlType key, SqlType value) {
+    return key.isOrdered() ? new SqlType.MapOf(key, value) : Primitive.STRING;
   }
 
   /**

@@ -31,10 +31,26 @@ final class JsonInference {
     return switch (values.getFirst().getNodeType()) {
       case BOOLEAN -> Primitive.BOOLEAN;
       case NUMBER -> numberType(values);
-      case ARRAY -> new SqlType.ArrayOf(typeOf(children(values), depth + 1));
+      case ARRAY -> arrayType(values, depth);
       case OBJECT -> objectType(values, depth);
       default -> Primitive.STRING;
     };
+  }
+
+  private static SqlType arrayType(List<JsonNode> arrays, int depth) {
+    SqlType list = new SqlType.ArrayOf(typeOf(children(arrays), depth + 1));
+    return arrays.stream().allMatch(JsonInference::hasDistinctKeys) ? MapEntries.asMap(list) : list;
+  }
+
+  private static boolean hasDistinctKeys(JsonNode array) {
+    return array
+            .valueStream()
+            .map(entry -> entry.path(MapEntries.KEY))
+            .filter(key -> key.isTextual() || key.isIntegralNumber())
+            .map(JsonNode::asText)
+            .distinct()
+            .count()
+        == array.size();
   }
 
   private static SqlType numberType(List<JsonNode> numbers) {

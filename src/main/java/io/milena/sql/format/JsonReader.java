@@ -224,7 +224,7 @@ final class JsonReader {
     ValueReader values = reader(type.value());
     ValueReader keys = reader(type.key());
     return in -> {
-      if (style == JsonStyle.AVRO && in.hasToken(JsonToken.START_ARRAY)) {
+      if (in.hasToken(JsonToken.START_ARRAY)) {
         return pairs(in, keys, values, type);
       }
       require(in, JsonToken.START_OBJECT, type);
@@ -238,30 +238,46 @@ final class JsonReader {
     };
   }
 
-  /** ksqlDB and Connect write a map to Avro as an array of records with a key and a value. */
+  /**
+   * Reads a list of {@link MapEntries}. A repeated key is rejected, because a value would be lost.
+   */
   private Object pairs(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
       throws IOException {
     Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
     while (in.nextToken() != JsonToken.END_ARRAY) {
-      require(in, JsonToken.START_OBJECT, type);
-      Object key = nextField(in, "key", keys);
-      Object value = nextField(in, "value", values);
-      if (key == null || in.nextToken() != JsonToken.END_OBJECT) {
-        throw new InvalidPayloadException("an entry of a map has a NULL key or a third field");
+      Entry entry = entry(in, keys, values, type);
+      Object key = entry.key();
+      if (key == null || entries.containsKey(key)) {
+        throw new InvalidPayloadException(
+            "a key of the map is NULL or repeated: declare it as an ARRAY of STRUCT");
       }
       countValues(2);
-      entries.put(key, value);
+      entries.put(key, entry.value());
     }
     return entries;
   }
 
-  private static @Nullable Object nextField(JsonParser in, String name, ValueReader reader)
+  private record Entry(@Nullable Object key, @Nullable Object value) {}
+
+  /** Reads an object, or the array of a key and a value that Connect's JsonConverter writes. */
+  private static Entry entry(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
       throws IOException {
-    if (!name.equals(in.nextFieldName())) {
-      throw new InvalidPayloadException("an entry of a map has no " + name);
+    boolean isArray = in.hasToken(JsonToken.START_ARRAY);
+    if (!isArray) {
+      require(in, JsonToken.START_OBJECT, type);
     }
-    in.nextToken();
-    return field(name, reader, in);
+    Object key = null;
+    Object value = null;
+    for (int i = 0; !in.nextValue().isStructEnd(); i++) {
+      if (isArray ? i == 0 : MapEntries.KEY.equalsIgnoreCase(in.currentName())) {
+        key = field(MapEntries.KEY, keys, in);
+      } else if (isArray ? i == 1 : MapEntries.VALUE.equalsIgnoreCase(in.currentName())) {
+        value = field(MapEntries.VALUE, values, in);
+      } else {
+        throw new InvalidPayloadException("an entry of a map has more than a key and a value");
+      }
+    }
+    return new Entry(key, value);
   }
 
   private static void require(JsonParser in, JsonToken token, SqlType type) throws IOException {

@@ -11,9 +11,9 @@ import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.SqlType;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Converts SQL values to JSON. */
@@ -34,7 +34,8 @@ public final class JsonValues {
       case SqlType.MapOf map -> map((Map<?, ?>) value, map, style);
       case SqlType.ArrayOf array -> {
         ArrayNode elements = JSON.createArrayNode();
-        ((List<?>) value).forEach(each -> elements.add(toJson(each, array.element(), style)));
+        List<?> items = value instanceof Map<?, ?> map ? entries(map, array) : (List<?>) value;
+        items.forEach(each -> elements.add(toJson(each, array.element(), style)));
         yield elements;
       }
       default -> Scalars.toJson(value, style);
@@ -69,17 +70,26 @@ public final class JsonValues {
     return object;
   }
 
+  /** Returns a map as the structs of a schema that stores it as a list of {@link MapEntries}. */
+  private static List<?> entries(Map<?, ?> map, SqlType.ArrayOf type) {
+    SqlType keyType = type.element().components().getFirst();
+    return map.entrySet().stream()
+        .map(entry -> Arrays.asList(key(entry.getKey(), keyType), entry.getValue()))
+        .toList();
+  }
+
   private static JsonNode map(Map<?, ?> entries, SqlType.MapOf type, JsonStyle style) {
-    if (style != JsonStyle.RESULT
-        && type.key() != SqlType.Primitive.STRING
-        && entries.keySet().stream().anyMatch(Objects::isNull)) {
-      throw new InvalidPayloadException(
-          "a map has a NULL key, which could not be read as " + type.key());
-    }
+    SqlType keyType = style == JsonStyle.RESULT ? SqlType.Primitive.STRING : type.key();
     ObjectNode object = JSON.createObjectNode();
     entries.forEach((key, value) ->
-        object.set(
-            key == null ? "null" : Scalars.toText(key, style), toJson(value, type.value(), style)));
+        object.set(Scalars.toText(key(key, keyType), style), toJson(value, type.value(), style)));
     return object;
+  }
+
+  private static Object key(@Nullable Object key, SqlType type) {
+    if (key == null && type != SqlType.Primitive.STRING) {
+      throw new InvalidPayloadException("a map has a NULL key, which could not be read as " + type);
+    }
+    return key == null ? "null" : key;
   }
 }

@@ -31,7 +31,8 @@ final class SchemaResolution {
    * A field of a record or message.
    *
    * @param ids the identifiers that it shares with the same field of another version
-   * @param nested the fields of its value, or of the elements of its array or map
+   * @param nested the fields of its value, of the elements of its array, or of the entries of its
+   *     map
    */
   private record Member(String name, Set<String> ids, Supplier<List<Member>> nested) {}
 
@@ -71,7 +72,11 @@ final class SchemaResolution {
                   .map(field -> rename(field, struct, written, known))
                   .toList());
       case SqlType.ArrayOf array -> new SqlType.ArrayOf(rename(array.element(), written, known));
-      case SqlType.MapOf map -> new SqlType.MapOf(map.key(), rename(map.value(), written, known));
+      case SqlType.MapOf map -> {
+        SqlType.Struct entry = MapEntries.entry(map);
+        yield new SqlType.MapOf(
+            map.key(), rename(entry.fields().getLast(), entry, written, known).type());
+      }
       default -> type;
     };
   }
@@ -140,7 +145,10 @@ final class SchemaResolution {
     return switch (schema.getType()) {
       case RECORD -> schema.getFields().stream().map(SchemaResolution::member).toList();
       case ARRAY -> members(schema.getElementType());
-      case MAP -> members(schema.getValueType());
+      case MAP ->
+          members(schema.getValueType()).isEmpty()
+              ? List.of()
+              : List.of(member(new Schema.Field(MapEntries.VALUE, schema.getValueType())));
       case UNION -> {
         List<Schema> branches =
             schema.getTypes().stream().filter(each -> !each.isNullable()).toList();
@@ -167,9 +175,7 @@ final class SchemaResolution {
   }
 
   private static List<Member> members(FieldDescriptor field) {
-    if (field.isMapField()) {
-      return members(field.getMessageType().getFields().getLast());
-    }
+
     return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
         ? members(field.getMessageType())
         : List.of();

@@ -66,6 +66,11 @@ public final class SchemaTypes {
    * Like {@link #of(ParsedSchema)}, but for the Protobuf message with a full name, if it exists.
    */
   static SqlType of(ParsedSchema schema, @Nullable String message) {
+    return MapEntries.withMaps(stored(schema, message));
+  }
+
+  /** Like {@link #of(ParsedSchema, String)}, but a list of map entries remains an array. */
+  static SqlType stored(ParsedSchema schema, @Nullable String message) {
     try {
       SchemaTypes types = new SchemaTypes(schema);
       return switch (schema) {

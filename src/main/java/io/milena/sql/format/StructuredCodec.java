@@ -166,7 +166,7 @@ final class StructuredCodec implements FieldsCodec {
         .latest(layout.topic(), layout.isKey())
         .filter(latest -> SchemaLookup.formatOf(latest) == layout.format())
         .flatMap(latest ->
-            withNamesOf(SchemaTypes.of(latest.schema()), layout.type())
+            withNamesOf(SchemaTypes.stored(latest.schema(), null), layout.type())
                 .map(type -> new Target(latest, type)));
   }
 
@@ -191,6 +191,8 @@ final class StructuredCodec implements FieldsCodec {
           withNamesOf(other.element(), array.element()).map(SqlType.ArrayOf::new);
       case SqlType.MapOf map when schema instanceof SqlType.MapOf other ->
           withNamesOf(other.value(), map.value()).map(value -> new SqlType.MapOf(map.key(), value));
+      case SqlType.MapOf map when MapEntries.asMap(schema) instanceof SqlType.MapOf ->
+          withNamesOf(schema, new SqlType.ArrayOf(MapEntries.entry(map)));
       default -> Optional.of(type).filter(schema::equals);
     };
   }

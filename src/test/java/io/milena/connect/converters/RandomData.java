@@ -18,21 +18,25 @@ import org.apache.kafka.connect.data.Time;
 import org.apache.kafka.connect.data.Timestamp;
 
 /** Generates Connect schemas and values. */
-final class RandomData {
+public final class RandomData {
 
   private static final List<String> TEXTS = List.of("", "a", "null", "ü\"\\\n", "😀", "key");
+
+  /** ksqlDB declares keys as optional, which makes a map a list of entries in every format. */
+  private static final List<Schema> KEYS =
+      List.of(Schema.STRING_SCHEMA, Schema.OPTIONAL_STRING_SCHEMA, Schema.INT32_SCHEMA);
 
   private final Random random;
 
   /** Protobuf has no nested or null collections, and no null items. */
   private final boolean isForProtobuf;
 
-  RandomData(long seed, boolean isForProtobuf) {
+  public RandomData(long seed, boolean isForProtobuf) {
     this.random = new Random(seed);
     this.isForProtobuf = isForProtobuf;
   }
 
-  SchemaBuilder struct(int depth) {
+  public SchemaBuilder struct(int depth) {
     // Few names, so that different structs share one.
     SchemaBuilder struct =
         SchemaBuilder.struct().name(random.nextInt(4) == 0 ? null : "my-db.T" + random.nextInt(3));
@@ -54,8 +58,7 @@ final class RandomData {
               isLimited
                   ? scalar()
                   : SchemaBuilder.map(
-                      random.nextBoolean() ? Schema.STRING_SCHEMA : Schema.INT32_SCHEMA,
-                      schema(depth - 1, false));
+                      KEYS.get(random.nextInt(KEYS.size())), schema(depth - 1, false));
           default -> scalar();
         };
     boolean isCollection = builder.valueSchema() != null;
@@ -87,7 +90,7 @@ final class RandomData {
     };
   }
 
-  Object value(Schema schema) {
+  public Object value(Schema schema) {
     return schema.isOptional() && random.nextInt(3) == 0 ? null : present(schema);
   }
 
@@ -126,7 +129,7 @@ final class RandomData {
       case MAP -> {
         Map<Object, Object> map = new HashMap<>();
         for (int i = random.nextInt(3); i > 0; i--) {
-          map.put(value(schema.keySchema()), value(schema.valueSchema()));
+          map.put(present(schema.keySchema()), value(schema.valueSchema()));
         }
         yield map;
       }
@@ -143,7 +146,7 @@ final class RandomData {
   }
 
   /** Returns a value without its schemas, in a form that {@code equals} can compare. */
-  static Object comparable(Object value) {
+  public static Object comparable(Object value) {
     return switch (value) {
       case null -> "<null>";
       case byte[] bytes -> ByteBuffer.wrap(bytes);

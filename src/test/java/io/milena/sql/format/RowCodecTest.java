@@ -3,11 +3,17 @@ package io.milena.sql.format;
 import static io.milena.sql.format.InMemorySchemas.record;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeds;
+import io.milena.connect.converters.OfflineConverter;
+import io.milena.connect.converters.RandomData;
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.type.ExactJson;
+import io.milena.sql.TestCatalog;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
@@ -27,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.connect.data.Schema;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -237,20 +244,105 @@ class RowCodecTest {
         .isEqualTo("{'I':-1,'L':25}");
   }
 
-  @Test
-  void readsAnAvroArrayOfEntriesAsAMap() {
-    String schema =
-        """
-        {"type":"record","name":"R","fields":[{"name":"m","type":{"type":"array","items":
-          {"type":"record","name":"Entry","fields":[{"name":"key","type":["null","string"]},{"name":"value","type":["null","int"]}]}}}]}
-        """;
-    byte[] value = schemas.value("AVRO", schema, "{\"m\":[{\"key\":\"a\",\"value\":1}]}");
+  /** Declares a stream whose columns come from the latest schema. */
+  private Definition inferred(String with) {
+    LoadedSchema latest = schemas.latest("t", false).orElseThrow();
+    String sql =
+        "CREATE STREAM t WITH (KAFKA_TOPIC = 't', VALUE_FORMAT = '%s'%s)"
+            .formatted(SchemaLookup.formatOf(latest), with);
+    return Declarations.declare(
+            (Statement.Create) TestCatalog.parse(sql),
+            (_, _, isKey) -> SchemaTypes.columns(latest, isKey))
+        .definition();
+  }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          AVRO     | {"type":"record","name":"R","fields":[{"name":"M","type":["null",{"type":"array","items":{"type":"record","name":"E",\
+          "fields":[{"name":"key","type":["null","string"]},{"name":"value","type":["null","int"]}]}}]}]}
+          PROTOBUF | syntax = "proto3"; message R { repeated E M = 1; message E { string key = 1; int32 value = 2; } }
+          JSON     | {"properties":{"M":{"type":"array","items":{"properties":\
+          {"value":{"type":"integer","connect.type":"int32"},"key":{"type":"string"}}}}}}
+          """)
+  void infersReadsAndWritesAListOfEntriesAsAMap(String type, String schema) {
+    byte[] value = schemas.value(type, schema, "{\"M\":[{\"value\":1,\"key\":\"a\"}]}");
+    Definition map = inferred("");
+    Definition list =
+        define(
+            "STREAM",
+            "m ARRAY<STRUCT<`key` STRING, `value` INT>>",
+            "VALUE_FORMAT = '" + map.valueFormat() + "'");
+
+    assertThat(schemas.decode(map, record(null, value))).isEqualTo("{'M':{'a':1}}");
+    assertRoundTrip(map, List.of(Map.of("", 0, "b", 2)));
+    assertRoundTrip(map, List.of(Map.of()));
+    byte[] repeated =
+        assertRoundTrip(list, List.of(List.of(List.of("a", 1), List.of("a", 2)))).value();
+    assertThatThrownBy(() -> schemas.decode(map, record(null, repeated)))
+        .hasMessageContaining("repeated");
+    assertThat(schemas.count()).isEqualTo(1);
+  }
+
+  @Test
+  void readsThePairsOfConnectsJsonConverterAsAMap() {
     assertThat(
             schemas.decode(
-                define("STREAM", "m MAP<STRING, INT>", "VALUE_FORMAT = 'AVRO'"),
-                record(null, value)))
-        .isEqualTo("{'M':{'a':1}}");
+                json("m MAP<INT, ARRAY<INT>>"), record(null, "{\"m\":[[1,[2]],[3,null]]}")))
+        .isEqualTo("{'M':{'1':[2],'3':null}}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"b, MAP", "a, ARRAY"})
+  void infersAMapFromPlainJsonUnlessItsKeysRepeat(String secondKey, String type) throws Exception {
+    String json = "[{'key':'a','value':1},{'key':'%s','value':2}]".formatted(secondKey);
+
+    assertThat(JsonInference.typeOf(List.of(ExactJson.read(json.replace('\'', '"')))))
+        .asString()
+        .startsWith(type);
+  }
+
+  @Test
+  void followsARenamedFieldInTheValuesOfEntries() {
+    String schema =
+        "syntax = \"proto3\"; message M { repeated E m = 1; } message E { string key = 1; V value ="
+            + " 2; } message V { int32 %s = 1; }";
+    byte[] older =
+        schemas.value(
+            "PROTOBUF", schema.formatted("a"), "{\"m\":[{\"key\":\"k\",\"value\":{\"a\":1}}]}");
+    schemas.register("t", false, "PROTOBUF", schema.formatted("b"));
+
+    assertThat(schemas.decode(inferred(""), record(null, older))).isEqualTo("{'M':{'k':{'B':1}}}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"AVRO", "PROTOBUF", "JSON"})
+  void copiesRandomRecordsOfConnectWithTheirOwnSchema(String type) {
+    OfflineConverter connect = new OfflineConverter(type);
+    for (long seed : Seeds.range(20)) {
+      RandomData random = new RandomData(seed, type.equals("PROTOBUF"));
+      Schema schema = random.struct(3).build();
+      LoadedSchema registered = schemas.register("t", false, type, connect.schemaText(schema));
+      Definition definition = inferred("");
+      RowCodec codec = new RowCodec(definition, schemas);
+      assertThat(definition.columns().toString()).as("seed %d", seed).doesNotContain("`KEY`");
+      for (int i = 0; i < 5; i++) {
+        Object value = random.value(schema);
+        assertThatCode(
+                () -> {
+                  var row =
+                      codec.decode(record(null, connect.write(registered, schema, value))).row();
+                  byte[] copy = codec.encode(row, false).value();
+                  assertThat(schemas.count()).isEqualTo(registered.id());
+                  assertThat(RandomData.comparable(connect.read(registered, copy)))
+                      .isEqualTo(RandomData.comparable(value));
+                })
+            .as("seed %d", seed)
+            .doesNotThrowAnyException();
+      }
+    }
   }
 
   @ParameterizedTest
