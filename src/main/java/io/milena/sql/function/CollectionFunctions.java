@@ -44,7 +44,7 @@ final class CollectionFunctions {
         a -> a.list(0).size());
     s.lenient(
         "ARRAY_CONTAINS(array ARRAY<T>, value T) BOOLEAN",
-        "Returns whether the array has the value.",
+        "Returns whether the array has the value. A NULL array has none, and NULL equals NULL.",
         a ->
             a.nullable(0) != null
                 && a.list(0).stream().anyMatch(e -> Values.same(e, a.nullable(1))));
@@ -54,7 +54,7 @@ final class CollectionFunctions {
         a -> a.hasNull() ? a.nullable(a.nullable(0) == null ? 1 : 0) : concatenate(a));
     s.lenient(
         "ARRAY_REMOVE(array ARRAY<T>, value T) ARRAY<T>",
-        "Removes each occurrence of a value.",
+        "Removes each occurrence of a value, which can be NULL.",
         a ->
             a.nullable(0) == null
                 ? null
@@ -71,13 +71,16 @@ final class CollectionFunctions {
         "ARRAY_SORT(array ARRAY<C>, [direction STRING]) ARRAY<C>",
         "Sorts in the direction `'ASC'` (the default) or `'DESC'`, with NULL last.",
         a -> a.list(0).stream().sorted(order(a.string(1, "ASC"))).toList());
-    s.strict(
+    s.lenient(
         "ARRAY_JOIN(array ARRAY<C>, [delimiter STRING]) STRING",
-        "Concatenates the elements with a delimiter, by default a comma.",
+        "Concatenates the elements with a delimiter, by default a comma. A NULL delimiter is"
+            + " empty.",
         a ->
-            a.list(0).stream()
-                .map(e -> Values.text(Primitive.STRING, e))
-                .collect(joining(a.string(1, ","))));
+            a.nullable(0) == null
+                ? null
+                : a.list(0).stream()
+                    .map(e -> Values.text(Primitive.STRING, e))
+                    .collect(joining(a.hasNull() ? "" : a.string(1, ","))));
     s.strict(
         "SLICE(array ARRAY<T>, from INTEGER, to INTEGER) ARRAY<T>",
         "Returns the elements between two positions, inclusive and starting at 1.",
@@ -156,8 +159,8 @@ final class CollectionFunctions {
         a -> a.list(0).stream().map(e -> a.lambda(1).call(e)).toList());
     s.strict(
         "TRANSFORM(map MAP<K,V>, key (K,V)=>L, value (K,V)=>W) MAP<L,W>",
-        "Computes a new key and a new value from each entry.",
-        a -> Operators.zip(applyToEntries(a, 1), applyToEntries(a, 2)));
+        "Computes a new key and a new value from each entry. Equal new keys are an error.",
+        CollectionFunctions::transformEntries);
     s.strict(
         "FILTER(array ARRAY<T>, condition (T)=>BOOLEAN) ARRAY<T>",
         "Keeps the elements that meet a condition.",
@@ -173,7 +176,8 @@ final class CollectionFunctions {
         });
     s.lenient(
         "REDUCE(array ARRAY<T>, state S, function (S,T)=>S) S",
-        "Computes a new state from the state and each element.",
+        "Computes a new state from the state and each element. A NULL array leaves the state"
+            + " unchanged.",
         a -> {
           Object state = a.nullable(1);
           for (Object element : a.hasNull() ? List.of() : a.list(0)) {
@@ -183,7 +187,8 @@ final class CollectionFunctions {
         });
     s.lenient(
         "REDUCE(map MAP<K,V>, state S, function (S,K,V)=>S) S",
-        "Computes a new state from the state and each entry.",
+        "Computes a new state from the state and each entry. A NULL map leaves the state"
+            + " unchanged.",
         a -> {
           Object state = a.nullable(1);
           for (Map.Entry<?, ?> entry : (a.hasNull() ? Map.of() : a.map(0)).entrySet()) {
@@ -191,6 +196,14 @@ final class CollectionFunctions {
           }
           return state;
         });
+  }
+
+  private static Object transformEntries(Arguments a) {
+    Map<?, ?> result = Operators.zip(applyToEntries(a, 1), applyToEntries(a, 2));
+    if (result.size() < a.map(0).size()) {
+      throw new IllegalArgumentException("Several entries have the same new key");
+    }
+    return result;
   }
 
   private static List<@Nullable Object> applyToEntries(Arguments a, int lambda) {

@@ -129,15 +129,19 @@ public final class Functions {
   private static void checkConstants(Signature signature, List<Term> arguments) {
     for (int i = 0; i < arguments.size(); i++) {
       String parameter = signature.parameter(i).name();
-      Function<String, ?> parser = SYNTAX.get(parameter);
-      if (parser != null && arguments.get(i).constant() instanceof String text) {
-        try {
-          var _ = parser.apply(text);
-        } catch (RuntimeException e) {
-          throw new InvalidCallException(
-              "The " + parameter + " '" + text + "' is invalid (" + e.getMessage() + ").",
-              "DESCRIBE FUNCTION " + signature.name() + " explains the argument.");
+      Object value =
+          signature.parameter(i).type().contains("=>") ? null : arguments.get(i).constant();
+      try {
+        if (value instanceof String text) {
+          checkText(signature.name(), parameter, text, arguments);
+        } else if (value instanceof Number number
+            && !isInRange(signature.name(), parameter, number.doubleValue())) {
+          throw new IllegalArgumentException("It is out of range");
         }
+      } catch (RuntimeException e) {
+        throw new InvalidCallException(
+            "The " + parameter + " '" + value + "' is invalid (" + e.getMessage() + ").",
+            "DESCRIBE FUNCTION " + signature.name() + " explains the argument.");
       }
       if (parameter.equals("group")
           && arguments.getFirst().constant() instanceof String regex
@@ -148,6 +152,28 @@ public final class Functions {
             "Use 0 for the whole match, or 1 for the first group.");
       }
     }
+  }
+
+  private static void checkText(
+      String function, String parameter, String text, List<Term> arguments) {
+    var _ = SYNTAX.getOrDefault(parameter, Function.identity()).apply(text);
+    if (function.equals("REGEXP_REPLACE")
+        && parameter.equals("replacement")
+        && arguments.get(1).constant() instanceof String regex) {
+      // The empty alternative always matches, so the references to groups are resolved.
+      var _ = Patterns.matcher("|" + regex, "").replaceFirst(text);
+    }
+  }
+
+  private static boolean isInRange(String function, String parameter, double value) {
+    return switch (parameter) {
+      case "lat1", "lat2" -> Math.abs(value) <= 90;
+      case "lon1", "lon2" -> Math.abs(value) <= 180;
+      case "occurrence" -> value >= 1;
+      case "step" -> value != 0;
+      case "n" -> value >= 0 || !function.startsWith("MASK_");
+      default -> true;
+    };
   }
 
   private static List<SqlFunction> general() {

@@ -54,7 +54,7 @@ final class JsonFunctions {
         a -> text(read(FIRST_VALUE, a.string(0)).at(pointer(a.string(1)))));
     s.lenient(
         "IS_JSON_STRING(text STRING) BOOLEAN",
-        "Returns whether the text is valid JSON.",
+        "Returns whether the text is valid JSON. NULL is not.",
         a -> !tryParse(a.nullable(0)).isMissingNode());
     s.strict(
         "JSON_ARRAY_LENGTH(json STRING) INTEGER",
@@ -62,7 +62,8 @@ final class JsonFunctions {
         a -> parse(a.string(0)) instanceof ArrayNode array ? array.size() : null);
     s.lenient(
         "JSON_ARRAY_CONTAINS(json STRING, value C) BOOLEAN",
-        "Returns whether a JSON array contains a string, a number or a Boolean value.",
+        "Returns whether a JSON array contains a string, a number, a Boolean value or NULL. A NULL"
+            + " array contains nothing.",
         a -> tryParse(a.nullable(0)) instanceof ArrayNode array && contains(array, a.nullable(1)));
     s.strict(
         "JSON_ITEMS(json STRING) ARRAY<STRING>",
@@ -89,7 +90,7 @@ final class JsonFunctions {
         a -> concatenate(a.all().stream().map(JsonFunctions::parse).toList()));
     s.custom(
         "TO_JSON_STRING(value T) STRING",
-        "Returns any value as JSON.",
+        "Returns any value as JSON. NULL becomes the text `null`.",
         (_, terms, result) -> {
           SqlType type = terms.getFirst().type();
           return Term.lenient(

@@ -67,11 +67,11 @@ final class NumberFunctions {
         "RANDOM() DOUBLE",
         "Returns a random number from 0 up to 1.",
         _ -> ThreadLocalRandom.current().nextDouble());
-    s.strict(
+    s.lenient(
         "GEO_DISTANCE(lat1 DOUBLE, lon1 DOUBLE, lat2 DOUBLE, lon2 DOUBLE, [units STRING]) DOUBLE",
         "Returns the great-circle distance between two points, in `'km'` (the default) or"
-            + " `'miles'`.",
-        NumberFunctions::distance);
+            + " `'miles'`. NULL units are kilometers.",
+        a -> a.all().subList(0, 4).contains(null) ? null : distance(a));
     return s.functions();
   }
 
@@ -159,7 +159,9 @@ final class NumberFunctions {
                 * longitude
                 * Math.cos(Math.toRadians(a.real(0)))
                 * Math.cos(Math.toRadians(a.real(2)));
-    return 2 * Math.asin(Math.min(1, Math.sqrt(haversine))) * radius(a.string(4, "km"));
+    return 2
+        * Math.asin(Math.min(1, Math.sqrt(haversine)))
+        * radius(a.nullable(4) instanceof String units ? units : "km");
   }
 
   static double radius(String units) {

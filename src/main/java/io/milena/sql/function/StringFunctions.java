@@ -98,11 +98,11 @@ final class StringFunctions {
         StringFunctions::position);
     s.lenient(
         "ELT(n INTEGER, value STRING...) STRING",
-        "Returns the nth value.",
+        "Returns the nth value, even if others are NULL.",
         a -> a.nullable(0) instanceof Integer n && n > 0 ? a.nullable(n) : null);
     s.lenient(
         "FIELD(text STRING, value STRING...) INTEGER",
-        "Returns the position of the text among the values, or 0.",
+        "Returns the position of the text among the values, or 0 if it is absent or NULL.",
         a -> a.nullable(0) == null ? 0 : a.all().subList(1, a.all().size()).indexOf(a.get(0)) + 1);
   }
 
@@ -176,7 +176,7 @@ final class StringFunctions {
     for (boolean left : List.of(true, false)) {
       String signature =
           (left ? "LEFT" : "RIGHT") + "(text STRING, n INTEGER, " + MASKS + ") STRING";
-      String part = "the " + (left ? "first" : "last") + " n characters.";
+      String part = "the " + (left ? "first" : "last") + " n characters, as MASK does.";
       s.lenient("MASK_" + signature, "Masks " + part, a -> maskPart(a, left, left));
       s.lenient("MASK_KEEP_" + signature, "Masks all but " + part, a -> maskPart(a, left, !left));
     }

@@ -1,6 +1,7 @@
 package io.milena.sql.function;
 
 import io.milena.sql.expression.Arguments;
+import io.milena.sql.expression.InvalidCallException;
 import io.milena.sql.expression.Term;
 import io.milena.sql.model.TimePatterns;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.TemporalAccessor;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -125,14 +127,29 @@ final class TimeFunctions {
         "PARSE_DATE(text STRING, format STRING) DATE",
         "Parses a date.",
         a -> parse(a).toLocalDate());
-    s.strict(
+    s.custom(
         "PARSE_TIME(text STRING, format STRING) TIME",
         "Parses a time.",
-        a -> parse(a).toLocalTime());
+        (_, terms, type) -> {
+          if (terms.get(1).constant() instanceof String format) {
+            requireTimeOfDay(format);
+          }
+          return Term.strict("PARSE_TIME", type, terms, a -> parse(a).toLocalTime());
+        });
     s.strict(
         "STRINGTODATE(text STRING, format STRING) INTEGER",
         "Parses to days since the epoch.",
         a -> days(parse(a).toLocalDate()));
+  }
+
+  /** Rejects a pattern with which every text would be parsed as midnight. */
+  private static void requireTimeOfDay(String format) {
+    ZonedDateTime midnight = Instant.EPOCH.atZone(ZoneOffset.UTC);
+    DateTimeFormatter formatter = TimePatterns.formatter(format);
+    if (formatter.format(midnight).equals(formatter.format(midnight.with(LocalTime.MAX)))) {
+      throw new InvalidCallException(
+          "The format '" + format + "' has no time of day.", "Use a format such as 'HH:mm:ss'.");
+    }
   }
 
   private static void arithmetic(Section s, String suffix, String verb, int sign) {

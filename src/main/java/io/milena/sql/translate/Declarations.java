@@ -69,7 +69,7 @@ public final class Declarations {
     if (columns.stream().noneMatch(c -> c.role() == Role.VALUE)) {
       // A value can repeat a field of the key. The key column then represents both.
       List<String> declared = columns.stream().map(Column::name).toList();
-      schemas.columns(topic, valueFormat, false).stream()
+      valueColumns(schemas.columns(topic, valueFormat, false), with).stream()
           .filter(column -> declared.stream().noneMatch(column.name()::equalsIgnoreCase))
           .forEach(columns::add);
     }
@@ -86,6 +86,21 @@ public final class Declarations {
             with.window());
     checkColumns(statement.position(), definition);
     return validated(definition, with);
+  }
+
+  /** Returns the columns of a schema. An unwrapped record is the single column ROWVAL. */
+  private static List<Column> valueColumns(List<Column> fields, WithClause with) {
+    if (!"false".equalsIgnoreCase(with.text("WRAP_SINGLE_VALUE"))
+        || fields.stream().allMatch(field -> field.name().equals("ROWVAL"))) {
+      return fields;
+    }
+    return List.of(
+        Column.value(
+            "ROWVAL",
+            new SqlType.Struct(
+                fields.stream()
+                    .map(field -> new SqlType.Field(field.name(), field.type()))
+                    .toList())));
   }
 
   /** Returns the sink of CREATE ... AS SELECT. Its formats default to those of the source. */

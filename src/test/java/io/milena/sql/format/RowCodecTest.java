@@ -460,4 +460,16 @@ class RowCodecTest {
 
     assertThat(rejected).isPositive();
   }
+
+  @Test
+  void infersOneColumnForAnUnwrappedRecord() {
+    byte[] value =
+        schemas.value(
+            "AVRO",
+            "{'type':'record','name':'R','fields':[{'name':'a','type':'int'}]}".replace('\'', '"'),
+            "{\"a\":1}");
+
+    assertThat(schemas.decode(inferred(", WRAP_SINGLE_VALUE = false"), record(null, value)))
+        .isEqualTo("{'ROWVAL':{'A':1}}");
+  }
 }
