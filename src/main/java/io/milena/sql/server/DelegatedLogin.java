@@ -11,11 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import javax.security.auth.callback.Callback;
-import javax.security.auth.callback.UnsupportedCallbackException;
-import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /**
@@ -97,23 +93,10 @@ final class DelegatedLogin {
   }
 
   /** Supplies the current token to a Kafka client, which creates this class by its name. */
-  public static final class CallbackHandler implements AuthenticateCallbackHandler {
-    private String loginId = "";
-    private final TokenCallbacks token =
-        new TokenCallbacks(() -> requireNonNull(LOGINS.get(loginId)).tokens.current());
-
+  public static final class CallbackHandler extends TokenCallbacks {
     @Override
-    public void configure(
-        Map<String, ?> settings, String mechanism, List<AppConfigurationEntry> jaas) {
-      loginId = String.valueOf(jaas.getFirst().getOptions().get(LOGIN_ID));
+    protected Credentials.Token latest(Map<String, ?> jaasOptions) {
+      return requireNonNull(LOGINS.get(String.valueOf(jaasOptions.get(LOGIN_ID)))).tokens.current();
     }
-
-    @Override
-    public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
-      token.handle(callbacks);
-    }
-
-    @Override
-    public void close() {}
   }
 }
