@@ -88,14 +88,13 @@ public final class DeliveryHeaders {
     if (delayMs > config.delayMaxMs()) {
       throw tooLate(delayMs, "the group's share.delay.max.ms");
     }
-    if (retentionMs >= 0 && delayMs > retentionMs) {
+    if (RetentionRule.endsDuringWait(retentionMs, timestampMs, timestampMs, delayMs)) {
       throw tooLate(delayMs, "the topic's retention.ms");
     }
     // If a record has already outlived its retention, its timestamp does not predict its deletion.
-    if (retentionMs >= 0
-        && timestampMs >= 0
+    if (timestampMs <= nowMs
         && nowMs - timestampMs < retentionMs
-        && retentionMs < dueAtMs - timestampMs) {
+        && RetentionRule.endsDuringWait(retentionMs, timestampMs, nowMs, dueAtMs - nowMs)) {
       throw new IllegalArgumentException(
           "Retention could delete the record before it is due. Give it a newer timestamp, shorten"
               + " the delay, or raise the topic's retention.ms.");

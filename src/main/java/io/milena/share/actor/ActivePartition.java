@@ -17,6 +17,7 @@ import io.milena.share.state.ShareStateWriter;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.RemoteReadException;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -38,6 +39,9 @@ final class ActivePartition {
   /** The pause after a failed read, during which requests receive the same error. */
   private static final long READ_RETRY_MS = 5_000;
 
+  /** Resolving the settings of a topic costs too much to do it for each request. */
+  private static final long RETENTION_REFRESH_MS = 1_000;
+
   private final ShareEnvironment environment;
   private final SharePartitionKey key;
   private final Replica replica;
@@ -54,6 +58,7 @@ final class ActivePartition {
   private boolean isFenced;
   private Errors readError = Errors.NONE;
   private long readRetryAtMs;
+  private long retentionRefreshAtMs = Long.MIN_VALUE;
 
   /** The latest wait for tiered storage, after which the replica wakes the actor. */
   private Future<?> download = CompletableFuture.completedFuture(null);
@@ -104,6 +109,10 @@ final class ActivePartition {
     }
     if (now.monotonicMs() >= readRetryAtMs) {
       readError = Errors.NONE;
+    }
+    if (now.monotonicMs() >= retentionRefreshAtMs) {
+      retentionRefreshAtMs = now.monotonicMs() + RETENTION_REFRESH_MS;
+      partition.setRetentionMs(environment.retentionMs().applyAsLong(replica.partition().topic()));
     }
     partition.onLogStart(view.log().logStartOffset());
     partition.advance(now);
@@ -212,6 +221,12 @@ final class ActivePartition {
   }
 
   void acknowledge(ShareCommand.Acknowledge request, Moment now) {
+    Optional<String> tooLate =
+        partition.checkDelays(request.ownerId(), request.acknowledgements(), now);
+    if (tooLate.isPresent()) {
+      request.result().completeExceptionally(Errors.INVALID_REQUEST.exception(tooLate.get()));
+      return;
+    }
     partition
         .acknowledge(request.ownerId(), request.acknowledgements(), now)
         .ifPresentOrElse(

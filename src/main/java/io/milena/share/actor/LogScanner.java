@@ -147,6 +147,7 @@ final class LogScanner {
           record ->
               partition.onReread(
                   record.offset(),
+                  batch.maxTimestampMs(),
                   record.sizeInBytes(),
                   examiner.termsOf(record, batch.isRedrive(), now),
                   now));
@@ -216,6 +217,7 @@ final class LogScanner {
                 && (isForGroup(batch, record) || !partition.onFiltered(record.offset()))) {
               partition.onRecord(
                   record.offset(),
+                  batch.maxTimestampMs(),
                   record.sizeInBytes(),
                   startsBatch[0],
                   examiner.termsOf(record, batch.isRedrive(), now),
@@ -226,7 +228,13 @@ final class LogScanner {
     } else {
       int sizeBytes = Math.ceilDiv(batch.sizeBytes(), batch.recordCount());
       for (long offset = firstOffset; offset <= lastOffset; offset++) {
-        partition.onRecord(offset, sizeBytes, offset == firstOffset, DeliveryTerms.NONE, now);
+        partition.onRecord(
+            offset,
+            batch.maxTimestampMs(),
+            sizeBytes,
+            offset == firstOffset,
+            DeliveryTerms.NONE,
+            now);
       }
     }
     partition.onCompactedUpTo(lastOffset + 1);

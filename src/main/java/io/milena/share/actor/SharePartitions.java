@@ -50,11 +50,6 @@ public final class SharePartitions {
     this.inspector = new Inspector(environment);
   }
 
-  /** Returns how long a topic keeps its records, or -1 if there is no time limit. */
-  public long retentionMs(String topic) {
-    return environment.retentionMs().applyAsLong(topic);
-  }
-
   /**
    * Locks and reads the records that are available now.
    *

@@ -33,6 +33,10 @@ record StoredBatch(FileRegion region, int position, ByteBuffer header) {
     return BatchLayout.sizeBytes(header, 0);
   }
 
+  long maxTimestampMs() {
+    return BatchLayout.maxTimestamp(header, 0);
+  }
+
   int recordCount() {
     return BatchLayout.recordCount(header, 0);
   }
@@ -73,7 +77,7 @@ record StoredBatch(FileRegion region, int position, ByteBuffer header) {
             Compression.NONE,
             hasAppendTime ? TimestampType.LOG_APPEND_TIME : TimestampType.CREATE_TIME,
             records.getFirst().offset(),
-            hasAppendTime ? BatchLayout.maxTimestamp(header, 0) : RecordBatch.NO_TIMESTAMP,
+            hasAppendTime ? maxTimestampMs() : RecordBatch.NO_TIMESTAMP,
             header.getInt(BatchLayout.LEADER_EPOCH))) {
       records.forEach(builder::append);
       return builder.build();

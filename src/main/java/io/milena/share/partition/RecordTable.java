@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The incomplete records behind the cursor, in offset order. Each attribute is a primitive array,
- * so that an entry takes 19 bytes, plus 8 each for a key and an expiry time if any record has one.
+ * so that an entry takes 23 bytes, plus 8 each for a key and an expiry time if any record has one.
  *
  * <p>Entries are addressed by index. An index is valid until the next {@link #append}, {@link
  * #restore} or {@link #trim}. The deferred records of {@link HotKeys} have no entries.
@@ -34,6 +34,10 @@ final class RecordTable {
   private byte[] flags = new byte[0];
   private short[] deliveryCounts = new short[0];
   private int[] sizes = new int[0];
+
+  /** Unsigned seconds since the epoch plus one, or 0 for a record without a timestamp. */
+  private int[] timestamps = new int[0];
+
   private @Nullable Lock[] locks = new Lock[0];
   private long @Nullable [] keys;
   private long @Nullable [] expiries;
@@ -259,6 +263,15 @@ final class RecordTable {
     return sizes[index];
   }
 
+  /** Returns the timestamp, rounded down to seconds, or -1 if the record has none. */
+  long timestampMs(int index) {
+    return Math.max(-1, (Integer.toUnsignedLong(timestamps[index]) - 1) * 1000);
+  }
+
+  void setTimestampMs(int index, long timestampMs) {
+    timestamps[index] = (int) Math.clamp(Math.floorDiv(timestampMs, 1000) + 1, 0L, 0xFFFFFFFFL);
+  }
+
   @Nullable Lock lock(int index) {
     return locks[index];
   }
@@ -306,7 +319,7 @@ final class RecordTable {
   }
 
   long memoryBytes() {
-    return offsets.length * (19L + (keys == null ? 0 : 8) + (expiries == null ? 0 : 8))
+    return offsets.length * (23L + (keys == null ? 0 : 8) + (expiries == null ? 0 : 8))
         + deferred.memoryBytes();
   }
 
@@ -348,6 +361,7 @@ final class RecordTable {
       flags = Arrays.copyOf(flags, capacity);
       deliveryCounts = Arrays.copyOf(deliveryCounts, capacity);
       sizes = Arrays.copyOf(sizes, capacity);
+      timestamps = Arrays.copyOf(timestamps, capacity);
       locks = Arrays.copyOf(locks, capacity);
       keys = keys == null ? null : Arrays.copyOf(keys, capacity);
       expiries = expiries == null ? null : Arrays.copyOf(expiries, capacity);
@@ -359,6 +373,7 @@ final class RecordTable {
     flags[target] = flags[source];
     deliveryCounts[target] = deliveryCounts[source];
     sizes[target] = sizes[source];
+    timestamps[target] = timestamps[source];
     locks[target] = locks[source];
     if (keys != null) {
       keys[target] = keys[source];

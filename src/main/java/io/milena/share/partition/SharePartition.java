@@ -17,6 +17,7 @@ import io.milena.share.DeliveryTerms;
 import io.milena.share.FailedRecord;
 import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
+import io.milena.share.RetentionRule;
 import io.milena.share.Unblock;
 import io.milena.share.state.DeliveryState;
 import io.milena.share.state.ShareState;
@@ -46,6 +47,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharePartition {
 
+  private static final String RETRY_TOO_LATE =
+      "Retention could delete the job before its next attempt. Shorten the delay or the backoff, or"
+          + " raise the topic's retention.ms.";
+
   private final RecordTable table = new RecordTable();
   private final Locks locks = new Locks(table);
   private final StateChanges changes = new StateChanges();
@@ -73,6 +78,7 @@ public final class SharePartition {
   private int completingInFlight = -1;
 
   private long logStartOffset;
+  private long retentionMs = -1;
   private long failureBytes;
   private long memoryBytesMax = Long.MAX_VALUE;
 
@@ -127,6 +133,11 @@ public final class SharePartition {
   /** Sets the {@link #memoryBytes} at which the cursor stops if many records are parked. */
   public void setMemoryBytesMax(long bytes) {
     memoryBytesMax = bytes;
+  }
+
+  /** Sets how long the topic keeps its records, or -1 if there is no time limit. */
+  public void setRetentionMs(long retentionMs) {
+    this.retentionMs = retentionMs;
   }
 
   // Reading the log
@@ -198,9 +209,18 @@ public final class SharePartition {
     return true;
   }
 
-  /** Adds the next record of the log. A record below the cursor is ignored. */
+  /**
+   * Adds the next record of the log. A record below the cursor is ignored.
+   *
+   * @param timestampMs the latest timestamp of its batch, from which retention counts, or -1
+   */
   public void onRecord(
-      long offset, int sizeBytes, boolean startsBatch, DeliveryTerms terms, Moment now) {
+      long offset,
+      long timestampMs,
+      int sizeBytes,
+      boolean startsBatch,
+      DeliveryTerms terms,
+      Moment now) {
     onCompactedUpTo(offset);
     if (offset != cursor.offset()) {
       return;
@@ -218,11 +238,13 @@ public final class SharePartition {
     if (startsBatch) {
       table.mark(index, RecordTable.STARTS_BATCH);
     }
-    admit(index, stored, terms, now);
+    admit(index, timestampMs, stored, terms, now);
   }
 
   /** Gives a new entry its first state. */
-  private void admit(int index, @Nullable StateRange stored, DeliveryTerms terms, Moment now) {
+  private void admit(
+      int index, long timestampMs, @Nullable StateRange stored, DeliveryTerms terms, Moment now) {
+    table.setTimestampMs(index, timestampMs);
     if (stored != null) {
       table.markStored(index);
       table.setDeliveryCount(index, stored.deliveryCount());
@@ -242,7 +264,10 @@ public final class SharePartition {
     } else if (hasProblem && terms.key() == 0) {
       fail(index, terms.cause(), terms.problem(), "");
     } else {
-      long dueAtMs = Math.max(terms.dueAtMs(), stored == null ? 0 : stored.dueAtMs());
+      long retryAtMs = stored == null ? 0 : stored.dueAtMs();
+      // The retention may have been shortened since the retry was accepted.
+      boolean cannotWait = outlastsRetention(index, retryAtMs - now.wallClockMs(), now);
+      long dueAtMs = Math.max(terms.dueAtMs(), cannotWait ? 0 : retryAtMs);
       backlog.add(index, dueAtMs, now.wallClockMs());
     }
   }
@@ -271,7 +296,8 @@ public final class SharePartition {
   }
 
   /** Adds a record that was read again. It is ignored unless the queue of its key needs it. */
-  public void onReread(long offset, int sizeBytes, DeliveryTerms terms, Moment now) {
+  public void onReread(
+      long offset, long timestampMs, int sizeBytes, DeliveryTerms terms, Moment now) {
     HotKeys hotKeys = backlog.hotKeys();
     if (offset < hotKeys.position() || !table.deferred().contains(offset)) {
       return;
@@ -282,6 +308,7 @@ public final class SharePartition {
         () ->
             admit(
                 table.restore(offset, sizeBytes, terms.key(), terms.expiresAtMs()),
+                timestampMs,
                 null,
                 terms,
                 now);
@@ -524,6 +551,21 @@ public final class SharePartition {
     return Optional.empty();
   }
 
+  /** Returns why a record cannot wait as long as its owner requests, or empty if all can. */
+  public Optional<String> checkDelays(
+      String ownerId, List<Acknowledgement> acknowledgements, Moment now) {
+    for (Acknowledgement each : acknowledgements) {
+      for (long offset = each.firstOffset();
+          each.delayMs() > 0 && offset <= each.lastOffset() && locks.isHeldBy(ownerId, offset);
+          offset++) {
+        if (outlastsRetention(table.indexOf(offset), each.delayMs(), now)) {
+          return Optional.of(RETRY_TOO_LATE);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
   private Optional<String> check(String ownerId, List<Acknowledgement> acknowledgements) {
     long previous = -1;
     for (Acknowledgement each : acknowledgements) {
@@ -611,10 +653,22 @@ public final class SharePartition {
         delayMs >= 0
             ? Math.min(delayMs, config.delayMaxMs())
             : RetryRules.backoffMs(config, cause, offset, attempts);
+    if (outlastsRetention(index, waitMs, now)) {
+      if (config.deadLetters().copiesRecord() && !config.deadLetters().topic().isEmpty()) {
+        fail(index, cause, (RETRY_TOO_LATE + " " + reason).strip(), owner.clientId());
+        return;
+      }
+      waitMs = 0; // No dead letter would keep the record, so it uses its attempts while it exists.
+    }
     long dueAtMs = waitMs == 0 ? 0 : Durations.deadlineMs(now.wallClockMs(), waitMs);
     totals.retried++;
     store(index, DeliveryState.AVAILABLE, dueAtMs);
     reschedule(index, dueAtMs, now);
+  }
+
+  private boolean outlastsRetention(int index, long waitMs, Moment now) {
+    return RetentionRule.endsDuringWait(
+        retentionMs, table.timestampMs(index), now.expiryTimeMs(), waitMs);
   }
 
   private void reschedule(int index, long dueAtMs, Moment now) {

@@ -97,8 +97,8 @@ final class LeaderRelay {
   private CompletableFuture<ApiError> acknowledge(RelayRequest.Decision decision) {
     SharePartitionKey key = decision.partition();
     try {
-      String topic = environment.replica(key).partition().topic();
-      validate(decision.acknowledgement(), environment.configs().of(key.groupId()).share(), topic);
+      var _ = environment.replica(key); // This throws unless this node is the leader.
+      validate(decision.acknowledgement(), environment.configs().of(key.groupId()).share());
       return environment
           .partitions()
           .acknowledge(key, OWNER_PREFIX + decision.holder(), List.of(decision.acknowledgement()))
@@ -110,18 +110,12 @@ final class LeaderRelay {
   }
 
   /** Rejects what the group does not allow, so that the worker knows that it still has its lock. */
-  private void validate(Acknowledgement acknowledgement, ShareGroupConfig config, String topic) {
+  private void validate(Acknowledgement acknowledgement, ShareGroupConfig config) {
     if (acknowledgement.delayMs() > config.delayMaxMs()) {
       throw Errors.INVALID_REQUEST.exception(
           "The delay exceeds the group's share.delay.max.ms of %d.".formatted(config.delayMaxMs()));
     }
-    long retentionMs =
-        acknowledgement.delayMs() > 0 ? environment.partitions().retentionMs(topic) : -1;
-    if (retentionMs >= 0 && acknowledgement.delayMs() > retentionMs) {
-      throw Errors.INVALID_REQUEST.exception(
-          "The delay exceeds the topic's retention.ms of %d, so the job would be deleted first."
-              .formatted(retentionMs));
-    }
+
     if (acknowledgement.type() == Acknowledgement.Type.RENEW && !config.isRenewEnabled()) {
       throw Errors.INVALID_REQUEST.exception(
           "Locks cannot be renewed. Set share.renew.acknowledge.enable=true on the group.");

@@ -51,7 +51,7 @@ class ShareAccountingTest extends SharePartitionFixture {
     read(1, DeliveryTerms.NONE);
     assertThat(partition.onFiltered(3)).isTrue();
     assertThat(partition.onFiltered(3)).isTrue();
-    partition.onRecord(5, 100, true, DeliveryTerms.NONE, now);
+    partition.onRecord(5, 0, 100, true, DeliveryTerms.NONE, now);
     read(1, DeliveryTerms.NONE);
     acquire(3);
     partition.onCompacted(5);

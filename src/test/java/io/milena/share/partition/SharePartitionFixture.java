@@ -34,7 +34,7 @@ abstract class SharePartitionFixture {
   /** Reads records from a log with batches of 10. */
   void read(int count, DeliveryTerms terms) {
     for (int i = 0; i < count; i++) {
-      partition.onRecord(partition.cursor(), 100, partition.cursor() % 10 == 0, terms, now);
+      partition.onRecord(partition.cursor(), 0, 100, partition.cursor() % 10 == 0, terms, now);
     }
   }
 

@@ -257,7 +257,7 @@ class SharePartitionTest extends SharePartitionFixture {
       finish(List.of(new AcquiredRange(offset, offset, 1)), Type.ACCEPT);
       assertThat(write().startOffset()).isEqualTo(offset + 1);
       for (long next = partition.nextReread(now); next >= 0; next = partition.nextReread(now)) {
-        partition.onReread(next, 100, hot, now);
+        partition.onReread(next, 0, 100, hot, now);
         rereads++;
       }
       assertThat(acquire(10)).containsExactly(new AcquiredRange(offset + 1, offset + 1, 1));

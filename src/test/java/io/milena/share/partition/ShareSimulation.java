@@ -206,7 +206,7 @@ final class ShareSimulation {
     if (job.isGap) {
       partition.skipTo(offset + 1);
     } else {
-      partition.onRecord(offset, 100, offset % 3 == 0, termsOf(job), now());
+      partition.onRecord(offset, 0, 100, offset % 3 == 0, termsOf(job), now());
     }
   }
 
@@ -295,7 +295,7 @@ final class ShareSimulation {
       log.get(from).isGap |= random.nextInt(30) == 0;
       for (int offset = from - from % 3; offset < end; offset++) {
         if (!log.get(offset).isGap && !(bug == Bug.REREAD_MISSES_RECORDS && offset % 7 == 0)) {
-          leader.onReread(offset, 100, termsOf(log.get(offset)), now());
+          leader.onReread(offset, 0, 100, termsOf(log.get(offset)), now());
         }
       }
       leader.rereadTo(end);

@@ -147,6 +147,7 @@ class LargeStateTest {
         } else {
           partition.onRecord(
               offset,
+              0,
               1,
               true,
               new DeliveryTerms(0, isReleased ? 0 : START_MS + delaysMs[offset], 0, ""),
