@@ -43,8 +43,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how share groups with many delayed jobs share the memory of a node. */
+/** Tests how share groups use the memory and the clock of a node. */
 @Timeout(120)
 class SharePartitionsTest {
 
@@ -54,7 +56,13 @@ class SharePartitionsTest {
 
   private static final EffectiveGroupConfig CONFIG =
       EffectiveGroupConfig.of(
-          Map.of("share.delay.enable", "true", "share.partition.max.record.locks", "100"));
+          Map.of(
+              "share.delay.enable",
+              "true",
+              "share.expiry.enable",
+              "true",
+              "share.partition.max.record.locks",
+              "100"));
 
   private static final Waiter WAITER =
       new Waiter() {
@@ -83,7 +91,9 @@ class SharePartitionsTest {
               new NoDeadLetters(),
               BUDGET_BYTES,
               new TaskFailures(Clock.system()),
-              Clock.system()));
+              new NodeClock()));
+
+  private volatile boolean isClockConfirmed;
 
   @AfterEach
   void stop() {
@@ -101,6 +111,39 @@ class SharePartitionsTest {
       assertThat(takePlainJob("small", topic("small", 2))).isEqualTo(PauseReason.NONE);
 
       assertThat(log.messages()).anyMatch(line -> line.contains("group fan-out-1 with"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void jobExpiresOnlyByAConfirmedClock(boolean isConfirmed) {
+    isClockConfirmed = isConfirmed;
+    FakeReplica replica = new FakeReplica(new TopicPartition("jobs", 0));
+    Header[] expired = {new RecordHeader(DeliveryHeaders.EXPIRES_AT, "1000".getBytes(UTF_8))};
+    append(replica, new SimpleRecord(0, null, new byte[1], expired));
+    append(replica, new SimpleRecord(0, new byte[1]));
+
+    takePlainJob("workers", replica);
+
+    var status =
+        partitions.status(new SharePartitionKey("workers", Uuid.ONE_UUID, 0), replica).join();
+    assertThat(status.totals().expired()).isEqualTo(isConfirmed ? 1 : 0);
+  }
+
+  private final class NodeClock implements Clock {
+    @Override
+    public long wallClockMs() {
+      return Clock.system().wallClockMs();
+    }
+
+    @Override
+    public long expiryTimeMs() {
+      return isClockConfirmed ? wallClockMs() : NO_EXPIRY;
+    }
+
+    @Override
+    public long monotonicNanos() {
+      return Clock.system().monotonicNanos();
     }
   }
 
