@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import io.milena.common.protocol.ClientIds;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
@@ -217,7 +218,7 @@ public final class Connection {
 
   private Properties clientProperties(Map<String, String> settings) {
     Properties client = new Properties();
-    client.put(CommonClientConfigs.CLIENT_ID_CONFIG, "milena-cli");
+    client.put(CommonClientConfigs.CLIENT_ID_CONFIG, ClientIds.CLI);
     client.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
     client.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
     client.put(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Integer.toString(timeoutMs()));

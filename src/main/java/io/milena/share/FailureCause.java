@@ -10,7 +10,7 @@ public enum FailureCause {
   RELEASED,
   /** The lock expired, or its owner stopped sending heartbeats. */
   TIMED_OUT,
-  /** The connection of the lock's owner was closed. */
+  /** The lock's owner closed its session or its connection. */
   DISCONNECTED,
   /** The record passed the time in its {@code expires-at} header. */
   EXPIRED,

@@ -233,7 +233,7 @@ class ShareFetchTest {
   }
 
   @Test
-  void onlyLostConnectionCountsAsDeliveryAttempt() throws Exception {
+  void lostConnectionAndClosedSessionCountAsDeliveryAttempts() throws Exception {
     SharePartitionKey key = queue("closes");
     try (Member clean = new Member(key);
         Member last = new Member(key)) {
@@ -244,7 +244,7 @@ class ShareFetchTest {
 
       clean.epoch = -1;
       assertThat(clean.fetch(10, acknowledge(0, 3, ACCEPT)).acknowledgeErrorCode()).isZero();
-      assertThat(acquired(last.fetch(10))).containsExactly("4-9 x2");
+      assertThat(acquired(last.fetch(10))).containsExactly("4-9 x3");
       assertThat(node.node().service(ShareService.class).state().summary(key).get().startOffset())
           .isEqualTo(4);
     }

@@ -163,6 +163,20 @@ class ShareConsumerTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"worker, 2", "milena-cli, 1"})
+  void closingWithAnUnfinishedJobCountsAsAnAttemptOfAWorker(String clientId, short nextCount)
+      throws Exception {
+    TestShareGroup queue = queue("closing-" + clientId, Map.of());
+    queue.produce(queue.jobs(1));
+    try (var throwing = queue.consumer(Map.of("client.id", clientId))) {
+      take(throwing);
+    }
+    try (var restarted = queue.consumer(Map.of())) {
+      assertThat(take(restarted).getFirst().deliveryCount()).contains(nextCount);
+    }
+  }
+
   @Test
   void renewedRecordCanBeAccepted() throws Exception {
     TestShareGroup queue = queue("renew", Map.of());

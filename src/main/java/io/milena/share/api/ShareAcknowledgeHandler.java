@@ -73,7 +73,7 @@ final class ShareAcknowledgeHandler implements ApiHandler {
       }
     }
     if (request.shareSessionEpoch() == ShareSession.FINAL_EPOCH) {
-      access.sessions().close(session, null);
+      access.sessions().close(session, session.causeOfClose());
     }
     return CompletableFuture.allOf(results.values().toArray(CompletableFuture[]::new))
         .thenApply(_ -> {

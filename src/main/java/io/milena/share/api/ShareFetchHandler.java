@@ -100,7 +100,7 @@ final class ShareFetchHandler implements ApiHandler {
       }
     });
     if (epoch == ShareSession.FINAL_EPOCH) {
-      access.sessions().close(session, null);
+      access.sessions().close(session, session.causeOfClose());
     }
     AcquireLimits limits =
         AcquireLimits.of(

@@ -1,6 +1,7 @@
 package io.milena.share.api;
 
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.protocol.ClientIds;
 import io.milena.replication.Replica;
 import io.milena.share.AcquireLimits;
 import io.milena.share.FailureCause;
@@ -173,6 +174,15 @@ final class ShareSession {
     return !isClosed && locksEndNanos - nowNanos > 0;
   }
 
+  /**
+   * Returns how the attempts end that are open when the consumer closes. As in Kafka, they count,
+   * because a job that makes its worker throw closes it too (KAFKA-19972). The command line only
+   * leaves jobs that it has fetched beyond {@code --count}, so it uses up no attempts.
+   */
+  @Nullable FailureCause causeOfClose() {
+    return owner.clientId().equals(ClientIds.CLI) ? null : FailureCause.DISCONNECTED;
+  }
+
   /** Ends this session, and passes the member's locks to a new one that is not in use yet. */
   synchronized void handOverTo(ShareSession successor) {
     isClosed = true;
@@ -186,7 +196,7 @@ final class ShareSession {
   /**
    * Ends this session and releases its locks.
    *
-   * @param cause why the delivery attempts failed, or null if the consumer closed cleanly
+   * @param cause why the delivery attempts failed, or null if they do not count
    */
   synchronized void close(@Nullable FailureCause cause) {
     if (!isClosed) {

@@ -592,8 +592,8 @@ public final class SharePartition {
   /**
    * Releases all locks of a consumer.
    *
-   * @param cause why the attempts failed, or null if the consumer closed cleanly. In that case they
-   *     do not count, because the application may never have seen the records.
+   * @param cause why the attempts failed, or null if they do not count, because no application has
+   *     seen the records
    */
   public void releaseAll(String ownerId, @Nullable FailureCause cause, Moment now) {
     for (Lock lock : locks.of(ownerId)) {

@@ -69,7 +69,7 @@ class SharePartitionTest extends SharePartitionFixture {
   }
 
   @Test
-  void cleanCloseCountsNoAttempt() {
+  void releaseWithoutACauseCountsNoAttempt() {
     read(1, DeliveryTerms.NONE);
     acquire(1);
     partition.releaseAll(WORKER.id(), null, now);
