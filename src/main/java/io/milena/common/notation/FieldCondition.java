@@ -97,6 +97,11 @@ public record FieldCondition(
     }
   }
 
+  /** Returns the same condition on another path. */
+  public FieldCondition at(String otherPath) {
+    return new FieldCondition(otherPath, operator, text, number, time, pattern);
+  }
+
   /** Returns the condition that this condition's field exists. */
   public FieldCondition existence() {
     return new FieldCondition(path, Operator.EXISTS, "");

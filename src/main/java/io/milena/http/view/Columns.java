@@ -63,7 +63,7 @@ public record Columns(List<FieldCondition> fields) {
     }
     json.writeArrayFieldStart("columns");
     for (FieldCondition field : fields) {
-      ByteBuffer cell = field.find(value);
+      ByteBuffer cell = value == null ? null : record.asShown(field).find(value);
       if (cell == null) {
         json.writeNull();
       } else if (cell.remaining() <= CELL_BYTES_MAX) {

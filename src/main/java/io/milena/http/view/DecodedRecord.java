@@ -61,11 +61,24 @@ public final class DecodedRecord {
   /** Tests a field of the value. In Connect's envelope, its path may begin with {@code payload}. */
   public boolean matches(FieldCondition condition) {
     ByteBuffer shown = value().bytes();
-    return condition.matches(shown)
+    return asShown(condition).matches(shown)
         || (shown != null
             && value().format() == DataFormat.CONNECT
             && condition.path().startsWith("payload")
             && condition.matches(UTF_8.encode("{\"payload\":" + Utils.utf8(shown) + "}")));
+  }
+
+  /** Returns a condition whose path is spelled as the value shows it. */
+  FieldCondition asShown(FieldCondition condition) {
+    DataDecoder.Schema schema = value().schema();
+    if (schema != null) {
+      for (String path : schema.codec().otherSpellings(condition.path())) {
+        if (condition.at(path).existence().matches(value().bytes())) {
+          return condition.at(path);
+        }
+      }
+    }
+    return condition;
   }
 
   /** Returns the record as a row of CSV, with the state of its transaction in the last column. */

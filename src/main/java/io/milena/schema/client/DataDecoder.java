@@ -83,7 +83,7 @@ public record DataDecoder(Schemas schemas) {
           return new Decoded(
               schema.isReadable() ? ConnectRows.read(payload) : payload.json(),
               DataFormat.SCHEMA,
-              schema,
+              new Schema(schema.id(), schema.type(), payload.codec(), schema.isReadable()),
               null,
               null);
         }

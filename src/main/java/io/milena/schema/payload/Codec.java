@@ -7,6 +7,7 @@ import io.milena.schema.type.JsonSchema;
 import io.milena.schema.type.JsonValidator;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ProtobufSchema;
+import java.util.List;
 
 /**
  * Reads and writes the payloads of one schema or, for Protobuf, of one message type. A payload that
@@ -64,6 +65,16 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
    */
   default Codec withDeclaredNames() {
     return this;
+  }
+
+  /**
+   * Returns the other spellings that a path of fields can have in the JSON. A Protobuf field has
+   * both a declared name and a JSON name.
+   *
+   * @param path names, map keys and indexes, separated by dots
+   */
+  default List<String> otherSpellings(String path) {
+    return List.of();
   }
 
   /** Validates a payload against the schema, and throws if it does not match. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -19,7 +20,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The codec for a Protobuf message type.
@@ -36,6 +39,9 @@ record ProtobufCodec(
     boolean isReadable,
     boolean hasDeclaredNames)
     implements Codec {
+
+  /** Protobuf does not parse messages that are nested more deeply. */
+  private static final int PATH_DEPTH_MAX = 100;
 
   static ProtobufCodec of(ProtobufSchema schema) throws InvalidSchemaException {
     FileDescriptor file = schema.descriptor();
@@ -122,6 +128,40 @@ record ProtobufCodec(
   @Override
   public Codec withDeclaredNames() {
     return new ProtobufCodec(type, types, parameters, isReadable, true);
+  }
+
+  @Override
+  public List<String> otherSpellings(String path) {
+    return Stream.of(
+            spell(path, FieldDescriptor::getJsonName), spell(path, FieldDescriptor::getName))
+        .filter(spelling -> !spelling.equals(path))
+        .toList();
+  }
+
+  private String spell(String path, Function<FieldDescriptor, String> naming) {
+    String[] names = path.split("\\.", PATH_DEPTH_MAX);
+    Descriptor message = type;
+    for (int i = 0; i < names.length && message != null; i++) {
+      boolean isMapKey = message.getOptions().getMapEntry();
+      FieldDescriptor field = isMapKey ? message.getFields().getLast() : field(message, names[i]);
+      if (field != null) {
+        names[i] = isMapKey ? names[i] : naming.apply(field);
+        message =
+            field.getJavaType() == FieldDescriptor.JavaType.MESSAGE ? field.getMessageType() : null;
+        // The JSON of a well-known type does not have its fields.
+        if (message != null && message.getFile().getPackage().equals("google.protobuf")) {
+          break;
+        }
+      }
+    }
+    return String.join(".", names);
+  }
+
+  private static @Nullable FieldDescriptor field(Descriptor message, String name) {
+    return message.getFields().stream()
+        .filter(field -> field.getJsonName().equals(name))
+        .findFirst()
+        .orElse(message.findFieldByName(name));
   }
 
   @Override

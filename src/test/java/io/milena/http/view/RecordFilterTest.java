@@ -3,7 +3,16 @@ package io.milena.http.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.common.Clock;
+import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.StrictJson;
+import io.milena.schema.client.DataDecoder;
+import io.milena.schema.payload.Codec;
+import io.milena.schema.payload.Envelope;
+import io.milena.schema.type.ParsedSchema;
+import java.io.ByteArrayOutputStream;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -136,6 +145,48 @@ class RecordFilterTest {
   void aHeaderFilterThatIsNotUnderstoodIsRejected(String filter) {
     assertThatThrownBy(() -> filter("header", filter))
         .hasMessageContaining("Invalid header filter");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "line_items.unit_price, true",
+    "lineItems.unitPrice, true",
+    "lineItems[0].unit_price, true",
+    "by_name.unit_price.unit_price, true",
+    "by_name.unitPrice.unit_price, false",
+    "tax_rate, true",
+    "vat, true",
+    "taxRate, false"
+  })
+  void aProtobufFieldHasItsDeclaredNameAndItsJsonName(String path, boolean isFound)
+      throws Exception {
+    String schema =
+        """
+        syntax = "proto3";
+        message Item { int32 unit_price = 1; }
+        message Order { repeated Item line_items = 1; map<string, Item> by_name = 2; int32 tax_rate = 3 [json_name = "vat"]; }
+        """;
+    Codec codec = Codec.of(ParsedSchema.of("PROTOBUF", schema, List.of(), true), Clock.system());
+    String order =
+        "{'lineItems':[{'unitPrice':5}],'byName':{'unit_price':{'unitPrice':5}},'vat':5}";
+    byte[] value = Envelope.write(1, codec.message("Order"), order.replace('\'', '"'));
+    var decoder =
+        new DataDecoder(_ -> Optional.of(new DataDecoder.Schema(1, "PROTOBUF", codec, true)));
+    DecodedRecord record =
+        new Decoding(DataFormat.AUTO, DataFormat.AUTO, decoder)
+            .show(
+                MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(value))
+                    .records()
+                    .iterator()
+                    .next());
+    var columns = new ByteArrayOutputStream();
+    try (var json = StrictJson.generator(columns)) {
+      json.writeStartObject();
+      Columns.parse(path).write(record, json);
+    }
+
+    assertThat(filter("field", path + "=5").accepts(record)).isEqualTo(isFound);
+    assertThat(columns).asString().contains(isFound ? "[\"5\"]" : "[null]");
   }
 
   private static RecordFilter filter(String name, String filter) {
