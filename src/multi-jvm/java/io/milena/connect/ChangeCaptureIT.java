@@ -483,6 +483,8 @@ class ChangeCaptureIT {
     assertThat(chain.milena(ExitCode.USAGE, "connect apply --dry-run " + file))
         .contains("transform rekey fails at a simulated delete", "RecordIsTombstone");
 
+    Files.writeString(file, text + "milena.sample = false\n");
+
     chain.milena(0, "connect apply " + files);
     awaitDocument("prompts/_doc/1", row -> row.has("id"));
     postgres.sql("DELETE FROM prompts");

@@ -102,6 +102,29 @@ class ConnectChainIT {
   }
 
   @Test
+  void applyRejectsWhatItsDryRunRejectsAndTombstonesMustKeepTheKeyOfTheirRow() throws Exception {
+    String text =
+        chain.text("shop").replaceFirst("transforms = .*", "$0, rekey")
+            + """
+            transforms.rekey.type = org.apache.kafka.connect.transforms.ValueToKey
+            transforms.rekey.fields = name
+            """;
+    String bypass =
+        """
+        predicates = tombstone
+        predicates.tombstone.type = org.apache.kafka.connect.transforms.predicates.RecordIsTombstone
+        transforms.rekey.predicate = tombstone
+        transforms.rekey.negate = true
+        """;
+    Path file = Files.writeString(directory.resolve("shop.properties"), text);
+
+    assertThat(chain.milena(ExitCode.USAGE, "connect apply " + file))
+        .contains("shop: rejected", "transform rekey fails at a simulated", "milena.sample");
+    assertThat(chain.milena(0, "connect apply --dry-run " + Files.writeString(file, text + bypass)))
+        .contains("a row gets the key {\"name\":", "will not delete it");
+  }
+
+  @Test
   void detectsDatabaseThatIsNotConfiguredForChangeCapture() throws Exception {
     chain.sql("SET GLOBAL binlog_format = STATEMENT");
     try {
@@ -130,7 +153,7 @@ class ConnectChainIT {
             .formatted(chain.shopPort);
     assertThat(faults("copy", text))
         .contains(
-            "copy.properties:2: topic db.shop.prodcts does not exist: did you mean"
+            "copy.properties:2: warning: topic db.shop.prodcts does not exist: did you mean"
                 + " db.shop.products?",
             "copy.properties:6: record_key requires keys with schemas",
             "copy.properties:7: warning: the keys are JSON with schemas",

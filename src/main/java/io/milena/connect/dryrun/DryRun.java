@@ -27,7 +27,7 @@ public final class DryRun {
   private static final Logger LOG = LoggerFactory.getLogger(DryRun.class);
 
   private final DryRunContext worker;
-  private final boolean withRecords;
+
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten = new ArrayList<>();
   private final List<RequiredAcl> needsOfSources = new ArrayList<>();
 
@@ -47,13 +47,9 @@ public final class DryRun {
     void run() throws Exception;
   }
 
-  /**
-   * Creates a dry run. Without records it runs only the first four steps, as is done before a
-   * pipeline is applied.
-   */
-  public DryRun(DryRunContext worker, boolean withRecords) {
+  /** Creates the checks, which are the same whether or not the pipelines are then applied. */
+  public DryRun(DryRunContext worker) {
     this.worker = worker;
-    this.withRecords = withRecords;
   }
 
   /**
@@ -70,20 +66,21 @@ public final class DryRun {
       return new Result(findings, List.of(), List.of());
     }
     PipelineDryRun dryRun = new PipelineDryRun(worker, pipeline, running);
-    TopicsStep topics =
-        new TopicsStep(
-            dryRun,
-            needsOfSources,
-            wouldBeWritten,
-            withRecords ? Severity.ERROR : Severity.WARNING);
+    TopicsStep topics = new TopicsStep(dryRun, needsOfSources, wouldBeWritten);
     run(dryRun, Step.SETTINGS, new SettingsStep(dryRun)::run);
     run(dryRun, Step.VALUES, new ValuesStep(dryRun)::run);
     run(dryRun, Step.CONNECTION, new ConnectionStep(dryRun)::run);
     if (dryRun.hasConnector()) {
       run(dryRun, Step.CONNECTION, () -> Converters.checkRegistry(dryRun));
     }
-    if (withRecords) {
-      run(dryRun, Step.RECORDS, new RecordsStep(dryRun, wouldBeWritten)::run);
+    run(dryRun, Step.RECORDS, new RecordsStep(dryRun, wouldBeWritten)::run);
+    if (dryRun.hasFault(Step.RECORDS)) {
+      dryRun.add(
+          Step.RECORDS,
+          Severity.WARNING,
+          "",
+          "if the pipeline will not process such records, set %s = false to skip this check"
+              .formatted(SourceSamples.ALLOWED));
     }
     // This step runs last, because only the sample records show which topics a source writes to.
     run(dryRun, Step.TOPICS, topics::run);

@@ -62,6 +62,8 @@ final class RecordsStep {
     if (dryRun.isFaulty(
         setting -> setting.matches("\\w+\\.converter.*|topics.*|transforms|predicates.*"))) {
       skip("a setting that this step needs is invalid");
+    } else if (dryRun.setting(SourceSamples.ALLOWED).equalsIgnoreCase("false")) {
+      skip(SourceSamples.ALLOWED + " is false");
     } else if (dryRun.isSink()) {
       trySink();
     } else if (dryRun.isFaulty(dryRun.connector().config().names()::contains)
@@ -81,6 +83,21 @@ final class RecordsStep {
     dryRun.add(RECORDS, Severity.SKIPPED, "", reason);
   }
 
+  /** A pipeline that is configured to skip invalid records is not rejected because of one. */
+  private Severity ofInvalidRecord() {
+    return dryRun.setting("errors.tolerance").equalsIgnoreCase("all")
+        ? Severity.WARNING
+        : Severity.ERROR;
+  }
+
+  private void report(Severity severity, String setting, String text) {
+    if (severity == Severity.ERROR) {
+      dryRun.fault(RECORDS, setting, text);
+    } else {
+      dryRun.add(RECORDS, severity, setting, text);
+    }
+  }
+
   private void trySource() throws Exception {
     List<SourceRecord> records = dryRun.inConnector(() -> new SourceSamples(dryRun).read(COUNT));
     if (records.isEmpty()) {
@@ -91,19 +108,19 @@ final class RecordsStep {
           "the source returned no records: check that the data to read is named correctly and is"
               + " not empty");
     }
-    Map<String, SourceRecord> changes =
-        records.stream()
-            .filter(SimulatedChanges::isChangeEvent)
-            .findFirst()
-            .map(sample -> SimulatedChanges.of(sample, dryRun.settings))
-            .orElse(Map.of());
+    Map<String, SourceRecord> changes = Map.of();
+    SourceRecord row = null;
     for (SourceRecord read : records) {
-      SourceRecord record = transform(READ, read, Severity.ERROR);
+      SourceRecord record = transform(READ, read, ofInvalidRecord());
+      if (changes.isEmpty() && SimulatedChanges.isChangeEvent(read)) {
+        changes = SimulatedChanges.of(read, dryRun.settings);
+        row = record;
+      }
       if (record != null) {
         wouldBeWritten.add(serialize(record));
       }
     }
-    for (SourceRecord change : simulate(changes, Severity.ERROR)) {
+    for (SourceRecord change : simulate(row, changes, Severity.ERROR)) {
       // A sink simulates its own changes, but must know whether it will receive tombstones.
       if (change.value() == null) {
         wouldBeWritten.add(serialize(change));
@@ -122,9 +139,13 @@ final class RecordsStep {
             : write("value", record.topic(), record.valueSchema(), record.value()));
   }
 
-  /** Returns the changes that pass the transforms. */
-  private <R extends ConnectRecord<R>> List<R> simulate(Map<String, R> changes, Severity onFailure)
-      throws ClassNotFoundException {
+  /**
+   * Returns the changes that pass the transforms.
+   *
+   * @param row the transformed sample from which they are derived, or null if it did not pass
+   */
+  private <R extends ConnectRecord<R>> List<R> simulate(
+      @Nullable R row, Map<String, R> changes, Severity onFailure) throws ClassNotFoundException {
     List<R> passed = new ArrayList<>();
     for (Map.Entry<String, R> change : changes.entrySet()) {
       if (!dryRun.hasFault(RECORDS)) {
@@ -132,7 +153,24 @@ final class RecordsStep {
             .ifPresent(passed::add);
       }
     }
+    if (row != null) {
+      passed.stream()
+          .filter(change -> change.value() == null)
+          .forEach(tombstone -> compareKeys(row, tombstone));
+    }
     return passed;
+  }
+
+  private void compareKeys(ConnectRecord<?> row, ConnectRecord<?> tombstone) {
+    String ofRow = stage(READ, row).key();
+    String ofTombstone = stage(READ, tombstone).key();
+    if (!ofRow.equals(ofTombstone)) {
+      report(
+          Severity.WARNING,
+          "transforms",
+          "a row gets the key %s, but its tombstone gets %s and will not delete it: choose the key in the source instead, as with Debezium's message.key.columns"
+              .formatted(ofRow, ofTombstone));
+    }
   }
 
   /** Returns an empty array if the converter cannot produce bytes without registering a schema. */
@@ -158,8 +196,8 @@ final class RecordsStep {
             return new byte[0];
           });
     } catch (DataException failure) {
-      dryRun.fault(
-          RECORDS,
+      report(
+          ofInvalidRecord(),
           setting,
           "%s cannot write a record for %s: %s".formatted(setting, topic, Causes.summary(failure)));
       return new byte[0];
@@ -183,6 +221,7 @@ final class RecordsStep {
       skip("its topics have no records yet");
     }
     Map<String, SinkRecord> changes = Map.of();
+    SinkRecord row = null;
     boolean expectsDeletes =
         wouldBeWritten.stream()
             .anyMatch(record -> isRead(record.topic()) && record.value() == null);
@@ -211,14 +250,16 @@ final class RecordsStep {
                     .add(
                         header.key(),
                         headers.toConnectHeader(bytes.topic(), header.key(), header.value())));
+        SinkRecord transformed = transform(READ, record, ofInvalidRecord());
         if (changes.isEmpty()) {
+          row = transformed;
           changes = SimulatedChanges.of(record, Map.of());
           expectsDeletes |= SimulatedChanges.isChangeEvent(record);
         }
-        checkForTables(transform(READ, record, Severity.ERROR));
+        checkForTables(transformed);
       }
     }
-    var _ = simulate(changes, expectsDeletes ? Severity.ERROR : Severity.WARNING);
+    var _ = simulate(row, changes, expectsDeletes ? Severity.ERROR : Severity.WARNING);
   }
 
   private static boolean isConverted(byte @Nullable [] bytes) {
@@ -297,8 +338,8 @@ final class RecordsStep {
       }
       return data;
     } catch (KafkaException failure) {
-      dryRun.fault(
-          RECORDS,
+      report(
+          ofInvalidRecord(),
           setting,
           "%s cannot read offset %d of %s-%d (%s); %s"
               .formatted(
@@ -338,11 +379,7 @@ final class RecordsStep {
                     label.equals(READ) ? "record " + dryRun.samples.size() : "a simulated " + label,
                     Causes.summary(failure),
                     isTombstone ? ". " + Causes.tombstoneRemedy(alias) : "");
-        if (onFailure == Severity.ERROR) {
-          dryRun.fault(RECORDS, prefix + "type", text);
-        } else {
-          dryRun.add(RECORDS, onFailure, prefix + "type", text);
-        }
+        report(onFailure, prefix + "type", text);
         return null;
       }
       if (record == null) {

@@ -42,18 +42,15 @@ final class TopicsStep {
   private final Admin admin;
   private final List<RequiredAcl> needsOfSources;
   private final List<ConsumerRecord<byte[], byte[]>> wouldBeWritten;
-  private final Severity ofMissingTopic;
 
   TopicsStep(
       PipelineDryRun dryRun,
       List<RequiredAcl> needsOfSources,
-      List<ConsumerRecord<byte[], byte[]>> wouldBeWritten,
-      Severity ofMissingTopic) {
+      List<ConsumerRecord<byte[], byte[]>> wouldBeWritten) {
     this.dryRun = dryRun;
     this.admin = dryRun.worker.admin();
     this.needsOfSources = needsOfSources;
     this.wouldBeWritten = wouldBeWritten;
-    this.ofMissingTopic = ofMissingTopic;
   }
 
   void run() throws ExecutionException, InterruptedException {
@@ -208,7 +205,7 @@ final class TopicsStep {
     } else {
       dryRun.add(
           TOPICS,
-          mayBeCreated ? Severity.WARNING : ofMissingTopic,
+          Severity.WARNING,
           need.setting(),
           "topic %s does not exist: %s"
               .formatted(

@@ -83,7 +83,7 @@ final class Operations {
 
   /** Applies each file that has no errors, sources first. */
   List<Verdict> apply(List<PipelineFile> files, boolean isDryRun) throws InterruptedException {
-    DryRun dryRun = new DryRun(worker, isDryRun);
+    DryRun dryRun = new DryRun(worker);
     List<Verdict> verdicts = new ArrayList<>();
     for (Pipeline pipeline :
         files.stream()
@@ -111,8 +111,7 @@ final class Operations {
     boolean isDryRun = request.action() == WorkerRequest.Action.EDIT_DRY_RUN;
     try {
       Pipeline edited = stored(file.name()).edit(file, request.subject());
-      return apply(
-          edited.translated(worker::hasConnector), new DryRun(worker, isDryRun), isDryRun, true);
+      return apply(edited.translated(worker::hasConnector), new DryRun(worker), isDryRun, true);
     } catch (InputException denied) {
       return rejected(new Pipeline(file), String.valueOf(denied.getMessage()));
     }
@@ -149,10 +148,11 @@ final class Operations {
     DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
     addUncopied(wanted, result.uncopiedTables());
     Change change = running.isEmpty() ? Change.CREATED : Change.CHANGED;
-    if (result.findings().stream().anyMatch(each -> each.severity() == Finding.Severity.ERROR)) {
-      change = Change.REJECTED;
-    } else if (isSame) {
+    if (isSame) {
       change = Change.UNCHANGED;
+    } else if (result.findings().stream()
+        .anyMatch(each -> each.severity() == Finding.Severity.ERROR)) {
+      change = Change.REJECTED;
     } else if (!isDryRun) {
       try {
         createSchemaHistory(wanted);
@@ -174,7 +174,7 @@ final class Operations {
             ? Stream.concat(result.findings().stream(), leftovers(running, wanted).stream())
                 .toList()
             : result.findings(),
-        result.samples());
+        isDryRun ? result.samples() : List.of());
   }
 
   /**
