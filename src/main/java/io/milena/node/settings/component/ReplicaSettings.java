@@ -22,8 +22,13 @@ public final class ReplicaSettings {
 
   /** Returns the intervals of the replicas' periodic maintenance tasks. */
   public static LocalReplicas.Intervals intervals(NodeConfig config) {
+    // One task enforces retention and expires producers.
+    long maintainMs =
+        Math.min(
+            config.kafkaLong("log.retention.check.interval.ms", 300_000),
+            config.kafkaLong("producer.id.expiration.check.interval.ms", Long.MAX_VALUE));
     return new LocalReplicas.Intervals(
-        millis(config, "log.retention.check.interval.ms", 300_000),
+        Durations.ofMillis(Math.max(1, maintainMs)),
         millis(config, "replica.high.watermark.checkpoint.interval.ms", 5_000),
         millis(config, "log.flush.offset.checkpoint.interval.ms", 60_000));
   }
