@@ -226,6 +226,15 @@ final class HeartbeatRules {
     String memberId = request.data().memberId();
     List<StreamsGroupHeartbeatResponseData.Status> statuses = new ArrayList<>();
     TopicLayout.Problem problem = rebalancer.layout().problem();
+    boolean isDelayed =
+        problem == null ? !state.hasTarget(memberId) : rebalancer.initialDelayMs(now) > 0;
+    if (isDelayed && !state.isStale(memberId)) {
+      statuses.add(
+          status(
+              Status.ASSIGNMENT_DELAYED,
+              "The assignment is delayed by %d ms, in case more members join."
+                  .formatted(rebalancer.assignmentDelayMs(now))));
+    }
     if (state.isStale(memberId)) {
       statuses.add(
           status(
@@ -234,12 +243,6 @@ final class HeartbeatRules {
                   .formatted(state.member(memberId).topologyEpoch(), state.topology().epoch())));
     } else if (problem != null) {
       statuses.add(status(problem.status(), problem.detail()));
-    } else if (!state.hasTarget(memberId)) {
-      statuses.add(
-          status(
-              Status.ASSIGNMENT_DELAYED,
-              "The assignment is delayed by %d ms, in case more members join."
-                  .formatted(rebalancer.assignmentDelayMs(now))));
     }
     if (shutdownRequester != null) {
       statuses.add(

@@ -167,7 +167,7 @@ final class Rebalancer extends AbstractRebalancer<MemberMetadata, Task> {
     return Math.max(initialDelayMs(now), assignmentDueInMs(now));
   }
 
-  private long initialDelayMs(Moment now) {
+  long initialDelayMs(Moment now) {
     return Math.max(initialDelayEndMs, now.monotonicMs()) - now.monotonicMs();
   }
 

@@ -162,6 +162,16 @@ class StreamsGroupTest {
   }
 
   @Test
+  void initialDelayIsReportedWhileTopicsAreMissing() {
+    driver.set("group.streams.initial.rebalance.delay.ms", 3_000);
+    var request = join("a", "a");
+    request.topology().subtopologies().getLast().stateChangelogTopics().getFirst().setName("store");
+
+    assertThat(statuses(call(request)))
+        .containsExactly(Status.ASSIGNMENT_DELAYED, Status.MISSING_INTERNAL_TOPICS);
+  }
+
+  @Test
   void firstAssignmentWaitsForMoreMembers() {
     driver.set("group.streams.initial.rebalance.delay.ms", 3_000);
     SimulatedThread a = start("a", null);
