@@ -7,6 +7,7 @@ import io.milena.common.PartitionOrder;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import io.milena.replication.Replica;
+import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RemoteReadException;
@@ -203,6 +204,14 @@ public final class ListOffsetsHandler implements ApiHandler {
             view,
             partition.currentLeaderEpoch(),
             partition.timestamp() == ListOffsetsRequest.EARLIEST_TIMESTAMP);
+    // As in Kafka, a debugging tool can query any replica, and sees its whole log.
+    boolean isDebugging = request.replicaId() == ListOffsetsRequest.DEBUGGING_REPLICA_ID;
+    if (isDebugging
+        && error == Errors.NOT_LEADER_OR_FOLLOWER
+        && view != null
+        && view.role() == ReplicaRole.FOLLOWER) {
+      error = Errors.NONE;
+    }
     if (error != Errors.NONE || view == null) {
       result.setErrorCode(error.code());
       return;
@@ -212,11 +221,12 @@ public final class ListOffsetsHandler implements ApiHandler {
       return;
     }
     LogView log = view.log();
-    long upperBound =
+    long visibleEnd =
         request.isolationLevel() == READ_COMMITTED ? view.lastStableOffset() : view.highWatermark();
+    long upperBound = isDebugging ? log.logEndOffset() : visibleEnd;
     try {
       if (partition.timestamp() == LATEST) {
-        if (view.isHighWatermarkCurrent()) {
+        if (isDebugging || view.isHighWatermarkCurrent()) {
           result.setOffset(upperBound).setLeaderEpoch(view.leaderEpoch());
         } else {
           result.setErrorCode(notAvailable(context.apiVersion()).code());

@@ -102,6 +102,26 @@ class ListOffsetsHandlerTest {
     assertThat(connection.pendingTimers()).isZero();
   }
 
+  @Test
+  void followerRespondsOnlyToTheDebuggingReplicaId() {
+    Replica follower =
+        openingReplica(new AtomicReference<>(ReplicaRole.FOLLOWER), new ArrayList<>());
+    var handler =
+        new ListOffsetsHandler(new LeaderLookup(1, DirectMetadata.withNodes(1), only(follower)));
+    var topic =
+        new ListOffsetsTopic()
+            .setName("topic")
+            .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(-1)));
+    var request = new ListOffsetsRequestData().setTopics(List.of(topic));
+    TestConnection connection = TestConnection.onInsideListener();
+
+    ListOffsetsResponseData ofTool = connection.send(handler, 9, request.setReplicaId(-2));
+    ListOffsetsResponseData ofConsumer = connection.send(handler, 9, request.setReplicaId(-1));
+
+    assertThat(ofTool.toString()).contains("errorCode=0", "offset=9");
+    assertThat(ofConsumer.toString()).contains("errorCode=" + Errors.NOT_LEADER_OR_FOLLOWER.code());
+  }
+
   private static Replica openingReplica(
       AtomicReference<ReplicaRole> role, List<Runnable> listeners) {
     LogView log =
