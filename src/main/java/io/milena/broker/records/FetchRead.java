@@ -330,7 +330,8 @@ final class FetchRead implements Runnable {
         unserved.add(state);
       }
       if (hasNews || !incremental) {
-        if (topic == null) {
+        // A full response has the order of its request, even if that repeats a topic.
+        if (topic == null || (!incremental && !isOf(topic, state))) {
           topic = addTopic(response, state);
         } else if (!isOf(topic, state)) {
           if (topics == null) {

@@ -85,6 +85,20 @@ class FetchReadTest {
     assertThat(toldError(6)).isEqualTo(Errors.KAFKA_STORAGE_ERROR);
   }
 
+  @Test
+  void fullResponseKeepsTheOrderOfTheRequest() {
+    view = new ReplicaView(ReplicaRole.OFFLINE, 0, 1, view.log(), 0, 0, 0);
+    var topics =
+        List.of(
+            topic("a", new FetchPartition()),
+            topic("b", new FetchPartition()),
+            topic("a", new FetchPartition().setPartition(1)));
+
+    assertThat(fetch(TestConnection.onInsideListener(), 12, topics).join().responses())
+        .map(FetchResponseData.FetchableTopicResponse::topic)
+        .containsExactly("a", "b", "a");
+  }
+
   private Errors toldError(int version) {
     CompletableFuture<FetchResponseData> response =
         fetch(TestConnection.onInsideListener(), version, new FetchPartition());
@@ -132,6 +146,15 @@ class FetchReadTest {
     for (FetchPartition partition : partitions) {
       partition.setPartitionMaxBytes(1_000);
     }
+    return fetch(connection, version, List.of(topic("topic", partitions)));
+  }
+
+  private static FetchTopic topic(String name, FetchPartition... partitions) {
+    return new FetchTopic().setTopic(name).setPartitions(List.of(partitions));
+  }
+
+  private CompletableFuture<FetchResponseData> fetch(
+      TestConnection connection, int version, List<FetchTopic> topics) {
     Replica replica = emptyReplica();
     ReplicaDirectory directory =
         new ReplicaDirectory() {
@@ -152,11 +175,7 @@ class FetchReadTest {
             1_000_000,
             new ClosestReplica(null));
     FetchRequestData request =
-        new FetchRequestData()
-            .setMaxWaitMs(500)
-            .setMinBytes(1)
-            .setTopics(
-                List.of(new FetchTopic().setTopic("topic").setPartitions(List.of(partitions))));
+        new FetchRequestData().setMaxWaitMs(500).setMinBytes(1).setTopics(topics);
     return connection.<FetchResponseData>sendAsync(handler, version, request).toCompletableFuture();
   }
 
