@@ -169,7 +169,9 @@ final class ConfigRules {
         try {
           Topic.validate(name);
         } catch (InvalidTopicException e) {
-          throw new Rejection(Errors.INVALID_TOPIC_EXCEPTION, String.valueOf(e.getMessage()));
+          throw new Rejection(
+              name.isEmpty() ? Errors.INVALID_REQUEST : Errors.INVALID_TOPIC_EXCEPTION,
+              String.valueOf(e.getMessage()));
         }
         if (image.topic(name) == null) {
           throw new Rejection(

@@ -353,8 +353,7 @@ final class TopicRules {
       }
       if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
         throw new Rejection(
-            Errors.INVALID_TOPIC_EXCEPTION,
-            "The name " + name + " is reserved for the metadata log.");
+            Errors.INVALID_REQUEST, "The name " + name + " is reserved for the metadata log.");
       }
       if (draft.image().topic(name) != null) {
         throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");

@@ -167,7 +167,7 @@ class TopicHandlersTest {
   @ParameterizedTest
   @CsvSource({
     "bad name,           1, 1, INVALID_TOPIC_EXCEPTION,    'bad name'",
-    "__cluster_metadata, 1, 1, INVALID_TOPIC_EXCEPTION,    __cluster_metadata",
+    "__cluster_metadata, 1, 1, INVALID_REQUEST,            __cluster_metadata",
     "t,                  0, 1, INVALID_PARTITIONS,         partitions",
     "t,                 -2, 1, INVALID_PARTITIONS,         -2",
     "t,                  1, 0, INVALID_REPLICATION_FACTOR, factor",

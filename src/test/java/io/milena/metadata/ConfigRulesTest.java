@@ -39,6 +39,7 @@ class ConfigRulesTest {
     ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, "g");
     return Stream.of(
         Arguments.of(topicResource("none"), set("retention.ms", "1"), "UNKNOWN_TOPIC_OR_PARTITION"),
+        Arguments.of(topicResource(""), set("retention.ms", "1"), "INVALID_REQUEST"),
         Arguments.of(topicResource("a b"), set("retention.ms", "1"), "INVALID_TOPIC_EXCEPTION"),
         Arguments.of(topicResource("t"), set("retention.msec", "1"), "INVALID_CONFIG"),
         Arguments.of(topicResource("t"), set("retention.ms", "-2"), "INVALID_CONFIG"),

@@ -62,7 +62,7 @@ class TopicRulesTest {
         Arguments.of(topic("..", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "'..'"),
         Arguments.of(topic("a b", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "a b"),
         Arguments.of(topic("x".repeat(250), 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "249"),
-        Arguments.of(topic("__cluster_metadata", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "reserved"),
+        Arguments.of(topic("__cluster_metadata", 1, 1), Errors.INVALID_REQUEST, "reserved"),
         Arguments.of(topic("there", 1, 1), Errors.TOPIC_ALREADY_EXISTS, "there"),
         Arguments.of(topic("with_dot", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "with.dot"),
         Arguments.of(topic("t", 0, 1), Errors.INVALID_PARTITIONS, "0"),
