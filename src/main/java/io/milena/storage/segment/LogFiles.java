@@ -200,6 +200,19 @@ public final class LogFiles {
         : null;
   }
 
+  /**
+   * Returns whether {@link #uniqueName} can have made a name for a partition.
+   *
+   * @param parsed the partition in the name, whose topic may be shortened
+   */
+  public static boolean isNameOf(
+      String directoryName, TopicPartition parsed, TopicPartition partition) {
+    return directoryName.length() < NAME_LENGTH_MAX
+        ? partition.equals(parsed)
+        : partition.partition() == parsed.partition()
+            && partition.topic().startsWith(parsed.topic());
+  }
+
   /** Syncs a file if it exists. The caller is responsible for syncing the parent directory. */
   public static void force(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
