@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.network.WireClient;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -429,5 +430,16 @@ class EveryVersionTest {
         .next()
         .partitions()
         .getFirst();
+  }
+
+  @Test
+  void everyAbsentApiOfABrokerIsDocumented() throws Exception {
+    String page = Files.readString(Path.of("docs/reference/kafka-differences.md"));
+
+    assertThat(ApiKeys.brokerApis())
+        .filteredOn(api -> !AGREED.containsKey(api))
+        .map(api -> api.name)
+        .filteredOn(name -> !page.contains(name))
+        .isEmpty();
   }
 }
