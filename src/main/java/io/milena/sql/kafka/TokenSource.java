@@ -16,9 +16,14 @@ public final class TokenSource {
   /** The minimum interval between checks that the nodes still accept the token. */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
+  /** How long a new token is given to reach all nodes. A client does not retry an unknown token. */
+  private static final long PROPAGATION_MS = 2_000;
+
   private final Admin admin;
   private final @Nullable String user;
   private DelegationToken token;
+  private DelegationToken previous;
+  private long previousUntilMs;
   private long checkedNanos = System.nanoTime() - CHECK_INTERVAL.toNanos();
 
   /** Without the permission DescribeTokens, the server never sees the tokens of another user. */
@@ -35,6 +40,7 @@ public final class TokenSource {
     this.admin = admin;
     this.user = user;
     this.token = request();
+    this.previous = token;
   }
 
   private DelegationToken request() {
@@ -60,8 +66,16 @@ public final class TokenSource {
     boolean hasExpired = nowMs >= info.expiryTimestamp();
     if (hasExpired || System.nanoTime() - checkedNanos > CHECK_INTERVAL.toNanos()) {
       try {
-        if (nowMs > (info.issueTimestamp() + info.expiryTimestamp()) / 2 || wasExpired(info)) {
+        boolean isInvalid = hasExpired || wasExpired(info);
+        if (isInvalid || nowMs > (info.issueTimestamp() + info.expiryTimestamp()) / 2) {
+          previous = token;
           token = request();
+          previousUntilMs =
+              isInvalid
+                  ? 0
+                  : Math.min(
+                      System.currentTimeMillis() + PROPAGATION_MS,
+                      info.expiryTimestamp() - PROPAGATION_MS);
         }
       } catch (StatementException failure) {
         if (hasExpired) {
@@ -71,7 +85,8 @@ public final class TokenSource {
         checkedNanos = System.nanoTime();
       }
     }
-    return new Credentials.Token(token.tokenInfo().tokenId(), token.hmacAsBase64String());
+    DelegationToken used = System.currentTimeMillis() < previousUntilMs ? previous : token;
+    return new Credentials.Token(used.tokenInfo().tokenId(), used.hmacAsBase64String());
   }
 
   private boolean wasExpired(TokenInformation info) {
