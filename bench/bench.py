@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -17,6 +18,7 @@ import time
 
 sys.dont_write_bytecode = True
 
+import busy
 import faults
 import groups
 import lifecycle
@@ -25,13 +27,14 @@ import machine
 import operations
 import outages
 import report
+import scaling
 import sql
 import store
 import tier
 import wire
 import zones
 from machine import progress
-from sides import Kafka, Milena, Monitored, PreviousRelease, RabbitMq, SideFailed, Unmonitored
+from sides import Floor, Kafka, Milena, Monitored, PreviousRelease, RabbitMq, SideFailed, Unmonitored
 from tools import HOME, ToolFailed, Tools
 from workloads import http_workloads, secured_workloads, workloads
 
@@ -46,28 +49,29 @@ def numbers(text):
 
 
 def names(scale, quick):
-    known = workloads(scale) + http_workloads(scale) + secured_workloads(scale)
-    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions',
+    known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
+    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', scaling.NAME,
             *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "http", "groups", "link", "operations", "outages", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "busy", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
+    parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
     parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires root, and --nodes 3 or --only link')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
-    parser.add_argument('--scale', type=float, help='length factor for the workloads that have no fixed rate; default 1, with --quick %s' % QUICK_SCALE)
-    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, the outages run once, and the others 3 times')
-    parser.add_argument('--sides', default='milena,kafka,rabbitmq', help='systems to measure (default milena,kafka,rabbitmq; only %s uses RabbitMQ)' % groups.SINGLE_JOBS)
+    parser.add_argument('--scale', type=float, help='length factor for the workloads; default 1, with --quick %s' % QUICK_SCALE)
+    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, outages and scaling run once, and the others 3 times')
+    parser.add_argument('--sides', default='milena,kafka,rabbitmq,floor', help='systems to measure (default milena,kafka,rabbitmq,floor; only %s uses RabbitMQ, and only the busy workloads use the floor)' % groups.SINGLE_JOBS)
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
-    parser.add_argument('--port', type=int, default=19700, help='first of seven free ports, or of nine with --nodes 3 (default 19700)')
+    parser.add_argument('--port', type=int, default=19700, help='first of eight free ports, or of nine with --nodes 3 (default 19700)')
     parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
     parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
     parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
@@ -80,6 +84,10 @@ def arguments():
         if not options.outages or any(re.search(options.only, name) for name in names(1, False) if not name.startswith('outages')) or options.secure or options.monitored or options.rtt:
             parser.error('--only must select some of the outages workloads in --list and no others, without --secure, --monitored and --rtt')
         options.nodes, options.passes, options.fill_gib = outages.BROKERS, options.passes or 1, options.fill_gib or 0
+    if scaling.NAME in options.only:
+        if options.only != scaling.NAME or min(options.sizes) < scaling.REPLICAS or options.nodes > 1 or options.secure or options.previous or options.monitored:
+            parser.error('use "--only scaling" with --sizes of at least 3, and without --nodes, --secure, --previous and --monitored')
+        options.sides, options.nodes, options.passes, options.fill_gib = 'milena', max(options.sizes), options.passes or 1, options.fill_gib or 0
     with_default = lambda value, quick, full: value if value is not None else quick if options.quick else full
     options.scale = with_default(options.scale, QUICK_SCALE, 1.0)
     options.starts = with_default(options.starts, 1, 3)
@@ -102,8 +110,11 @@ def arguments():
         if re.search('http|groups|operations|sql|tier', options.only):
             parser.error('--previous and --monitored do not support the http, groups, operations, sql and tier workloads')
         options.sides, options.only = ['milena', 'previous' if options.previous else 'unmonitored'], options.only or SELF_COMPARISON_WORKLOADS
-    elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq'}:
-        parser.error('--sides must be one or more of milena, kafka and rabbitmq, separated by commas')
+    elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq', 'floor'}:
+        parser.error('--sides must be one or more of milena, kafka, rabbitmq and floor, separated by commas')
+    options.busy = [workload for workload in busy.workloads(options.scale) if 'busy' in options.only and re.search(options.only, workload.name)]
+    if 'busy' in options.only and (not options.busy or options.secure):
+        parser.error('--only must select some of the busy workloads in --list, without --secure')
     options.http = 'http' in options.only
     if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
@@ -158,6 +169,10 @@ class Bench:
         self.sides = [kinds[name](os.path.join(self.directory, 'data', name), self.tools, options.port if name == 'milena' else peer_port, options.secure, options.nodes)
                       for name in options.sides if name in kinds]
         self.all_sides = list(self.sides)  # RabbitMQ takes part only in the groups workloads
+        self.floors = []
+        if 'floor' in options.sides and options.nodes == 1 and any('floor' in workload.sides for workload in options.busy):
+            self.floors = [Floor(os.path.join(self.directory, 'data', 'floor'), self.tools, options.port + 7, False, 1)]
+            self.all_sides += self.floors
         if options.rabbitmq:
             self.all_sides.append(RabbitMq(options.rabbitmq, os.path.join(self.directory, 'data', 'rabbitmq'), self.tools, options.port + 4, False, 1))
         for side in self.sides:
@@ -171,7 +186,7 @@ class Bench:
         self._check_ports()
         if self.options.outages:
             self.tools.jars('broker')  # the download needs the machine's own network
-        else:
+        elif self.options.only != scaling.NAME:
             self.tools.prepare()
         for side in self.sides:
             if isinstance(side, Milena):
@@ -204,6 +219,8 @@ class Bench:
             self._groups()
             if self.options.only == 'operations':
                 self._operations(self.sides[0])
+            if self.options.only == scaling.NAME:
+                self._scaling(self.sides[0])
             if self.options.sql:
                 self._sql(next(side for side in self.sides if isinstance(side, Milena)))
             for name in self.options.tier:
@@ -257,13 +274,14 @@ class Bench:
     def _passes(self):
         known = workloads(self.options.scale) + (http_workloads(self.options.scale) if self.options.http else [])
         known += secured_workloads(self.options.scale) if self.options.secure else []
+        known += self.options.busy
         names = {workload.name for workload in known if self._is_selected(workload.name) and (workload.quick or not self.options.quick)}
         names |= {workload.reads for workload in known if workload.name in names}  # a read workload needs the workload that fills its topic
         selected = [workload for workload in known if workload.name in names]
         if not selected:
             return
         # Single nodes take turns. A cluster cannot be suspended, so one system finishes all passes before the other starts.
-        for sides in [self.sides] if self.options.nodes == 1 else [[side] for side in self.sides]:
+        for sides in [self.sides + self.floors] if self.options.nodes == 1 else [[side] for side in self.sides]:
             self._run_passes(sides, selected)
 
     def _run_passes(self, sides, selected):
@@ -279,11 +297,14 @@ class Bench:
                 order = sides if (number + index) % 2 else sides[::-1]
                 with self._locked():
                     for side in order:
+                        if side in self.floors and number != self.options.passes:
+                            continue  # the floor needs no warm-up
                         if ('milena' if isinstance(side, Milena) else side.name) in workload.sides:
                             self._run_workload(side, workload, number, {later.reads for later in selected[index + 1:]})
             self._idle(sides, number)
             if number >= self.options.passes and not report.Results([self.path]).improving() & {side.name for side in sides}:
                 break
+        self.tools.stop()  # the next cluster must not inherit a warm load generator
         for side in sides:
             side.stop()
 
@@ -360,6 +381,14 @@ class Bench:
                 finally:
                     side.pause()
 
+    def _scaling(self, side):
+        for size in self.options.sizes:
+            side.nodes = side.brokers = range(1, size + 1)
+            with self._locked():
+                for figures in scaling.measure(side, self.options.passes, self.options.scale, size == max(self.options.sizes)):
+                    self._write({'kind': 'scaling', 'side': side.name, 'workload': scaling.NAME, 'nodes': size, 'figures': figures})
+                    progress('bench: %d nodes, %s' % (size, '; '.join('%s %s' % pair for pair in figures.items())))
+
     def _operations(self, cluster):
         with self._locked():
             cluster.wipe()
@@ -406,7 +435,7 @@ class Bench:
         side.resume()
         try:
             line = self._measure(side, workload, number, read_later)
-        except (SideFailed, ToolFailed, wire.WireError, OSError) as failure:
+        except (faults.FaultFailed, SideFailed, ToolFailed, wire.WireError, OSError) as failure:
             self._record_failure(side, workload.name, number, failure)
         else:
             self._write(line)
@@ -421,25 +450,30 @@ class Bench:
             self._create(side, topic, workload)
         else:
             wire.await_leaders(side.endpoint, topic, workload.partitions, time.monotonic() + 60)
+        with workload.prepare(self.tools, side, topic) as run:
+            figures = self._cost(side, run)
+        self._keep_or_delete(side, workload, topic, read_later)
+        return {'kind': 'workload', 'pass': number, 'side': side.name, 'workload': workload.name, **figures}
+
+    @staticmethod
+    def _cost(side, run):
         machine.await_idle(side.pids)
         sampler = machine.Sampler(side.pids)
         sampler.start()
-        broker, (busy, stolen), started_at = machine.cpu_seconds(*side.pids), machine.busy_seconds(), time.monotonic()
+        broker, (total, stolen), started_at = machine.cpu_seconds(*side.pids), machine.busy_seconds(), time.monotonic()
         try:
-            figures, tool_s, records, size = workload.measure(self.tools, side, topic)
+            figures, tool_s, records, size = run()
             machine.await_idle(side.pids)  # include work that the server deferred
         finally:
             peak = sampler.end()
         broker = machine.cpu_seconds(*side.pids) - broker
-        busy, stolen = machine.busy_seconds()[0] - busy, machine.busy_seconds()[1] - stolen
+        total, stolen = machine.busy_seconds()[0] - total, machine.busy_seconds()[1] - stolen
         _, anonymous = machine.resident_mib(*side.pids)
-        line = {'kind': 'workload', 'pass': number, 'side': side.name, 'workload': workload.name, **figures, 'records': records, 'bytes': size,
-                'took_s': round(time.monotonic() - started_at, 2), 'broker_cpu_s': round(broker, 2),
+        return {**figures, 'records': records, 'bytes': size,
+                'took_s': round(time.monotonic() - started_at, 2), 'broker_cpu_s': round(broker, 3),
                 'cpu_s_per_gb': round(broker / size * 1e9, 3), 'cpu_s_per_million': round(broker / records * 1e6, 3),
-                'tool_cpu_s': round(tool_s, 2), 'other_cpu_s': round(busy - broker - tool_s, 2), 'stolen_s': round(stolen, 2),
+                'tool_cpu_s': round(tool_s, 2), 'other_cpu_s': round(total - broker - tool_s, 2), 'stolen_s': round(stolen, 2),
                 'rss_peak_mib': round(peak, 1), 'anonymous_mib': round(anonymous, 1)}
-        self._keep_or_delete(side, workload, topic, read_later)
-        return line
 
     @staticmethod
     def _create(side, topic, workload):
@@ -486,6 +520,8 @@ class Bench:
 
 
 def describe(line):
+    if line['workload'].startswith('busy-'):
+        return busy.describe(line)
     if 'all_served_s' in line:
         return ('half served in %(half_served_s).2f s, all in %(all_served_s).2f s, %(connections_lost)d lost, %(broker_cpu_s).2f CPU s, '
                 'clients %(tool_cpu_s).2f CPU s, other %(other_cpu_s).1f CPU s' % line)
@@ -509,6 +545,7 @@ def main():
         return report.summarise(options.summarise)
     for number in (signal.SIGINT, signal.SIGTERM):  # a shell's background job would otherwise ignore SIGINT
         signal.signal(number, signal.default_int_handler)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)  # for thousands of connections and files
     bench = Bench(options)
     try:
         failed = bench.run()

@@ -1,6 +1,5 @@
 """Simulates many clients that connect at once, as after a restart. A single thread drives all of them, to use little CPU."""
 import contextlib
-import resource
 import selectors
 import socket
 import ssl
@@ -15,8 +14,6 @@ TIMEOUT_S = 120
 
 def connect(endpoint, topic, clients):
     """Each client does a full TLS handshake, authenticates and requests the topic's metadata. All stay connected until the last is done."""
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     credentials = login.credentials(endpoint.properties)
     with contextlib.ExitStack() as opened, selectors.DefaultSelector() as selector:
         def begin():

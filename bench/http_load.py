@@ -1,7 +1,6 @@
 """HTTP workloads that check the performance claims in docs/reference/http.md. They use threads and plain sockets in this process."""
 import http.client
 import json
-import resource
 import socket
 import threading
 import time
@@ -84,8 +83,6 @@ def produce_json(address, topic, records, size_bytes):
 
 def idle_streams(address, topic, pid):
     """Opens many Server-Sent Events streams on an idle topic and measures the node's additional memory use."""
-    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     cpu, before, received, streams = time.process_time(), machine.resident_mib(pid)[0], 0, []
     request = ('GET /stream?topics=%s HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n' % topic).encode()
     try:

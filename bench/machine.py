@@ -6,6 +6,7 @@ import subprocess
 import sys
 import threading
 import time
+from pathlib import Path
 
 _TICKS = os.sysconf('SC_CLK_TCK')
 
@@ -20,7 +21,7 @@ def progress(text):
 
 def cpu_seconds(*pids):
     """Returns the total user and system CPU time of the processes since they started."""
-    return sum(_name_and_seconds('/proc/%d/stat' % pid)[1] for pid in pids)
+    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)  # the ID from clock_getcpuclockid; /proc rounds to 10 ms
 
 
 def jit_seconds(*pids):
@@ -52,6 +53,27 @@ def idle_cpu_ms_per_s(pids, seconds):
     before, started_at = cpu_seconds(*pids), time.monotonic()
     time.sleep(seconds)
     return (cpu_seconds(*pids) - before) / (time.monotonic() - started_at) * 1000
+
+
+def disk_read_bytes(*pids):
+    """Returns how much the processes have read that was not in the page cache."""
+    return sum(int(Path('/proc/%d/io' % pid).read_text().partition('read_bytes:')[2].split()[0]) for pid in pids)
+
+
+def flush(paths, evict=False):
+    """Writes files to the disk, and optionally removes them from the page cache."""
+    for path in paths:
+        with open(path) as file:
+            os.fsync(file)
+            if evict:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def connections(pid):
+    """Returns the number of established TCP connections of a process."""
+    sockets = [line.split() for table in Path('/proc/%d/net' % pid).glob('tcp*') for line in table.read_text().splitlines()]
+    established = {'socket:[%s]' % fields[9] for fields in sockets if fields[3] == '01'}
+    return len(established & {descriptor.resolve().name for descriptor in Path('/proc/%d/fd' % pid).iterdir()})
 
 
 def open_files(*pids):

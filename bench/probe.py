@@ -19,8 +19,8 @@ class Probe:
     the discovery of a new leader nor any other request, and the results do not depend on the request timeout.
     """
 
-    def __init__(self, brokers, topic, partitions):
-        """`brokers` maps node IDs to endpoints."""
+    def __init__(self, brokers, topic, partitions, assignments=None):
+        """`brokers` maps node IDs to endpoints. `assignments` lists the nodes of each partition, unless all nodes have it."""
         self._brokers, self._topic, self._partitions = brokers, topic, range(partitions)
         self._leaders = {node: {} for node in brokers}  # broker -> partition -> the leader in the broker's last response
         self._successes = {key: [time.monotonic()] for key in itertools.product(OPERATIONS, self._partitions)}  # ascending times
@@ -31,7 +31,8 @@ class Probe:
         for node in brokers:
             self._repeat(self._find_leaders, node)
             for operation, partition in self._successes:
-                self._repeat(self._attempt, node, operation, partition)
+                if not assignments or node in assignments[partition]:
+                    self._repeat(self._attempt, node, operation, partition)
 
     def close(self):
         self._closed.set()

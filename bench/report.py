@@ -8,6 +8,7 @@ import groups
 import link
 import operations
 import outages
+import scaling
 import sql
 import tier
 import zones
@@ -66,6 +67,7 @@ SECURED_TARGETS = [
 SECURED_CLUSTER_TARGETS = [
     Target(r'^1k-6p-all$', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.35),
     Target(r'^1k-6p-all$', 'records_per_s', 'throughput', 'records/s', 1.3, at_least=True),
+    Target(r'^paced-5k', 'cpu_s_per_gb', 'broker CPU', 's/GB', 0.45),
     Target(r'^paced-5k', 'ack_p99_us', 'ack p99', 'µs', 0.6),
 ]
 SECURED_START_LATER_S = 0.3
@@ -84,6 +86,13 @@ MONITORED_TARGETS = [
     Target(r'^(requests|single|paced|transactions)-', 'cpu_s_per_million', 'broker CPU', 's/million', 1.03),
 ]
 DISTURBED_P99_RATIO = 2
+
+BUSY_CPU_RATIOS = {  # the limits on one node and on three
+    'fan-out': (0.4, 0.33), 'cold-read': (0.9, None), 'wide': (0.33, 0.13), 'waiting': (0.4, None), 'commits': (0.33, 0.33),
+    'large': (0.6, 0.4), 'compaction': (0.4, None)}
+BUSY_PREVIOUS_RATIO = 1.05
+FLOOR_MULTIPLE = 1.5  # a workload within this multiple of the floor meets its target, whatever its ratio to Kafka
+WIDE_P99_MS, FOREGROUND_P99_RATIO = 50, 1.5
 
 GROUP_CPU_TARGETS = [  # workload, the system that it is compared with, the limit of the ratio
     (groups.BATCHES, 'kafka', 0.6),
@@ -124,7 +133,7 @@ class Results:
     def __init__(self, paths):
         self.figures, self.failures, self.header = {}, [], {}
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups, link, operations, outages, SQL, tier and zones workloads
+        self.lines = []  # the lines of the groups, link, operations, outages, scaling, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -157,7 +166,7 @@ class Results:
                 for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
-            case 'groups' | 'link' | 'operations' | 'outages' | 'sql' | 'tier' | 'zones':
+            case 'groups' | 'link' | 'operations' | 'outages' | 'scaling' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -186,7 +195,18 @@ class Results:
             costs = [statistics.geometric_mean(max(line['broker_cpu_s'], 0.01) / line['records'] for line in lines) for _, lines in sorted(passes.items())]
             if len(costs) <= STABLE_PASSES or min(costs[-STABLE_PASSES:]) < (1 - STABLE_GAIN) * min(costs[:-STABLE_PASSES]):
                 found.add(side)
-        return found
+        return found - {'floor'}
+
+    def latest(self, workload, side, figure):
+        """Returns the median of a workload's warm passes, or its last pass in a shorter run."""
+        lines = [line for lines in self._passes.get(side, {}).values() for line in lines if line['workload'] == workload and figure in line]
+        last = max((line['pass'] for line in lines), default=0)
+        first = min(last, max(WARM_PASS, last - STABLE_PASSES + 1))
+        return statistics.median(line[figure] for line in lines if line['pass'] >= first) if lines else None
+
+    def cpu_ratio(self, workload, peer):
+        milena, other = (self.latest(workload, side, 'cpu_s_per_million') for side in ('milena', peer))
+        return milena / other if milena and other else None
 
     def median(self, phase, workload, side, figure):
         values = self.figures.get(phase, {}).get(workload, {}).get(side, {}).get(figure)
@@ -226,6 +246,39 @@ def _row(results, workload, target):
         verdict = 'missed ' + ('warm' if verdicts[0] else 'cold')
     return '| %s | %s, %s | %s | %s | %s | %s | %s |' % (
         workload, target.title, target.unit, ' | '.join(cells[:3]), ' | '.join(cells[3:]), target.text(), verdict, '; '.join(other))
+
+
+def _verdict(value, limit):
+    return '- | -' if value is None or limit is None else '≤ %g | %s' % (limit, 'met' if value <= limit else 'missed')
+
+
+def _busy_cpu_rows(results):
+    rows, peer, sides = [], results.sides[1], (*results.sides, 'floor')
+    for kind, limits in BUSY_CPU_RATIOS.items():
+        limit = limits[results.header.get('nodes', 1) > 1] if peer == 'kafka' else BUSY_PREVIOUS_RATIO
+        for name in sorted(name for name in results.names() if name.startswith('busy-' + kind)):
+            ratio, multiple = results.cpu_ratio(name, peer), results.cpu_ratio(name, 'floor')
+            verdict = '≤ %g × floor | met' % FLOOR_MULTIPLE if multiple and multiple <= FLOOR_MULTIPLE else _verdict(ratio, limit)
+            broker, tool, other = ([_text(results.latest(name, side, who + '_cpu_s')) for side in sides] for who in ('broker', 'tool', 'other'))
+            rows.append('| %s |' % ' | '.join([name, *broker, _text(ratio), _text(multiple), verdict, '; '.join(tool), '; '.join(other)]))
+    header = '| workload | CPU s: Milena | %s | floor | ratio | multiple of the floor | target | | generator CPU s | other CPU s |' % peer.capitalize()
+    return ['', header, '|---' * 10 + '|', *rows] if rows else []
+
+
+def _busy_latency_rows(results):
+    def p99_ms(name, figure):
+        return [value and value / 1000 for value in (results.latest(name, side, figure + '_p99_us') for side in (*results.sides, 'floor'))]
+
+    rows = []
+    for name in sorted(name for name in results.names() if name.startswith('busy-') and any(p99_ms(name, 'ack'))):
+        ack, quiet = p99_ms(name, 'ack'), p99_ms(name, 'undisturbed')[0]
+        ratio = quiet and ack[0] / quiet
+        verdict = _verdict(ack[0], WIDE_P99_MS) if name.startswith('busy-wide') else _verdict(ratio, FOREGROUND_P99_RATIO)
+        if verdict.endswith('missed') and (ack[-1] or 0) > WIDE_P99_MS:
+            verdict += ', also by the floor'
+        rows.append('| %s |' % ' | '.join([name, *map(_text, [*ack, quiet, ratio]), verdict, '; '.join(map(_text, p99_ms(name, 'late')))]))
+    header = '| workload | ack p99, ms: Milena | %s | floor | Milena undisturbed | ratio to that | target | | generator lateness p99, ms |'
+    return ['', header % results.sides[1].capitalize(), '|---' * 9 + '|', *rows] if rows else []
 
 
 def _http_rows(results):
@@ -374,6 +427,7 @@ def summarise(paths):
         print('| workload | figure | cold: Milena | {0} | ratio | warm: Milena | {0} | ratio | target | | other CPU s, Milena / {0}: cold; warm |'
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
+    rows += _busy_cpu_rows(results) + _busy_latency_rows(results) + scaling.rows(results.lines)
     print('\n'.join(rows + _zones_rows(results) + link.rows(results.lines) + _http_rows(results) + _secured_start_rows(results)
                     + outages.rows(results.lines, results.sides) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
     for side in sorted(results.improving()):

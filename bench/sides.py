@@ -1,6 +1,7 @@
 """Starts, pauses, kills and stops the systems. All have default or equally secured settings."""
 import base64
 import contextlib
+import glob
 import os
 import shutil
 import signal
@@ -29,6 +30,7 @@ class Side:
     """The nodes of one system and their data directory. Subclasses define how to launch them."""
 
     name = '?'
+    _logs = ''  # the parent of the replicas' directories, relative to the data directory
 
     def __init__(self, directory, tools, port, secure, nodes):
         self.directory, self.tools, self.port, self.secure = directory, tools, port, secure
@@ -80,6 +82,13 @@ class Side:
     def data_directory(self, node):
         """Returns the directory with the records and the metadata of a node."""
         return self._node_directory(node)
+
+    def log_directories(self, topic):
+        """Returns the directories of all replicas whose names start with the topic and a hyphen."""
+        return [path for node in self.nodes for path in glob.glob(os.path.join(self.data_directory(node), self._logs, topic + '-*'))]
+
+    def segments(self, topic):
+        return [path for directory in self.log_directories(topic) for path in glob.glob(directory + '/*.log')]
 
     def separate_server_log(self, node):
         """Makes a node write its log messages outside of its data directory."""
@@ -169,6 +178,7 @@ class Milena(Side):
     """Milena, started through bin/milena as a user would, with default settings and prebuilt startup caches."""
 
     name = 'milena'
+    _logs = 'partitions'
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -410,6 +420,24 @@ class Kafka(Side):
         super()._await_exit(nodes, timeout_s)
         for node in self._processes.keys() & nodes:
             self._processes.pop(node).wait()
+
+
+class Floor(Side):
+    """floor.c, which does only the work that no server can avoid."""
+
+    name = 'floor'
+
+    def _ports(self, node):
+        return [self.port]
+
+    def segments(self, topic):
+        """Returns all files of the process, because they have no names."""
+        return list(filter(os.path.isfile, glob.glob('/proc/%d/fd/*' % self.pids[0])))
+
+    def launch(self, nodes):
+        with open(os.path.join(self.directory, 'out.log'), 'ab') as log:
+            self.running[1] = subprocess.Popen([self.tools.native('floor', 'isal'), str(self.port)], cwd=self.directory,
+                                               stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True).pid
 
 
 class RabbitMq(Side):

@@ -5,10 +5,11 @@ import json
 import os
 import random
 import re
+import shutil
 import subprocess
 import tempfile
 
-from machine import progress
+from machine import Unavailable, progress
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HOME = os.path.dirname(HERE)
@@ -60,7 +61,7 @@ class Tools:
         self._bin = find_java()
         self._classes = os.path.join(directory, 'classes')
         self._log_config = os.path.join(directory, 'tools-log4j2.properties')
-        self._current = None
+        self._current = self._shared = None
 
     @property
     def java(self):
@@ -104,9 +105,23 @@ class Tools:
         return path
 
     def stop(self):
-        if self._current and self._current.poll() is None:
-            self._current.kill()
-            self._current.wait()
+        for process in filter(None, (self._current, self._shared)):
+            process.kill()
+            process.wait()
+
+    def native(self, name, library):
+        """Returns the path of a C program of this directory, and compiles it if necessary."""
+        source, program = os.path.join(HERE, name + '.c'), os.path.join(self._directory, name)
+        if not os.path.exists(program) or os.path.getmtime(program) < os.path.getmtime(source):
+            if not shutil.which('gcc') or subprocess.run(['gcc', '-O2', '-Wall', '-pthread', '-o', program, source, '-l' + library]).returncode:
+                raise Unavailable('%s.c cannot be compiled: install the packages gcc and lib%s-dev' % (name, library))
+        return program
+
+    def shared_load(self, main):
+        """Returns the process of the one load that keeps running between workloads, until `stop`."""
+        if not self._shared or self._shared.poll() is not None:
+            self._shared = self.start_load(main)
+        return self._shared
 
     def _command(self, classpath, main, arguments):
         # A light load needs no optimizing compiler, which would occupy a core for a minute and delay the requests that it measures.

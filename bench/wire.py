@@ -12,6 +12,8 @@ import login
 
 PRODUCE, METADATA, SASL_HANDSHAKE, API_VERSIONS, CREATE_TOPICS, DELETE_TOPICS, SASL_AUTHENTICATE = 0, 3, 17, 18, 19, 20, 36
 FETCH, LIST_OFFSETS, ELECT_LEADERS, INCREMENTAL_ALTER_CONFIGS, DESCRIBE_QUORUM = 1, 2, 43, 44, 55
+OFFSET_COMMIT, FIND_COORDINATOR = 8, 10
+TOPIC_RESOURCE, BROKER_RESOURCE = 2, 4
 NONE, NOT_LEADER_OR_FOLLOWER = 0, 6
 RETRIABLE_CREATE_ERRORS = {6, 7, 14, 15, 38, 41}  # no leader, timed out, loading, no coordinator, too few brokers yet, not controller
 
@@ -123,6 +125,9 @@ class Connection:
             self._socket.close()
             self._socket = None
 
+    def fileno(self):
+        return self._socket.fileno()
+
     def _open(self):
         self._socket = socket.create_connection(self._endpoint.address, self._timeout_s)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -156,11 +161,7 @@ class Connection:
 
     def fetch_batches(self, topic, index, offset, max_bytes, wait_ms):
         """Returns the bytes of at least one batch from the offset on, or no bytes if there is none or the partition has an error."""
-        body = _Writer().put('iiiibi', -1, wait_ms, 1, max_bytes, 0, 1).text(topic).put('iiqi', 1, index, offset, max_bytes)
-        reader = _Reader(self.exchange(_frame(FETCH, 4, body.bytes())))
-        reader.take('ii'), reader.text()
-        error, size = reader.take('8xh20xi')  # read_uncommitted lists no aborted transactions
-        return reader.take('%ds' % size) if error == NONE and size > 0 else b''
+        return _parse_fetch(self.exchange(fetch_request(topic, index, offset, max_bytes, wait_ms)))[1]
 
     def fetch(self, topic, index, offset, max_bytes):
         """Returns the values of records that `produce` has written, by offset."""
@@ -175,6 +176,50 @@ def _exchange(endpoint, request, timeout_s):
 
 def _request(endpoint, api_key, version, body, timeout_s):
     return _Reader(_exchange(endpoint, _frame(api_key, version, body), timeout_s))
+
+
+def fetch_request(topic, index, offset, max_bytes, wait_ms):
+    return _frame(FETCH, 4, _Writer().put('iiiibi', -1, wait_ms, 1, max_bytes, 0, 1).text(topic).put('iiqi', 1, index, offset, max_bytes).bytes())
+
+
+def _parse_fetch(response):
+    reader = _Reader(response)
+    reader.take('ii'), reader.text()
+    error, size = reader.take('8xh20xi')  # read_uncommitted lists no aborted transactions
+    return error, reader.take('%ds' % size) if error == NONE and size > 0 else b''
+
+
+def offset_after_fetch(response):
+    """Returns the offset after the records of Connection.produce in a response to fetch_request, or None if it has none."""
+    error, batches = _parse_fetch(response)
+    if error != NONE:
+        raise WireError('a Fetch request failed with error %d' % error)
+    return max((offset + 1 for offset, _ in _single_records(batches)), default=None)
+
+
+def find_coordinator(endpoint, group):
+    reader = _request(endpoint, FIND_COORDINATOR, 0, _Writer().text(group).bytes(), 30.0)
+    if error := reader.take('h4x'):
+        raise WireError('group %s has no coordinator: error %d' % (group, error))
+    return endpoint._replace(address=(reader.text(), reader.take('i')))
+
+
+def commit_requests(group, topic, partitions):
+    """Returns a function that quickly builds the request to commit a given offset for all partitions."""
+    placeholder = b'<offset>'
+    body = _Writer().text(group).put('i', -1).text('').put('i', 1).text(topic).put('i', partitions)
+    for index in range(partitions):
+        body.put('i8s', index, placeholder).text('')
+    parts = _frame(OFFSET_COMMIT, 5, body.bytes()).split(placeholder)
+    return lambda offset: offset.to_bytes(8, 'big').join(parts)
+
+
+def check_commit(response):
+    reader = _Reader(response)
+    reader.take('ii'), reader.text()
+    errors = {reader.take('4xh') for _ in reader.each()}
+    if errors != {NONE}:
+        raise WireError('an offset commit failed with the errors %s' % sorted(errors))
 
 
 def metadata_request(topic):
@@ -323,13 +368,22 @@ def fetches_first_record(endpoint, topic):
 
 
 def alter_topic(endpoint, name, settings):
-    body = _Writer().put('ib', 1, 2).text(name).put('i', len(settings))  # 2 is a topic
+    _alter(endpoint, TOPIC_RESOURCE, name, settings)
+
+
+def alter_brokers(endpoint, settings):
+    """Changes dynamic settings of all brokers. The value None restores the default."""
+    _alter(endpoint, BROKER_RESOURCE, '', settings)
+
+
+def _alter(endpoint, resource, name, settings):
+    body = _Writer().put('ib', 1, resource).text(name).put('i', len(settings))
     for key, value in settings.items():
-        body.text(key).put('b', 0).text(value)
+        body.text(key).put('b', value is None).text(value)  # 0 sets a value, and 1 deletes it
     reader = _request(endpoint, INCREMENTAL_ALTER_CONFIGS, 0, body.put('?', False).bytes(), 60.0)
     error, message = reader.take('8xh'), reader.text()
     if error != NONE:
-        raise WireError('topic %s cannot be altered: error %d, %s' % (name, error, message))
+        raise WireError('the settings of %s cannot be altered: error %d, %s' % (name or 'the brokers', error, message))
 
 
 def delete_topic(endpoint, name):

@@ -1,4 +1,5 @@
 """The workloads for both systems, in the order in which they run."""
+import contextlib
 from dataclasses import dataclass, field
 from typing import Callable, Optional
 
@@ -23,6 +24,10 @@ class Workload:
 
     def measure(self, tools, side, topic):
         return self.run(tools, side.endpoint, topic)
+
+    def prepare(self, tools, side, topic):
+        """Returns a context manager that does the work that is not measured, and yields the function that is."""
+        return contextlib.nullcontext(lambda: self.measure(tools, side, topic))
 
 
 @dataclass
