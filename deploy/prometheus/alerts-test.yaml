@@ -211,6 +211,16 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaRestorePointOverdue", alertstate="firing"})', eval_time: 22m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_tier_restore_point_gaps{instance="n1"}', values: 0 1x20}
+    alert_rule_test: [{alertname: MilenaRestorePointIncomplete, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaRestorePointIncomplete", alertstate="firing"})', eval_time: 18m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_tier_damaged_partitions{instance="n1"}', values: 0 1x20}
+    alert_rule_test: [{alertname: MilenaBucketLostRecords, eval_time: 9m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaBucketLostRecords", alertstate="firing"})', eval_time: 18m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'milena_tier_errors_total{instance="n1", operation="copy"}', values: 0+50x20}
       - {series: 'milena_tier_errors_total{instance="n1", operation="fetch"}', values: 0+1x20}
       - {series: 'milena_tier_requests_total{instance="n1", operation="copy"}', values: 0+100x20}

@@ -282,6 +282,22 @@ groups:
           summary: "The cluster has not written a restore point for twice its interval"
           description: "A restore would lose everything since the last one. 'bin/milena tier' shows the cause."
           runbook_url: docs/operations/runbook.md#milenarestorepointoverdue
+      - alert: MilenaRestorePointIncomplete
+        expr: max by (namespace, milena_cluster) (milena_tier_restore_point_gaps) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The restore points lack the newest records of some partitions"
+          description: "The other partitions are backed up. 'bin/milena tier' shows the partitions and the cause."
+          runbook_url: docs/operations/runbook.md#milenarestorepointincomplete
+      - alert: MilenaBucketLostRecords
+        expr: max by (namespace, milena_cluster) (milena_tier_damaged_partitions) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "Objects in the bucket are missing or corrupt, and have not been repaired"
+          description: "Consumers and restores cannot read their records. 'bin/milena tier' shows the offsets."
+          runbook_url: docs/operations/runbook.md#milenabucketlostrecords
       - alert: MilenaStoreRequestsFailing
         expr: rate(milena_tier_errors_total[10m]) > 0.1 * rate(milena_tier_requests_total[10m])
         for: 15m

@@ -472,7 +472,7 @@ class ArchitectureTest {
   void onlyS3StoreUsesTheAwsSdk() {
     noClasses()
         .that()
-        .doNotHaveSimpleName("S3Store")
+        .haveNameNotMatching(".*\\.S3Store(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("software.amazon..")

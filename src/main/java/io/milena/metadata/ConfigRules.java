@@ -119,8 +119,11 @@ final class ConfigRules {
           || difference.containsKey(ConfigDefinitions.LOG_FLUSH_MESSAGES)) {
         checkDurability(resource, draft.image(), MetadataReplay.replay(draft.image(), changed));
       }
+      boolean wasTiered =
+          resource.type() == ConfigResource.Type.TOPIC
+              && TierConfigs.isTiered(draft.image(), resource.name());
       draft.add(changed);
-      if (difference.containsKey(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG)) {
+      if (wasTiered) {
         TierRules.onTopicConfigured(draft, resource.name());
       }
     }
@@ -318,6 +321,7 @@ final class ConfigRules {
         }
         case BROKER -> {
           ConfigDefinitions.validateNode(overrides);
+          TierConfigs.validateDefaults(image, context.nodeConfig(), resource, overrides);
           validateCordoned(image, resource, overrides);
         }
         case GROUP ->

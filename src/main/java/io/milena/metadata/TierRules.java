@@ -48,14 +48,9 @@ final class TierRules {
         case TierCommand.BeginRestore begin -> beginRestore(draft, state, begin);
         case TierCommand.RestoreSettings settings -> restoreSettings(draft, state, settings);
         case TierCommand.RestoreTopic topic -> restoreTopic(draft, state, topic, context);
-        case TierCommand.EndRestore _ -> {
-          TierState.Restore restore = runningRestore(state);
-          set(
-              draft,
-              state.withRestore(
-                  new TierState.Restore(
-                      restore.request(), restore.point(), restore.nodes(), true)));
-        }
+        case TierCommand.ReportDamage report -> reportDamage(draft, report);
+        case TierCommand.EndRestore end ->
+            set(draft, state.withRestore(runningRestore(state).completed(end.rejected())));
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
     } catch (Rejection rejection) {
@@ -92,6 +87,11 @@ final class TierRules {
           .forEach(topicId -> clear(draft, topicId, _ -> true));
     }
     boolean isSame = state.home().namespace() == command.after().namespace();
+    TierState.Restore restore = state.restore();
+    if (restore != null && !isSame && !state.home().equals(TierState.NONE.home())) {
+      // A copy of a restored cluster inherits from that cluster, and not from the first bucket.
+      restore = restore.withoutSource();
+    }
     // Skipping a generation rejects the uploads that are in progress.
     set(
         draft,
@@ -100,7 +100,7 @@ final class TierRules {
             state.generation() + 2,
             state.sweptMs(),
             isSame ? state.points() : List.of(),
-            state.restore()));
+            restore));
   }
 
   private static void commit(Draft draft, TierState state, TierCommand.Commit command) {
@@ -111,7 +111,8 @@ final class TierRules {
     TierPointer after = command.after();
     requireCurrent(command.generation() >= state.generation() - 1, "the generation");
     requireCurrent(
-        after.tiered() == TierConfigs.isTiered(draft.image(), topic.name()),
+        after.tiered() == TierConfigs.isTiered(draft.image(), topic.name())
+            || (after.tiered() && current.tiered()),
         "remote.storage.enable");
     requireCurrent(
         current.tiered() == before.tiered()
@@ -121,6 +122,9 @@ final class TierRules {
     if (current.tiered() && after.endOffset() < current.endOffset()) {
       throw new Rejection(Errors.INVALID_REQUEST, "the tiered end offset must not decrease");
     }
+    if (!current.damaged().equals(before.damaged())) {
+      after = after.withDamaged(after.damaged().plus(current.damaged()));
+    }
     // Records that were deleted during the upload stay deleted.
     boolean isTrimmed = current.tiered() || current.startOffset() != before.startOffset();
     set(
@@ -128,6 +132,15 @@ final class TierRules {
         topic.id(),
         command.partition(),
         isTrimmed ? after.startingAt(current.startOffset()) : after);
+  }
+
+  private static void reportDamage(Draft draft, TierCommand.ReportDamage report) {
+    TierPointer pointer = draft.image().tier().pointer(report.topicId(), report.partition());
+    set(
+        draft,
+        report.topicId(),
+        report.partition(),
+        pointer.withDamaged(pointer.damaged().plus(report.offsets())));
   }
 
   private static void deleteRecords(Draft draft, TierCommand.DeleteRecords command) {

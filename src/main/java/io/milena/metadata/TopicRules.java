@@ -272,7 +272,10 @@ final class TopicRules {
       checkName(topic.name());
       try {
         ConfigDefinitions.validateTopic(topic.configs());
-        TierConfigs.validate(draft.image(), context.nodeConfig(), topic.name(), topic.configs());
+        // A restore reproduces the settings of the original, even if they contradict each other.
+        if (!draft.image().tier().state().isRestoring()) {
+          TierConfigs.validate(draft.image(), context.nodeConfig(), topic.name(), topic.configs());
+        }
       } catch (ConfigException e) {
         throw new Rejection(Errors.INVALID_CONFIG, String.valueOf(e.getMessage()));
       }

@@ -18,8 +18,11 @@ public interface RemoteLogs {
   /**
    * Replaces the content of a log with a seed. The caller must not use the log until the stage
    * completes.
+   *
+   * @param acceptsLoss whether the log starts after any records that the bucket has lost. Otherwise
+   *     such a loss fails the stage.
    */
-  CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log);
+  CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log, boolean acceptsLoss);
 
   /** Like {@link #download}, but appends to a log that ends at the start of the records. */
   CompletionStage<Void> append(TierPointer.Seed records, ReplicatedLog log);

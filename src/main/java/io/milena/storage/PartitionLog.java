@@ -500,7 +500,9 @@ public final class PartitionLog implements ReplicatedLog {
     deleteExpiredFiles(nowMs);
     try {
       LogFailedException.unlessShortage(log.manifest::maintain);
-      int count = Retention.deletable(log.view, retentionMs, retentionBytes, expiryMs, endOffset);
+      int count =
+          Retention.deletable(
+              log.view, retentionMs, retentionBytes, expiryMs, endOffset, isUploaded);
       if (count == 0) {
         return 0;
       }

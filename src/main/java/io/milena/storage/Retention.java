@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import io.milena.common.EventLog;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.Segment;
 import java.io.IOException;
 import org.apache.kafka.common.TopicPartition;
@@ -18,9 +19,16 @@ public final class Retention {
    * @param retentionMs the limit on the age of a segment, or -1 for none
    * @param retentionBytes the limit on the size of the log, or a negative number for none
    * @param highWatermark segments with offsets at or above this offset are never deleted
+   * @param isUploaded whether the records remain in the bucket. A timestamp in the future then does
+   *     not keep a segment (KAFKA-20609).
    */
   static int deletable(
-      PublishedView view, long retentionMs, long retentionBytes, long nowMs, long highWatermark)
+      PublishedView view,
+      long retentionMs,
+      long retentionBytes,
+      long nowMs,
+      long highWatermark,
+      boolean isUploaded)
       throws IOException {
     int byStart = 0;
     Segment[] segments = view.segments();
@@ -39,12 +47,35 @@ public final class Retention {
         break;
       }
       excess -= size;
-      if (i >= byStart && excess < 0 && !isExpired(segments[i], retentionMs, nowMs)) {
+      if (i >= byStart && excess < 0 && !isExpired(segments[i], retentionMs, nowMs, isUploaded)) {
         break;
       }
       count = Math.max(count, i + 1);
     }
     return count;
+  }
+
+  /**
+   * Returns the offset at which {@link PartitionLog#enforceLocalRetention} would let a log start.
+   *
+   * @param endOffset the exclusive end of the records that may be deleted
+   */
+  public static long localStartOffset(LogView log, LogConfig config, long expiryMs, long endOffset)
+      throws IOException {
+    if (!(log instanceof PublishedView view)) {
+      return log.logStartOffset();
+    }
+    int count =
+        deletable(
+            view,
+            config.localRetentionMs(),
+            config.localRetentionBytes(),
+            expiryMs,
+            endOffset,
+            true);
+    return count == view.segments().length
+        ? view.logEndOffset()
+        : Math.max(view.logStartOffset(), view.segments()[count].baseOffset());
   }
 
   /** See {@link ReplicatedLog#isExpiredBelow}. */
@@ -82,8 +113,12 @@ public final class Retention {
     }
   }
 
-  private static boolean isExpired(Segment segment, long retentionMs, long nowMs)
-      throws IOException {
-    return retentionMs >= 0 && nowMs - segment.largestTimestamp() > retentionMs;
+  private static boolean isExpired(
+      Segment segment, long retentionMs, long nowMs, boolean isUploaded) throws IOException {
+    if (retentionMs < 0) {
+      return false;
+    }
+    long newestMs = segment.largestTimestamp();
+    return nowMs - (isUploaded && newestMs > nowMs ? segment.modifiedMs() : newestMs) > retentionMs;
   }
 }

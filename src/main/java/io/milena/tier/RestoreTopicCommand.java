@@ -1,5 +1,6 @@
 package io.milena.tier;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
@@ -23,7 +24,9 @@ import picocli.CommandLine.Parameters;
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena topics restore orders",
-      "  bin/milena topics restore orders --at 2026-12-24T09:00Z --as orders-before"
+      "  bin/milena topics restore orders --at 2026-12-24T09:00Z --as orders-before",
+      "",
+      "Exit codes: 0 success, 1 the topic was restored without the listed records."
     })
 final class RestoreTopicCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TOPIC", description = "The name of the original topic.")
@@ -48,30 +51,43 @@ final class RestoreTopicCommand implements Callable<Integer> {
           "Set retention.ms and retention.bytes to -1, to keep records that have expired.")
   private boolean isWithoutRetention;
 
+  @Option(
+      names = "--download",
+      description =
+          "Download a large topic that is not tiered before it serves, so that it can be"
+              + " compacted.")
+  private boolean downloads;
+
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
     String name = Objects.requireNonNullElse(target, topic);
-    String completeUpTo =
+    TierApi.Response response =
         TierApi.call(
-                connection,
-                new TierApi.Request(
-                    TierApi.Action.RESTORE_TOPIC,
-                    topic,
-                    name,
-                    at == null ? Long.MAX_VALUE : TierSettings.parseTime(at),
-                    isWithoutRetention))
-            .completeUpTo();
+            connection,
+            new TierApi.Request(
+                TierApi.Action.RESTORE_TOPIC,
+                topic,
+                name,
+                at == null ? Long.MAX_VALUE : TierSettings.parseTime(at),
+                isWithoutRetention,
+                downloads));
+    ObjectNode json =
+        Output.object().put("topic", name).put("completeUpTo", response.completeUpTo());
+    response.gaps().forEach(json.putArray("missing")::add);
     output.either(
-        "restored topic %s, complete up to %s".formatted(name, completeUpTo),
-        Output.object().put("topic", name).put("completeUpTo", completeUpTo));
+        response.gaps().isEmpty()
+            ? "restored topic %s, complete up to %s".formatted(name, response.completeUpTo())
+            : "restored topic %s as of %s, except that:%n  %s"
+                .formatted(name, response.completeUpTo(), String.join("\n  ", response.gaps())),
+        json);
     if (!isWithoutRetention) {
       output.note(
           "its retention settings apply at once; restore with --no-retention to keep expired"
               + " records");
     }
-    return ExitCode.OK;
+    return response.gaps().isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
   }
 }

@@ -7,11 +7,13 @@ import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.common.TaskFailures;
+import io.milena.common.notation.SettingText;
 import io.milena.feature.NodeServices;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.metadata.placement.InternalTopicReplicas;
 import io.milena.network.handler.Caller;
@@ -21,9 +23,9 @@ import io.milena.network.rpc.Empty;
 import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.tier.backup.BackupLeader;
-import io.milena.tier.backup.PartitionException;
 import io.milena.tier.backup.Restores;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.RestorePoint;
 import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.Uploads;
 import java.io.IOException;
@@ -69,9 +71,15 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
   }
 
   /** A request. Only RESTORE_TOPIC uses the other components. */
-  record Request(Action action, String topic, String target, long atMs, boolean withoutRetention) {
+  record Request(
+      Action action,
+      String topic,
+      String target,
+      long atMs,
+      boolean withoutRetention,
+      boolean downloads) {
     static Request of(Action action) {
-      return new Request(action, "", "", 0, false);
+      return new Request(action, "", "", 0, false, false);
     }
   }
 
@@ -79,9 +87,13 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
    * A response, which has only the parts that the action produces.
    *
    * @param completeUpTo up to when a restored topic is complete
+   * @param gaps a clause for each thing that it lacks nevertheless
    */
   record Response(
-      @Nullable Summary cluster, List<TierMonitor.NodeStatus> nodes, String completeUpTo) {}
+      @Nullable Summary cluster,
+      List<TierMonitor.NodeStatus> nodes,
+      String completeUpTo,
+      List<String> gaps) {}
 
   /**
    * The content of the bucket.
@@ -89,8 +101,16 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
    * @param url the URL with which this cluster is restored
    * @param pointsMs the times of the restore points, oldest first
    * @param omitsUsers whether the cluster has users, but no secret with which to save them
+   * @param inheritedBytes the size of the restored records that have yet to be copied
+   * @param origin whether a restored cluster still needs the original's directory, or else empty
    */
-  record Summary(String url, List<Long> pointsMs, List<TopicSummary> topics, boolean omitsUsers) {}
+  record Summary(
+      String url,
+      List<Long> pointsMs,
+      List<TopicSummary> topics,
+      boolean omitsUsers,
+      long inheritedBytes,
+      String origin) {}
 
   /** A topic, which is "tiered", "tiered, uploads disabled", "backed up" or "not backed up". */
   record TopicSummary(String name, String mode, long remoteBytes) {}
@@ -110,6 +130,8 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
               nodes -> {
                 MetadataImage image = node.metadata().image();
                 TierState state = image.tier().state();
+                long inheritedBytes =
+                    image.tier().allPointers().mapToLong(TierPointer::inheritedBytes).sum();
                 List<TopicSummary> topics =
                     new TreeMap<>(image.topicsByName())
                         .values().stream()
@@ -132,12 +154,33 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
                         url,
                         state.points().stream().map(TierState.Point::timeMs).toList(),
                         topics,
-                        settings.secret() == null
-                            && !image.security().scramCredentials().isEmpty()),
+                        settings.secret() == null && !image.security().scramCredentials().isEmpty(),
+                        inheritedBytes,
+                        describeOrigin(state, inheritedBytes)),
                     nodes,
-                    "");
+                    "",
+                    List.of());
               },
               node.blockingExecutor());
+    }
+
+    private String describeOrigin(TierState state, long inheritedBytes) {
+      TierState.Restore restore = state.restore();
+      if (restore == null) {
+        return "";
+      }
+      TierState.Source source = restore.source();
+      String url =
+          (source == null ? settings.url() : source.url())
+              + "/"
+              + Bucket.directory(restore.point().namespace());
+      return inheritedBytes > 0 || !restore.complete()
+          ? "%s, with %s left to copy. %s"
+              .formatted(
+                  url,
+                  SettingText.size(inheritedBytes),
+                  RestoreReport.dependency(settings.isDrill(), restore.keptUntilMs()))
+          : url + ", with nothing left to copy. Restore points from now on do not need it.";
     }
 
     private CompletionStage<?> backUp(Request request) {
@@ -153,19 +196,26 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
           .requestPoint()
           .orTimeout(BACKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
           .exceptionallyCompose(failure -> {
-            if (Errors.maybeUnwrapException(failure) instanceof PartitionException ofPartition) {
-              return failWithCause(ofPartition);
-            }
             throw Errors.REQUEST_TIMED_OUT.exception(
                 NOT_WRITTEN
                     + Objects.requireNonNullElse(
                         leader.problem(), "the uploads are still in progress"));
-          });
+          })
+          .thenCompose(point ->
+              point.gaps().isEmpty()
+                  ? CompletableFuture.completedStage(point.timeMs())
+                  : failWithCause(point));
     }
 
-    /** Fails with the partition's problem, and with the failures of its replicas on any node. */
-    private CompletionStage<Long> failWithCause(PartitionException problem) {
-      String task = TaskFailures.replica(problem.partition());
+    /**
+     * Fails with the gaps of a point, and with the failures of the first one's replicas on any
+     * node.
+     */
+    private CompletionStage<Long> failWithCause(RestorePoint point) {
+      String task =
+          point.lagging().isEmpty()
+              ? ""
+              : TaskFailures.replica(point.lagging().getFirst().partition());
       List<CompletableFuture<String>> causes = new ArrayList<>();
       for (int id : BackupLeader.liveNodes(node.metadata().image())) {
         causes.add(
@@ -175,15 +225,16 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
                 .thenApply(response ->
                     response.failures().stream()
                         .filter(each -> each.task().equals(task))
-                        .map(each -> ". Its replica on node " + id + " has failed: " + each.cause())
+                        .map(
+                            each -> ". " + task + " on node " + id + " has failed: " + each.cause())
                         .collect(Collectors.joining()))
                 .exceptionally(_ -> ". Node " + id + " has not reported its failures"));
       }
       return CompletableFuture.allOf(causes.toArray(CompletableFuture[]::new))
           .thenApply(_ -> {
             throw Errors.KAFKA_STORAGE_ERROR.exception(
-                NOT_WRITTEN
-                    + problem.getMessage()
+                "the restore point has been written, but "
+                    + TierMonitor.summarize(point.gaps())
                     + causes.stream().map(CompletableFuture::join).collect(Collectors.joining()));
           });
     }
@@ -193,11 +244,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
       if (!caller.allowsOnCluster(AclOperation.CREATE)) {
         caller.require(AclOperation.CREATE, ResourceType.TOPIC, request.target());
       }
-      if (node.metadata().image().topic(request.target()) != null) {
-        throw Errors.TOPIC_ALREADY_EXISTS.exception(
-            "topic '%s' exists: choose another name with --as, and a time before its deletion with --at"
-                .formatted(request.target()));
-      }
+
       if (Topic.isInternal(request.topic())
           || InternalTopicReplicas.replicationFactorSetting(request.target()).isPresent()) {
         throw Errors.INVALID_TOPIC_EXCEPTION.exception(
@@ -205,13 +252,15 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
       }
       return restores
           .restoreTopic(
-              request.topic(),
-              request.atMs(),
-              request.target(),
+              new Restores.TopicRequest(
+                  request.topic(),
+                  request.atMs(),
+                  request.target(),
+                  request.withoutRetention(),
+                  request.downloads()),
               Uuid.randomUuid(),
-              request.withoutRetention(),
               this::checkPolicy)
-          .handle((completeUpTo, failure) -> {
+          .handle((result, failure) -> {
             if (failure != null) {
               throw Errors.maybeUnwrapException(failure) instanceof ApiException rejected
                   ? rejected
@@ -219,7 +268,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
             }
             AuditLog.changed(
                 caller, "restored topic " + request.topic() + " as " + request.target());
-            return new Response(null, List.of(), completeUpTo);
+            return new Response(null, List.of(), result.completeUpTo(), result.gaps());
           });
     }
 
@@ -259,7 +308,9 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
     }
     return switch (request.action()) {
       case NODE_STATUS ->
-          tier.monitor().queryNode().thenApply(status -> new Response(null, List.of(status), ""));
+          tier.monitor()
+              .queryNode()
+              .thenApply(status -> new Response(null, List.of(status), "", List.of()));
       case STATUS -> tier.status(caller);
       case BACK_UP -> tier.backUp(request).thenCompose(_ -> tier.status(caller));
       case RESTORE_TOPIC -> tier.restoreTopic(caller, request);

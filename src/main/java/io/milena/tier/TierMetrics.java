@@ -5,30 +5,34 @@ import io.milena.feature.NodeServices;
 import io.milena.http.metrics.Samples;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.tier.TierPointer;
 import io.milena.tier.store.MonitoredStore;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The Prometheus metrics of tiered storage, and its MBeans under Kafka's names (KIP-405, KIP-963).
  */
-record TierMetrics(
-    NodeServices node,
-    TierSettings settings,
-    TierMonitor monitor,
-    MonitoredStore writes,
-    MonitoredStore reads)
+record TierMetrics(NodeServices node, TierSettings settings, TierMonitor monitor, TierStores stores)
     implements MultiCollector {
   private static final String BEANS = "kafka.server:type=BrokerTopicMetrics,name=Remote";
 
   /** The counters of one kind of request, with its name in Kafka's MBeans. */
   private Map<String, MonitoredStore.Counters> counters() {
-    return Map.of("Copy", writes.puts(), "Fetch", reads.gets(), "Delete", writes.deletes());
+    return Map.of(
+        "Copy",
+        stores.totals().puts(),
+        "Fetch",
+        stores.totals().gets(),
+        "Delete",
+        stores.totals().deletes());
   }
 
   @Override
@@ -44,18 +48,35 @@ record TierMetrics(
     Samples errors = new Samples("milena_tier_errors", "Requests to the store that failed");
     Samples bytes =
         new Samples("milena_tier_transferred_bytes", "Bytes sent to or received from the store");
-    counters()
-        .forEach((name, counters) -> {
-          Labels labels = Labels.of("operation", name.toLowerCase(Locale.ROOT));
-          requests.add(counters.requests().sum(), labels);
-          errors.add(counters.errors().sum(), labels);
-          bytes.add(counters.bytes().sum(), labels);
-        });
+    requests.add(stores.retries(), Labels.of("operation", "retry"));
+    Map<String, MonitoredStore.Counters> all = new HashMap<>(counters());
+    all.put("List", stores.totals().lists());
+    all.forEach((name, counters) -> {
+      Labels labels = Labels.of("operation", name.toLowerCase(Locale.ROOT));
+      requests.add(counters.requests().sum(), labels);
+      errors.add(counters.errors().sum(), labels);
+      bytes.add(counters.bytes().sum(), labels);
+    });
     return MetricSnapshots.of(
         remote.gauge(),
         requests.counter(),
         errors.counter(),
         bytes.counter(),
+        new Samples(
+                "milena_tier_damaged_partitions",
+                "Partitions of the cluster with missing or corrupt objects that are not repaired")
+            .add(pointers().filter(each -> each.damaged().hasAny()).count())
+            .gauge(),
+        new Samples(
+                "milena_tier_inherited_bytes",
+                "Restored bytes that the cluster has yet to copy from the original's objects")
+            .add(pointers().mapToLong(TierPointer::inheritedBytes).sum())
+            .gauge(),
+        new Samples(
+                "milena_tier_restore_point_gaps",
+                "Partitions that the last restore point lacks in part, on the node that wrote it")
+            .add(monitor.restorePointGaps())
+            .gauge(),
         new Samples("milena_tier_pending_bytes", "Committed bytes that this node has yet to upload")
             .add(status.pendingBytes())
             .gauge(),
@@ -84,14 +105,18 @@ record TierMetrics(
             .gauge());
   }
 
+  private Stream<TierPointer> pointers() {
+    return node.metadata().image().tier().allPointers();
+  }
+
   void addBeans(FeatureBeans beans) {
     counters()
         .forEach((name, counters) -> {
           beans.meter(BEANS + name + "RequestsPerSec", counters.requests()::sum);
           beans.meter(BEANS + name + "ErrorsPerSec", counters.errors()::sum);
         });
-    beans.meter(BEANS + "CopyBytesPerSec", writes.puts().bytes()::sum);
-    beans.meter(BEANS + "FetchBytesPerSec", reads.gets().bytes()::sum);
+    beans.meter(BEANS + "CopyBytesPerSec", stores.totals().puts().bytes()::sum);
+    beans.meter(BEANS + "FetchBytesPerSec", stores.totals().gets().bytes()::sum);
     beans.gauge(BEANS + "CopyLagBytes", () -> monitor.status().pendingBytes());
     beans.gauge(
         BEANS + "LogSizeBytes",

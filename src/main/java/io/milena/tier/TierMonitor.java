@@ -6,6 +6,7 @@ import io.milena.common.notation.DurationText;
 import io.milena.common.notation.SettingText;
 import io.milena.feature.NodeServices;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.backup.BackupLeader;
 import io.milena.tier.read.RemoteReader;
 import io.milena.tier.store.StoreFailures;
@@ -39,6 +40,7 @@ final class TierMonitor {
   private static final int OVERDUE_INTERVALS = 2;
 
   private static final long FAILOVER_MS = 10_000;
+  private static final int CLAUSES_MAX = 20;
 
   private static final long CRITICAL_MS = TimeUnit.HOURS.toMillis(6);
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
@@ -139,12 +141,58 @@ final class TierMonitor {
       add(findings, "No restore point can be written", leader.problem());
     }
     add(findings, "Node %d cannot read from the bucket".formatted(node.nodeId()), reader.problem());
-    add(findings, "Records are missing from the bucket", leader.missingObjects());
-    add(findings, "Expired objects cannot be deleted", leader.sweepProblem());
+    add(
+        findings,
+        "Node %d cannot maintain its objects".formatted(node.nodeId()),
+        uploads.upkeepProblem());
+    add(findings, "The last restore point is incomplete", summarize(leader.gaps()));
+    if (leader.isLeader()) {
+      add(findings, "Records are missing from the bucket", summarize(damage(image)));
+      TierState.Restore restore = image.tier().state().restore();
+
+      // This is reported until the node starts without --restore.
+      if (restore != null && settings.restore() != null) {
+        add(findings, "The restore has omitted topics", summarize(restore.rejected()));
+      }
+    }
+    add(findings, "The last sweep of the bucket has failed", leader.sweepProblem());
     log(status.findings(), findings);
     status =
         new NodeStatus(
             node.nodeId(), pendingBytes, pendingMs, untilFullMs, reader.cachedBytes(), findings);
+  }
+
+  private static List<String> damage(MetadataImage image) {
+    List<String> damage = new ArrayList<>();
+    image
+        .tier()
+        .pointers()
+        .forEach((id, pointers) ->
+            pointers.forEach((partition, pointer) -> {
+              if (pointer.damaged().hasAny()) {
+                damage.add(
+                    "the objects of offsets %s of %s-%d are missing or corrupt"
+                        .formatted(
+                            pointer.damaged(),
+                            Objects.requireNonNull(image.topic(id)).name(),
+                            partition));
+              }
+            }));
+    return damage.stream().sorted().toList();
+  }
+
+  /** Joins the first clauses, or returns null if there are none. */
+  static @Nullable String summarize(List<String> clauses) {
+    return clauses.isEmpty()
+        ? null
+        : clauses.stream().limit(CLAUSES_MAX).collect(Collectors.joining("; "))
+            + (clauses.size() > CLAUSES_MAX
+                ? "; and %d more".formatted(clauses.size() - CLAUSES_MAX)
+                : "");
+  }
+
+  int restorePointGaps() {
+    return leader.gaps().size();
   }
 
   private long untilFullMs(long nowMs, long pendingMs) {

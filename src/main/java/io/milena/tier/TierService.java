@@ -15,6 +15,7 @@ import io.milena.feature.NodeServices;
 import io.milena.http.live.ViewContext;
 import io.milena.http.port.HttpServices;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.tier.TierImage;
@@ -25,26 +26,23 @@ import io.milena.storage.batch.LogConfig;
 import io.milena.tier.backup.BackupContext;
 import io.milena.tier.backup.BackupLeader;
 import io.milena.tier.backup.CutParticipant;
+import io.milena.tier.backup.Inventory;
 import io.milena.tier.backup.RestorePlan;
 import io.milena.tier.backup.Restores;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.RestorePoint;
 import io.milena.tier.read.RemoteReader;
-import io.milena.tier.store.MonitoredStore;
-import io.milena.tier.store.ObjectStore;
 import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.UploadSettings;
 import io.milena.tier.upload.Uploads;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -56,7 +54,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -90,11 +88,7 @@ final class TierService implements Feature.Service {
   private final List<ExecutorService> pools = new ArrayList<>();
   private final ScheduledExecutorService timer =
       new ScheduledThreadPoolExecutor(1, threads("timer"), new ThreadPoolExecutor.DiscardPolicy());
-  private final ObjectStore store;
-
-  // Reads continue if only writes fail, and each direction has its own throttle.
-  private final MonitoredStore writes;
-  private final MonitoredStore reads;
+  private final TierStores stores;
 
   private final RemoteReader reader;
   private final Uploads uploads;
@@ -103,23 +97,23 @@ final class TierService implements Feature.Service {
   private final BackupLeader leader;
   private final TierMonitor monitor;
 
+  /** The plan of a restore that this process has begun, until its objects are checked. */
+  private volatile @Nullable RestorePlan restoredPlan;
+
   TierService(NodeServices node, TierSettings settings) throws IOException {
     this.node = node;
     this.settings = settings;
     Clock clock = node.clock();
     MetadataService metadata = node.metadata();
-    store = settings.openStore();
-    writes = new MonitoredStore(store, clock);
-    reads = new MonitoredStore(store, clock);
-    LongSupplier random = new SecureRandom()::nextLong;
-    Bucket bucket = new Bucket(writes, random);
+    stores = new TierStores(settings, metadata, clock);
+    Bucket bucket = stores.forWrites();
     long cacheBytes =
         Math.min(
             settings.cacheBytes(),
             Files.getFileStore(node.dataDirectory()).getUsableSpace() / FREE_BYTES_PER_CACHED_BYTE);
     reader =
         new RemoteReader(
-            new Bucket(reads, random),
+            stores.forReads(),
             metadata,
             node.dataDirectory().resolve("tier-cache"),
             cacheBytes,
@@ -131,7 +125,8 @@ final class TierService implements Feature.Service {
             settings.interval().toMillis(),
             settings.gracePeriod().toMillis(),
             number("log.retention.check.interval.ms"),
-            settings.allTopics());
+            settings.allTopics(),
+            settings.isDrill());
     uploads =
         new Uploads(
             bucket,
@@ -168,7 +163,7 @@ final class TierService implements Feature.Service {
                     : node.peers().call(nodeId, CutApi.RPC, request, PEER_TIMEOUT),
             pool("backup", BACKUP_THREADS),
             clock);
-    leader = new BackupLeader(backups);
+    leader = new BackupLeader(backups, uploads);
     monitor = new TierMonitor(node, settings, uploads, reader, leader);
     node.replicas().useTier(reader);
   }
@@ -181,12 +176,11 @@ final class TierService implements Feature.Service {
     }
 
     @Override
-    public OptionalLong oldestCommitMs() {
+    public LongStream commitTimesMs() {
       return coordinator.list().stream()
           .map(TransactionRecord.Stored::metadata)
           .filter(each -> each.state() == TransactionState.PREPARE_COMMIT)
-          .mapToLong(TransactionMetadata::updateTimestampMs)
-          .min();
+          .mapToLong(TransactionMetadata::updateTimestampMs);
     }
   }
 
@@ -289,30 +283,34 @@ final class TierService implements Feature.Service {
           "a restore creates a new cluster, but this one has topics: use empty data directories, or"
               + " 'bin/milena topics restore'");
     }
-    RestorePlan plan = settings.plan();
-    if (plan.point().hasAuthorizer() && !backups.hasAuthorizer()) {
-      throw new ConfigException(
-          "the original cluster enforced ACLs, and this one would not: add --secure, or set"
-              + " authorizer.class.name");
+    RestorePlan plan = settings.plan(stores.forRestore(request.source()));
+    plan.requireAuthorizer(backups.hasAuthorizer());
+    TierState.Source source = stores.isOwn(request.source()) ? null : request.source();
+    if (source != null) {
+      checkNewBucket(node.metadata().image().tier());
     }
+    plan.point().gaps().forEach(gap -> LOG.error("The restore is incomplete: {}", gap));
+    LOG.info("{}", RestoreReport.dependency(settings.isDrill(), plan.keptUntilMs()));
     plan.omissions(settings.allTopics()).forEach(LOG::warn);
     try {
-      new Restores(backups).begin(plan, request.text(), request.nodes()).join();
+      new Restores(backups).begin(plan, request.text(), request.nodes(), source).join();
     } catch (CompletionException rejected) {
       throw new ConfigException("cannot restore: " + StoreFailures.describe(rejected));
     }
-    backups.executor().execute(() -> reportMissingObjects(plan));
+    restoredPlan = plan;
   }
 
   /** Listing the bucket takes longer with more data, so a restore does not wait for it. */
   private void reportMissingObjects(RestorePlan plan) {
     try {
-      Set<String> topics = plan.incompleteTopics(backups.bucket());
-      if (!topics.isEmpty()) {
-        LOG.error(
-            "The bucket lacks objects of the restored topics {}, so reads of those records fail."
-                + " Recover the objects, or restore another point",
-            topics);
+      Inventory inventory = new Inventory(backups.bucket(), false, _ -> {});
+      for (RestorePoint.SavedTopic topic : plan.point().topics()) {
+        for (Inventory.Loss loss : inventory.lossesOf(topic)) {
+          LOG.error("The restore is incomplete: {}", loss);
+          var _ =
+              new TierCommand.ReportDamage(topic.id(), loss.partition().partition(), loss.remote())
+                  .submit(node.metadata());
+        }
       }
     } catch (IOException failure) {
       LOG.warn(
@@ -361,11 +359,16 @@ final class TierService implements Feature.Service {
     TaskFailures failures = node.failures();
     failures.run(
         "Applying the rate limits of tiered storage",
-        () -> {
-          writes.limit(number("remote.log.manager.copy.max.bytes.per.second"));
-          reads.limit(number("remote.log.manager.fetch.max.bytes.per.second"));
-        });
+        () ->
+            stores.limit(
+                number("remote.log.manager.copy.max.bytes.per.second"),
+                number("remote.log.manager.fetch.max.bytes.per.second")));
     failures.run("Scheduling restore points", leader::tick);
+    RestorePlan plan = restoredPlan;
+    if (plan != null && !node.metadata().image().tier().state().isRestoring()) {
+      restoredPlan = null;
+      backups.executor().execute(() -> reportMissingObjects(plan));
+    }
     failures.run("Scheduling uploads", uploads::tick);
     failures.run("Evicting downloaded records", reader::evictIdle);
     failures.run("Monitoring tiered storage", monitor::update);
@@ -373,12 +376,12 @@ final class TierService implements Feature.Service {
 
   @Override
   public List<MultiCollector> metrics(HttpServices http) {
-    return List.of(new TierMetrics(node, settings, monitor, writes, reads));
+    return List.of(new TierMetrics(node, settings, monitor, stores));
   }
 
   @Override
   public void addBeans(FeatureBeans beans) {
-    new TierMetrics(node, settings, monitor, writes, reads).addBeans(beans);
+    new TierMetrics(node, settings, monitor, stores).addBeans(beans);
   }
 
   @Override
@@ -390,8 +393,7 @@ final class TierService implements Feature.Service {
   @Override
   public void close() {
     timer.shutdown();
-    writes.close();
-    reads.close();
+    stores.stop();
     reader.clear();
     pools.forEach(ExecutorService::shutdown);
     long deadlineNanos = node.clock().monotonicNanos() + STOP_TIMEOUT.toNanos();
@@ -404,6 +406,6 @@ final class TierService implements Feature.Service {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    store.close();
+    stores.close();
   }
 }

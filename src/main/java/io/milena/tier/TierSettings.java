@@ -5,6 +5,7 @@ import io.milena.common.Durations;
 import io.milena.common.notation.SettingText;
 import io.milena.common.notation.TimeText;
 import io.milena.metadata.config.TierConfigs;
+import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.backup.RestorePlan;
 import io.milena.tier.format.Bucket;
 import io.milena.tier.store.ObjectStore;
@@ -17,7 +18,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The {@code milena.tier} settings, which reference.conf describes.
  *
  * @param url the bucket, in a form that is equal on all nodes
+ * @param isDrill whether a restored cluster leaves its records in the original's objects
  * @param restore the requested restore, or null
  */
 public record TierSettings(
@@ -33,6 +34,7 @@ public record TierSettings(
     Duration interval,
     Duration gracePeriod,
     boolean allTopics,
+    boolean isDrill,
     long cacheBytes,
     @Nullable String secret,
     @Nullable RestoreRequest restore) {
@@ -42,6 +44,7 @@ public record TierSettings(
   public static final String ROOT = "milena.tier";
 
   public static final String ENDPOINT = ROOT + ".endpoint";
+  public static final String DRILL = ROOT + ".drill";
   public static final String RESTORE_FROM = ROOT + ".restore.from";
   public static final String RESTORE_AT = ROOT + ".restore.at";
   public static final String RESTORE_NODES = ROOT + ".restore.nodes";
@@ -51,6 +54,7 @@ public record TierSettings(
       Set.of(
           TierConfigs.URL,
           ENDPOINT,
+          DRILL,
           ROOT + ".all-topics",
           ROOT + ".interval",
           ROOT + ".grace-period");
@@ -62,10 +66,12 @@ public record TierSettings(
    * A request to restore a cluster.
    *
    * @param text the URL and the time as the operator specified them
+   * @param source the original's bucket
    * @param namespace the cluster's directory, if the URL names one
    * @param atMs the latest acceptable time of the restore point
    */
-  public record RestoreRequest(String text, OptionalLong namespace, long atMs, int nodes) {}
+  public record RestoreRequest(
+      String text, TierState.Source source, OptionalLong namespace, long atMs, int nodes) {}
 
   /**
    * Reads the settings, and returns empty if no bucket is configured.
@@ -80,12 +86,7 @@ public record TierSettings(
       return Optional.empty();
     }
     String url = bucketUrl(given);
-    if (from != null && !url.equals(bucketUrl(from))) {
-      throw new ConfigException(
-          "a restored cluster reads its records from the bucket of the original, so milena.tier"
-              + " must be "
-              + bucketUrl(from));
-    }
+
     String secret =
         Objects.requireNonNullElseGet(
             text(config, ROOT + ".secret"),
@@ -103,6 +104,7 @@ public record TierSettings(
               Durations.ofMillis(config.getDuration(ROOT + ".interval", TimeUnit.MILLISECONDS)),
               Durations.ofMillis(config.getDuration(ROOT + ".grace-period", TimeUnit.MILLISECONDS)),
               config.getBoolean(ROOT + ".all-topics"),
+              config.getBoolean(DRILL),
               config.getBytes(ROOT + ".cache-size"),
               secret.isEmpty() ? null : secret,
               from == null ? null : restore(config, from));
@@ -115,6 +117,9 @@ public record TierSettings(
 
   private void validate() {
     openStore().close();
+    if (restore != null) {
+      open(restore.source()).close();
+    }
     if (interval.toSeconds() < 1) {
       throw new IllegalArgumentException("milena.tier.interval must be at least 1 s");
     }
@@ -137,6 +142,13 @@ public record TierSettings(
             : Objects.requireNonNullElse(join, "").split(",").length;
     return new RestoreRequest(
         normalized(from) + (at == null ? "" : " at " + at),
+        new TierState.Source(
+            bucketUrl(from),
+            text(
+                config,
+                config.hasPath(ROOT + ".restore.endpoint")
+                    ? ROOT + ".restore.endpoint"
+                    : ENDPOINT)),
         Bucket.namespaceOf(lastName(normalized(from))),
         at == null ? Long.MAX_VALUE : parseTime(at),
         Math.max(1, nodes));
@@ -185,41 +197,25 @@ public record TierSettings(
    *
    * @throws ConfigException if there is none that can be read
    */
-  RestorePlan plan() {
+  RestorePlan plan(Bucket source) {
     RestoreRequest request = Objects.requireNonNull(restore);
-    return read(
-        bucket -> RestorePlan.select(bucket, url, request.namespace(), request.atMs(), secret));
-  }
-
-  /**
-   * Prints what {@link #restore} would create, without modifying the bucket.
-   *
-   * @throws ConfigException if no restore point can be read, or after printing one that lacks
-   *     objects
-   */
-  public void dryRun(Consumer<String> out) {
-    RestorePlan plan = plan();
-    Set<String> incomplete = read(plan::incompleteTopics);
-    plan.describe(Objects.requireNonNull(restore).nodes(), incomplete).forEach(out);
-    plan.omissions(allTopics).forEach(out);
-    if (!incomplete.isEmpty()) {
-      throw new ConfigException(
-          "the bucket lacks objects of %d topic(s): put them back, or choose another restore point with --at"
-              .formatted(incomplete.size()));
-    }
-  }
-
-  private interface BucketRead<T> {
-    T from(Bucket bucket) throws IOException;
-  }
-
-  private <T> T read(BucketRead<T> read) {
-    try (ObjectStore store = openStore()) {
-      return read.from(new Bucket(store, () -> 0));
+    try {
+      return RestorePlan.select(
+          source, request.source().url(), request.namespace(), request.atMs(), secret);
     } catch (IOException failure) {
-      throw new ConfigException(
-          "cannot restore from %s: %s".formatted(url, StoreFailures.describe(failure)));
+      throw unreadable(failure);
     }
+  }
+
+  ConfigException unreadable(Throwable failure) {
+    return new ConfigException(
+        "cannot restore from %s: %s"
+            .formatted(
+                Objects.requireNonNull(restore).source().url(), StoreFailures.describe(failure)));
+  }
+
+  static ObjectStore open(TierState.Source source) {
+    return ObjectStore.at(source.url(), source.endpoint());
   }
 
   @Override

@@ -65,6 +65,10 @@ final class TierStatusCommand implements Callable<Integer> {
                 ? "none yet"
                 : "%d, from %s to %s"
                     .formatted(points.size(), points.getFirst(), points.getLast())));
+    json.put("inheritedBytes", cluster.inheritedBytes());
+    if (!cluster.origin().isEmpty()) {
+      lines.add("restored from   " + cluster.origin());
+    }
     lines.addAll(topics(cluster.topics(), json.putArray("topics")).lines());
     lines.addAll(nodes(response.nodes(), json.putArray("nodes")).lines());
     ArrayNode problems = json.putArray("problems");

@@ -114,7 +114,12 @@ class DisasterRecoveryIT {
     backUp();
     destroyCluster();
 
-    startCluster("drill", 1, TierSettings.RESTORE_FROM + "=" + URL);
+    startCluster(
+        "drill",
+        1,
+        TierSettings.RESTORE_FROM + "=" + URL,
+        "milena.tier=" + URL + "-drill",
+        TierSettings.DRILL + "=true");
     assertThat(verifyCluster()).isEqualTo(lastCommitted());
     destroyCluster();
 

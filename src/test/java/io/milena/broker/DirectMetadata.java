@@ -69,6 +69,11 @@ public final class DirectMetadata implements MetadataService {
   }
 
   public void startNode(int id, List<Endpoint> endpoints) {
+    startNode(id, endpoints, Map.of());
+  }
+
+  /** Starts a node that reports settings when it registers. */
+  public void startNode(int id, List<Endpoint> endpoints, Map<String, String> settings) {
     long nodeEpoch =
         now(new MetadataCommand.RegisterNode(
                 id,
@@ -82,7 +87,7 @@ public final class DirectMetadata implements MetadataService {
                 false,
                 ClusterFeatures.ofThisRelease(),
                 0,
-                Map.of(),
+                settings,
                 null,
                 false))
             .nodeEpoch();

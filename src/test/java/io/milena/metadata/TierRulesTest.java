@@ -9,6 +9,7 @@ import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TierRulesTest {
   private static final Map<String, String> WITH_BUCKET = Map.of(TierConfigs.URL, "file:/bucket");
@@ -36,7 +38,14 @@ class TierRulesTest {
           .orElseThrow();
 
   private static TierPointer uploaded(long endOffset, long serial) {
-    return new TierPointer(true, 0, endOffset, 0, endOffset, 0, new ObjectId(1, 0, serial), null);
+    return TierPointer.NONE
+        .withTiered(true)
+        .endingAt(endOffset, 0, object(serial))
+        .withSize(endOffset, 0);
+  }
+
+  private static ObjectId object(long digest) {
+    return new ObjectId(-1, 0, -2, 3, 4, 5, 6, 7, 8, digest);
   }
 
   private Errors submit(TierCommand command) {
@@ -52,6 +61,10 @@ class TierRulesTest {
   }
 
   private MetadataReply.ItemResult<ConfigResource> alter(String settings) {
+    return alter(MetadataReplay.topicResource("t"), settings);
+  }
+
+  private MetadataReply.ItemResult<ConfigResource> alter(ConfigResource resource, String settings) {
     List<MetadataCommand.ConfigChange> changes =
         Stream.of(settings.split(" "))
             .map(each -> each.split("="))
@@ -62,10 +75,7 @@ class TierRulesTest {
     return cluster
         .submit(
             new MetadataCommand.AlterConfigs(
-                List.of(
-                    new MetadataCommand.ConfigChanges(
-                        MetadataReplay.topicResource("t"), changes, false)),
-                false))
+                List.of(new MetadataCommand.ConfigChanges(resource, changes, false)), false))
         .results()
         .getFirst();
   }
@@ -133,8 +143,7 @@ class TierRulesTest {
 
   private Errors addPoint(long timeMs, long previousMs) {
     return submit(
-        new TierCommand.AddPoint(
-            new TierState.Point(timeMs, new ObjectId(1, 0, timeMs)), previousMs));
+        new TierCommand.AddPoint(new TierState.Point(timeMs, object(timeMs)), previousMs));
   }
 
   @Test
@@ -152,7 +161,12 @@ class TierRulesTest {
         .extracting(TierState.Point::timeMs)
         .containsExactly(5_080L, 5_090L, 5_100L);
     commit(
-        TierPointer.NONE, FIRST.withSeed(new TierPointer.Seed(100, 120, new ObjectId(-1, 3, -4))));
+        TierPointer.NONE,
+        FIRST
+            .withSeed(new TierPointer.Seed(100, 120, object(-4)))
+            .withVerified(7)
+            .withInherited(8)
+            .withDamaged(OffsetSet.of(9, 11)));
     assertThat(
             MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(cluster.image()))
                 .tier())
@@ -163,12 +177,33 @@ class TierRulesTest {
   void onlyANewClusterIsRestoredAndItsClientsCannotCreateTopicsMeanwhile() {
     TierCommand begin =
         new TierCommand.BeginRestore(
-            new TierState.Restore("url", new ObjectId(1, 0, 1), 1, false), 5_000);
+            new TierState.Restore("url", object(1), 1, false, null, List.of(), 0), 5_000);
     assertThat(submit(begin)).isEqualTo(Errors.INVALID_REQUEST);
     MetadataFixture fresh = MetadataFixture.withNodes(1, WITH_BUCKET);
     fresh.submit(new MetadataCommand.ChangeTier(begin));
     assertThat(fresh.image().next().producerId()).isEqualTo(5_000);
     assertThat(fresh.create(MetadataFixture.topic("__consumer_offsets", 1, 1)).error())
         .isEqualTo(Errors.LEADER_NOT_AVAILABLE);
+  }
+
+  @Test
+  void damageReportedDuringAnUploadKeepsTheLocalRecords() {
+    commit(TierPointer.NONE, FIRST);
+    submit(new TierCommand.ReportDamage(id, 0, OffsetSet.of(20, 30)));
+    commit(FIRST, uploaded(150, 2).withVerified(150));
+
+    assertThat(pointer().deletableOffset(0)).isEqualTo(20);
+    assertThat(pointer().deletableOffset(25)).isEqualTo(25);
+    assertThat(pointer().deletableOffset(30)).isEqualTo(150);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "1"})
+  void tieredTopicCannotInheritCompaction(String node) {
+    ConfigResource nodes = new ConfigResource(ConfigResource.Type.BROKER, node);
+    assertThat(alter(nodes, "log.cleanup.policy=compact").message()).contains("Topic t ");
+
+    alter("cleanup.policy=delete");
+    assertThat(alter(nodes, "log.cleanup.policy=compact").error()).isEqualTo(Errors.NONE);
   }
 }

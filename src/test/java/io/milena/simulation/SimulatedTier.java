@@ -23,8 +23,8 @@ import java.util.concurrent.Executor;
 
 /**
  * Adds a bucket to a simulation. Every node runs the production uploads, downloads, restore points
- * and sweeps against a store that is slow, unavailable, or returns wrong bytes. {@link TierChecker}
- * checks the results.
+ * and sweeps against a store that is slow, unavailable, returns wrong bytes, or damages an object.
+ * {@link TierChecker} checks the results.
  */
 final class SimulatedTier {
   static final String URL = "file:/bucket";
@@ -57,6 +57,7 @@ final class SimulatedTier {
             4_000,
             2_000,
             true,
+            false,
             100 + time.random.nextInt(600),
             200 + time.random.nextInt(2_000),
             2 + time.random.nextInt(6));
@@ -70,6 +71,7 @@ final class SimulatedTier {
     transactions.begin();
     time.every(200, checker::consume);
     time.every(3_000, checker::restore);
+    time.every(2_000, checker::damageObject);
     time.every(
         1_000,
         () ->
@@ -138,7 +140,8 @@ final class SimulatedTier {
                 false,
                 (peer, request) -> call(nodeId, process, peer, request),
                 slow,
-                process));
+                process),
+            uploads);
     process.every(
         300,
         () -> {

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -73,8 +74,8 @@ final class SpanningTransactions {
       }
 
       @Override
-      public OptionalLong oldestCommitMs() {
-        return pausesCommits ? decidedMs : OptionalLong.empty();
+      public LongStream commitTimesMs() {
+        return pausesCommits ? decidedMs.stream() : LongStream.empty();
       }
     };
   }

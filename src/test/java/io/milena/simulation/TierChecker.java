@@ -2,6 +2,8 @@ package io.milena.simulation;
 
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.replication.ConsumerState;
@@ -14,10 +16,14 @@ import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RegionReader;
+import io.milena.tier.backup.Inventory;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.Extent;
 import io.milena.tier.format.RestorePoint;
+import io.milena.tier.format.StoredPoints;
 import io.milena.tier.read.RemoteReader;
 import io.milena.tier.store.MemoryStore;
+import io.milena.tier.store.ObjectDamage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -43,19 +49,25 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  *   <li>Every retained restore point can be restored, whatever the sweeps have deleted. It has all
  *       records that were committed at its time, and no open or split transaction.
  *   <li>When the faults end, restore points are written again, and old objects are deleted.
+ *   <li>Damage to one object costs a restore only records of that object, and the bucket regains
+ *       those that the leader has.
  * </ol>
  */
 final class TierChecker {
   private final ClusterSimulation cluster;
   private final Timeline time;
   private final MemoryStore store;
-  private final Bucket bucket;
+
   private final Map<TopicPartition, Long> positions = new HashMap<>();
 
   /** The committed end offsets of the partitions, by wall-clock time. */
   private final NavigableMap<Long, List<Long>> ends = new TreeMap<>();
 
   private final Set<String> seenKeys = new HashSet<>();
+
+  /** The one object that this run has damaged. */
+  private String damagedKey = "";
+
   long remoteBatches;
   long restores;
 
@@ -63,7 +75,6 @@ final class TierChecker {
     this.cluster = cluster;
     this.time = cluster.time;
     this.store = store;
-    this.bucket = new Bucket(store, () -> 0);
   }
 
   /** Sends one fetch of a consumer that reads the remote records again and again. */
@@ -150,6 +161,72 @@ final class TierChecker {
     return batches;
   }
 
+  /** Damages any one object, once per run. */
+  void damageObject() {
+    try {
+      if (damagedKey.isEmpty() && store.keys().size() > 2 && time.chance(100)) {
+        damagedKey = time.anyOf(ObjectDamage.keys(store));
+        ObjectDamage damage = time.anyOf(List.of(ObjectDamage.values()));
+        time.trace("the object {} is {}", damagedKey, damage);
+        damage.apply(store, damagedKey, time.random);
+      }
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /** Returns the offsets that a verification of a restore point finds missing. */
+  private Map<TopicPartition, OffsetSet> lossesOf(RestorePoint point) throws IOException {
+    Map<TopicPartition, OffsetSet> losses = new HashMap<>();
+    for (Inventory.Loss loss :
+        new Inventory(bucket(), true, _ -> {}).lossesOf(point.topics().getFirst())) {
+      OffsetSet lost = loss.remote().plus(loss.seed());
+      OffsetSet allowed = ObjectDamage.offsetsOf(damagedKey);
+      // The objects that end a restore point are only listed by the last of them.
+      boolean endsPoint =
+          damagedKey.contains("-" + ObjectId.SNAPSHOT_EPOCH + "-") && !loss.remote().hasAny();
+      if (!losses.isEmpty() || !(endsPoint || allowed.plus(lost).equals(allowed))) {
+        time.violate("%s, but only '%s' was damaged", loss, damagedKey);
+      }
+      losses.put(loss.partition(), lost);
+    }
+    return losses;
+  }
+
+  /** Returns whether the newest restore point is recent, and has every record that a leader has. */
+  private boolean hasCompletePointSince(long sinceMs) {
+    TierState state = cluster.quorum.image().tier().state();
+    if (state.lastPointMs() < sinceMs) {
+      return false;
+    }
+    try {
+      RestorePoint point = new StoredPoints(bucket()).read(state.points().getLast().object(), null);
+      return point.gaps().isEmpty()
+          && lossesOf(point).entrySet().stream()
+              .noneMatch(loss -> {
+                int leader = cluster.setOf(cluster.quorum.image(), loss.getKey()).leader();
+                return loss.getValue()
+                    .within(
+                        cluster
+                            .node(leader)
+                            .serving()
+                            .replica(loss.getKey())
+                            .view()
+                            .log()
+                            .logStartOffset(),
+                        Long.MAX_VALUE)
+                    .hasAny();
+              });
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
+  }
+
+  /** Returns a bucket that has cached nothing. */
+  private Bucket bucket() {
+    return new Bucket(store, () -> 0);
+  }
+
   /** Restores a random restore point on an empty disk. */
   void restore() {
     seenKeys.addAll(store.keys());
@@ -159,13 +236,22 @@ final class TierChecker {
     }
     try {
       RestorePoint point =
-          bucket.read(
-              (time.random.nextBoolean() ? points.getFirst() : time.anyOf(points)).object(),
-              RestorePoint::read);
+          new StoredPoints(bucket())
+              .read(
+                  (time.random.nextBoolean() ? points.getFirst() : time.anyOf(points)).object(),
+                  null);
       Set<Long> lastTransactions = new HashSet<>();
+      Set<TopicPartition> damaged = lossesOf(point).keySet();
       for (TopicPartition partition : cluster.settings.allPartitions()) {
-        long cut =
-            restore(partition, point.topics().getFirst().partitions().get(partition.partition()));
+        TierPointer pointer = point.topics().getFirst().partitions().get(partition.partition());
+        // BucketSimulation covers the restored leaders, which replace damaged remote chunks.
+        if (damaged.contains(partition) || needsRepair(pointer)) {
+          continue;
+        }
+        long cut = restore(partition, pointer);
+        if (point.lagging().stream().anyMatch(each -> each.partition().equals(partition))) {
+          continue;
+        }
         Map.Entry<Long, List<Long>> before = ends.lowerEntry(point.timeMs());
         if (before != null && cut < before.getValue().get(partition.partition())) {
           time.violate(
@@ -177,7 +263,10 @@ final class TierChecker {
                 .table()
                 .get(SpanningTransactions.KEY));
       }
-      if (lastTransactions.size() > 1) {
+      // The leader of the first partition is the coordinator.
+      if (lastTransactions.size() > 1
+          && !point.hasStuckCommit()
+          && point.lagging().stream().noneMatch(each -> each.partition().partition() == 0)) {
         time.violate(
             "a restore splits a transaction: the partitions end with %s", lastTransactions);
       }
@@ -185,6 +274,21 @@ final class TierChecker {
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
+  }
+
+  private boolean needsRepair(TierPointer pointer) throws IOException {
+    Bucket bucket = bucket();
+    if (pointer.tiered()
+        && pointer.manifest() != null
+        && pointer.manifest().series() == ObjectDamage.seriesOf(damagedKey)) {
+      for (Extent chunk :
+          bucket.manifest(pointer.manifest()).chunks(bucket::manifest, pointer.startOffset())) {
+        if (!bucket.isIntact(chunk)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** Returns the offset up to which the restored partition has the original's records. */
@@ -197,7 +301,7 @@ final class TierChecker {
     Path disk = new MemoryDisk().root();
     RemoteReader reader =
         new RemoteReader(
-            bucket,
+            bucket(),
             null,
             disk.resolve("cache"),
             Long.MAX_VALUE,
@@ -216,7 +320,7 @@ final class TierChecker {
     if (seed.manifest() == null) {
       local.truncateFullyAndStartAt(seed.endOffset());
     } else {
-      reader.download(seed, local).toCompletableFuture().join();
+      reader.download(seed, local, false).toCompletableFuture().join();
     }
     local.onHighWatermark(seed.endOffset());
     LogView log = pointer.tiered() ? reader.extend(null, local.view(), pointer) : local.view();
@@ -263,14 +367,14 @@ final class TierChecker {
   void awaitRestorePoint(SpanningTransactions transactions) {
     long sinceMs = SimulatedProcess.EPOCH_MS + time.nowMs();
     for (int seconds = 0;
-        cluster.quorum.image().tier().state().lastPointMs() < sinceMs && !cluster.checker.hasLoss();
+        !cluster.checker.hasLoss() && !hasCompletePointSince(sinceMs);
         seconds++) {
       if (seconds == 45) {
         // A leader that never had the deleted records may have uploaded past such a transaction.
         transactions.abortPartlyDeleted();
       }
       if (seconds == 90) {
-        throw new AssertionError("no restore point is written");
+        throw new AssertionError("no complete restore point is written");
       }
       time.run(1_000);
     }

@@ -281,38 +281,61 @@ class RestoreTest {
 
   @Test
   @Tag("extended")
-  void missingObjectsAreReportedOrUploadedAgain() throws Exception {
-    try (TieredNode node = start("data", "milena.tier.all-topics=true")) {
+  void missingObjectsCostOnlyTheirRecordsInACopyThatOutlivesTheOriginalsBucket() throws Exception {
+    try (TieredNode node = start("data", "milena.tier.all-topics=true", "log.retention.hours=-1")) {
       node.create("tiered", 1, REMOTE_ONLY);
-      node.create("local", 1, "retention.ms=-1");
+      node.create("table", 1, "cleanup.policy=compact");
+      node.create("intact", 1, REMOTE_ONLY);
+      node.create("plain", 1);
       node.produce("tiered", 7_654_321, 7_654_322);
-      node.produce("local", 7_654_321, 7_654_322);
+      node.produce("table", 7_654_321, 7_654_322);
+      node.produce("intact", 0, 20);
+      node.produce("plain", 0, 20);
       node.backUp();
+      node.awaitRemoteOnly("tiered");
     }
     for (var file : contents(bucket()).entrySet()) {
       if (file.getValue().contains("7654321")) {
         Files.delete(file.getKey());
       }
     }
-    TierSettings restore =
+    TierSettings settings =
         TierSettings.of(
                 ConfigFactory.parseMap(Map.of(TierSettings.RESTORE_FROM, "file:" + bucket()))
                     .withFallback(ConfigFactory.defaultReference()))
             .orElseThrow();
     List<String> lines = new ArrayList<>();
-    assertThatThrownBy(() -> restore.dryRun(lines::add))
-        .hasMessageContaining("objects of 2 topic(s)");
-    assertThat(lines.getLast()).contains("Set milena.tier.all-topics=true");
+    assertThat(RestoreReport.print(settings, false, RestoreReport.Check.SIZES, lines::add))
+        .isFalse();
+    assertThat(String.join("\n", lines))
+        .contains(
+            "tiered-0 lacks offsets 0 to 0",
+            "table-0 lacks offsets 0 to 0",
+            "Set milena.tier.all-topics=true")
+        .doesNotContain("intact-0", "plain-0");
 
-    try (TieredNode node =
-        start("data", "milena.tier.all-topics=true", "milena.tier.grace-period=1s")) {
-      Await.await("the sweep has found the loss")
+    try (TieredNode copy =
+        TieredNode.start(directory.resolve("copy"), directory.resolve("other"), restore())) {
+      copy.alter(
+          ConfigResource.Type.TOPIC,
+          "plain",
+          "cleanup.policy=compact",
+          "min.compaction.lag.ms=" + Long.MAX_VALUE / 2);
+      copy.alter(ConfigResource.Type.TOPIC, "table", "unclean.leader.election.enable=true");
+      copy.produce("table", 1, 2);
+      Await.await("the records are copied")
           .pollInterval(Duration.ofMillis(500))
           .untilAsserted(() ->
-              assertThat(node.command(1, "tier")).contains("1 partition(s), such as tiered-0"));
-      node.backUp();
+              assertThat(copy.command(1, "tier"))
+                  .contains("offsets 0 to 0 of tiered-0", "nothing left to copy"));
+      Utils.delete(bucket().toFile());
+
+      copy.backUp();
+      assertThat(copy.consume("intact", 0)).isEqualTo(numbers(0, 20));
+      assertThat(copy.consume("plain", 0)).isEqualTo(numbers(0, 20));
+      assertThat(copy.command(1, "topics restore tiered --as again"))
+          .contains("lacks offsets 0 to 0");
     }
-    assertThatThrownBy(() -> restore.dryRun(_ -> {})).hasMessageContaining("objects of 1 topic(s)");
   }
 
   /** KAFKA-16511. Both clusters have the same ID, as if it had been copied from an example. */

@@ -56,7 +56,7 @@ record TieredNode(TestNode node, Admin admin, Path data) implements AutoCloseabl
     return new TieredNode(node, node.admin(), data);
   }
 
-  private static Map<String, String> parse(String... settings) {
+  static Map<String, String> parse(String... settings) {
     return Stream.of(settings)
         .map(each -> each.split("=", 2))
         .collect(Collectors.toMap(each -> each[0], each -> each[1]));

@@ -303,6 +303,22 @@ class TieredTopicsTest {
     tier.produce("deleted", 60, 70);
     assertThat(tier.consume("deleted", 0)).isEqualTo(numbers(0, 70));
     assertThat(tier.consume("earlier", 0)).isEqualTo(numbers(0, 30));
+    tier.backUp();
+    assertThat(tier.command(2, "topics restore deleted --as third"))
+        .contains("several topics", "--at", ", deleted", ", exists");
     assertThat(tier.command(3, "topics restore unknown")).contains("no retained restore point");
+  }
+
+  /** KAFKA-20609. */
+  @Test
+  void futureTimestampDoesNotKeepRecordsOnDisk() throws Exception {
+    tier.create(
+        "future",
+        1,
+        "remote.storage.enable=true",
+        "local.retention.ms=1",
+        "message.timestamp.after.max.ms=" + Long.MAX_VALUE);
+    tier.produce("future", Integer.MAX_VALUE - 1, Integer.MAX_VALUE);
+    tier.awaitRemoteOnly("future");
   }
 }

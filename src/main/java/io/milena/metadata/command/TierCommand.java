@@ -1,6 +1,7 @@
 package io.milena.metadata.command;
 
 import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import java.util.List;
@@ -99,6 +100,12 @@ public sealed interface TierCommand {
       List<TierPointer> pointers)
       implements TierCommand {}
 
-  /** Ends the restore of the cluster. */
-  record EndRestore() implements TierCommand {}
+  /**
+   * Records that the objects of some offsets are missing or corrupt, so that the leader repairs
+   * them.
+   */
+  record ReportDamage(Uuid topicId, int partition, OffsetSet offsets) implements TierCommand {}
+
+  /** Ends the restore of the cluster, with a sentence for each topic that could not be created. */
+  record EndRestore(List<String> rejected) implements TierCommand {}
 }

@@ -2,14 +2,17 @@ package io.milena.metadata.config;
 
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
+import io.milena.metadata.image.TopicImage;
 import io.milena.storage.batch.LogConfig;
 import java.net.URL;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.internals.Topic;
 import org.pcollections.TreePMap;
@@ -80,6 +83,15 @@ public final class TierConfigs {
             "Disabling %s deletes the remote records. To accept that, also set %s=true. To keep them and stop uploading, set %s=true instead."
                 .formatted(ENABLE, DELETE_ON_DISABLE, COPY_DISABLE));
       }
+      if (!isTiered(image, topic)
+          && servesFromBucket(image, topic)
+          && logConfig(
+                  with(image, MetadataReplay.topicResource(topic), overrides), nodeConfig, topic)
+              .compact()) {
+        throw new ConfigException(
+            "Topic %s cannot be compacted while its restored records are only in the bucket. Wait until they expire, or get a copy on disk with 'bin/milena topics restore %s --download --as NAME'."
+                .formatted(topic, topic));
+      }
       return;
     }
     if (!isTiered(image, topic)) {
@@ -88,10 +100,8 @@ public final class TierConfigs {
             throw new ConfigException(ENABLE, "true", reason);
           });
     }
-    MetadataImage changed =
-        image.withConfigs(
-            image.configs().plus(MetadataReplay.topicResource(topic), TreePMap.from(overrides)));
-    LogConfig log = LogConfig.of(EffectiveConfigs.effectiveTopicConfig(changed, nodeConfig, topic));
+    LogConfig log =
+        logConfig(with(image, MetadataReplay.topicResource(topic), overrides), nodeConfig, topic);
     if (log.compact() || Topic.isInternal(topic)) {
       throw new ConfigException(
           ENABLE,
@@ -108,6 +118,48 @@ public final class TierConfigs {
           log.retentionBytes(),
           overrides);
     }
+  }
+
+  /**
+   * Validates new overrides of one node or of all nodes.
+   *
+   * @throws ConfigException if a topic with records in the bucket would inherit compaction
+   */
+  public static void validateDefaults(
+      MetadataImage image,
+      Map<String, String> nodeConfig,
+      ConfigResource nodes,
+      Map<String, String> overrides) {
+    Map<String, String> ofNode = new HashMap<>(nodeConfig);
+    if (!nodes.name().isEmpty()) {
+      ofNode.put("node.id", nodes.name());
+    }
+    MetadataImage changed = with(image, nodes, overrides);
+    for (String topic : new TreeSet<>(image.topicsByName().keySet())) {
+      if (servesFromBucket(image, topic)
+          && logConfig(changed, ofNode, topic).compact()
+          && !logConfig(image, ofNode, topic).compact()) {
+        throw new ConfigException(
+            "Topic %s keeps records in the bucket, and would inherit log.cleanup.policy=compact. Set cleanup.policy=delete on the topic first."
+                .formatted(topic));
+      }
+    }
+  }
+
+  /** Returns whether a topic is tiered, or has restored records that are only in the bucket. */
+  public static boolean servesFromBucket(MetadataImage image, String name) {
+    TopicImage topic = image.topic(name);
+    return topic != null && (isTiered(image, name) || image.tier().servesFromBucket(topic.id()));
+  }
+
+  private static MetadataImage with(
+      MetadataImage image, ConfigResource resource, Map<String, String> overrides) {
+    return image.withConfigs(image.configs().plus(resource, TreePMap.from(overrides)));
+  }
+
+  private static LogConfig logConfig(
+      MetadataImage image, Map<String, String> nodeConfig, String topic) {
+    return LogConfig.of(EffectiveConfigs.effectiveTopicConfig(image, nodeConfig, topic));
   }
 
   private static void checkLocalLimit(

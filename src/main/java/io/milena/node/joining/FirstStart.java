@@ -7,7 +7,6 @@ import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartOptions;
-import io.milena.tier.TierSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,10 +76,11 @@ public final class FirstStart {
     options
         .overrides()
         .forEach((name, value) -> {
-          if (SAVED.contains(name) || TierSettings.SAVED.contains(name)) {
+          if (SAVED.contains(name)) {
             settings.put(name, value);
           }
         });
+    settings.putAll(options.savedTierSettings());
     options.kafka().ifPresent(address -> settings.put("listeners", protocol + "://" + address));
     options.http().ifPresent(address -> settings.put("milena.http", address));
     options

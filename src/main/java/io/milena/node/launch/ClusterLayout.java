@@ -5,7 +5,6 @@ import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.node.settings.HostPort;
 import io.milena.node.settings.StartOptions;
-import io.milena.tier.TierSettings;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -141,12 +140,8 @@ record ClusterLayout(
       lines.add("milena.http-port.first-port = " + (FIRST_HTTP_PORT + number - 1));
     }
     StartOptions.parse(start.nodeArguments().toArray(String[]::new))
-        .overrides()
-        .forEach((name, value) -> {
-          if (TierSettings.SAVED.contains(name)) {
-            lines.add(name + " = " + ConfigUtil.quoteString(value));
-          }
-        });
+        .savedTierSettings()
+        .forEach((name, value) -> lines.add(name + " = " + ConfigUtil.quoteString(value)));
     Files.writeString(file, lines + join);
     return true;
   }

@@ -2,9 +2,11 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
+import io.milena.cli.ExitCode;
 import io.milena.cli.Installation;
 import io.milena.node.settings.StartOption;
 import io.milena.node.settings.StartOptions;
+import io.milena.tier.RestoreReport;
 import io.milena.tier.TierSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,12 +39,31 @@ final class RestorePreview {
         .forEach(file -> arguments.addAll(List.of(StartOption.CONFIG.flag(), file.toString())));
     arguments.addAll(start.nodeArguments());
     try {
-      TierSettings settings =
-          TierSettings.of(StartOptions.parse(arguments.toArray(String[]::new)).settings())
-              .orElseThrow();
-      settings.dryRun(System.out::println);
+      StartOptions options = StartOptions.parse(arguments.toArray(String[]::new));
+      RestoreReport.Check check = checkOf(start);
+      boolean isComplete =
+          RestoreReport.print(
+              TierSettings.of(options.settings()).orElseThrow(),
+              options.hasAuthorizer(),
+              check,
+              System.out::println);
+      if (!isComplete && check != RestoreReport.Check.BRIEF) {
+        throw new CliException(
+            ExitCode.FAILURE,
+            "the restore point is incomplete: restore it anyway without --dry-run, or try another"
+                + " with --at");
+      }
     } catch (ConfigException invalid) {
       throw CliException.usage(String.valueOf(invalid.getMessage()));
     }
+  }
+
+  private static RestoreReport.Check checkOf(StartArguments start) {
+    if (start.values().containsKey(StartOption.VERIFY)) {
+      return RestoreReport.Check.CONTENT;
+    }
+    return start.values().containsKey(StartOption.DRY_RUN)
+        ? RestoreReport.Check.SIZES
+        : RestoreReport.Check.BRIEF;
   }
 }

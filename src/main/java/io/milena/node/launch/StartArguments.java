@@ -2,7 +2,6 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.DurationConverter;
-import io.milena.metadata.config.TierConfigs;
 import io.milena.node.settings.StartOption;
 import io.milena.tier.TierSettings;
 import java.nio.file.Files;
@@ -72,19 +71,25 @@ record StartArguments(
 
   /** Translates the options of a restore to the nodes' settings. */
   private static List<String> restoreSettings(Map<StartOption, String> values) {
+    if (values.containsKey(StartOption.VERIFY) && !values.containsKey(StartOption.DRY_RUN)) {
+      throw usage("--verify requires --dry-run");
+    }
     String url = values.get(StartOption.RESTORE);
     if (url == null) {
-      if (values.containsKey(StartOption.AT) || values.containsKey(StartOption.DRY_RUN)) {
-        throw usage("--at and --dry-run require --restore");
+      if (values.containsKey(StartOption.AT)
+          || values.containsKey(StartOption.DRILL)
+          || values.containsKey(StartOption.DRY_RUN)) {
+        throw usage("--drill, --at and --dry-run require --restore");
       }
       return List.of();
     }
     if (url.isBlank()) {
       throw usage("--restore requires a URL");
     }
-    List<String> settings =
-        new ArrayList<>(
-            List.of(TierConfigs.URL + "=" + url, TierSettings.RESTORE_FROM + "=" + url));
+    List<String> settings = new ArrayList<>(List.of(TierSettings.RESTORE_FROM + "=" + url));
+    if (values.containsKey(StartOption.DRILL)) {
+      settings.add(TierSettings.DRILL + "=true");
+    }
     if (values.containsKey(StartOption.AT)) {
       settings.add(TierSettings.RESTORE_AT + "=" + values.get(StartOption.AT));
     }
@@ -181,7 +186,7 @@ record StartArguments(
           case READY_TIMEOUT -> durationProblem(value);
           case CONFIG -> Files.isReadable(Path.of(value)) ? null : "no such file, or not readable";
           case SETTING -> value.indexOf('=') > 0 ? null : "expected KEY=VALUE";
-          case DATA, SECURE, DAEMON, RESTORE, AT, DRY_RUN -> null;
+          case DATA, SECURE, DAEMON, RESTORE, AT, DRY_RUN, VERIFY, DRILL -> null;
         };
     if (problem != null) {
       throw usage(option.flag() + " " + value + ": " + problem);

@@ -60,6 +60,12 @@ public enum StartOption {
       "TIME",
       "With --restore, use the last restore point up to this time. Default: the last one."),
   DRY_RUN("--dry-run", "", "With --restore, only show what would be restored."),
+  VERIFY("--verify", "", "With --dry-run, read every object instead of comparing its size."),
+  DRILL(
+      "--drill",
+      "",
+      "With --restore, do not copy the original's objects. Old records become unreadable when the"
+          + " original deletes them."),
   DAEMON(
       "--daemon",
       "",

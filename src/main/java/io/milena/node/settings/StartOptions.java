@@ -48,6 +48,28 @@ public record StartOptions(
   }
 
   /**
+   * Returns the settings of tiered storage that a first start saves. A restored cluster without a
+   * bucket of its own continues with the original's.
+   */
+  public Map<String, String> savedTierSettings() {
+    Map<String, String> saved = new LinkedHashMap<>(overrides);
+    saved.keySet().retainAll(TierSettings.SAVED);
+    String source = overrides.get(TierSettings.RESTORE_FROM);
+    if (source != null && !settings().hasPath(TierConfigs.URL)) {
+      saved.put(TierConfigs.URL, TierSettings.bucketUrl(source));
+    }
+    return saved;
+  }
+
+  /** Returns whether a node with these options enforces ACLs, without preparing anything. */
+  public boolean hasAuthorizer() {
+    return !Sources.of(this, System.getenv())
+        .kafka()
+        .getOrDefault("authorizer.class.name", "")
+        .isBlank();
+  }
+
+  /**
    * Parses a node's arguments.
    *
    * @throws StartupException if an option is unknown or has no value

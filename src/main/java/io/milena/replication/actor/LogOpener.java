@@ -297,7 +297,7 @@ final class LogOpener {
       CompletionStage<Void> downloaded =
           remote == null || seed.manifest() == null
               ? CompletableFuture.runAsync(() -> startEmpty(log, seed), openers)
-              : remote.download(seed, log);
+              : remote.download(seed, log, requireNonNull(handle.config()).allowsUncleanElection());
       var _ =
           downloaded
               .thenRun(() -> log.flush(log.logEndOffset()))

@@ -5,23 +5,19 @@ import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
-import io.milena.metadata.image.PartitionImage;
-import io.milena.metadata.image.TopicImage;
-import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
+import io.milena.tier.format.RestorePoint;
 import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.UploadSettings;
 import io.milena.tier.upload.Uploads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.apache.kafka.common.TopicIdPartition;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,32 +39,23 @@ public final class BackupLeader {
    */
   private static final int INTERVALS_PER_SWEEP_MIN = 2;
 
-  /** How long a request waits for a partition, which covers a failover. */
-  private static final long PARTITION_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  private record Request(CompletableFuture<Long> result, long sinceNanos) {}
-
   private final BackupContext context;
+  private final Uploads uploads;
+  private final Map<String, Long> failingSinceNanos = new ConcurrentHashMap<>();
 
   // Guarded by this.
   private CompletableFuture<?> task = CompletableFuture.completedFuture(null);
   private CompletableFuture<?> sweep = CompletableFuture.completedFuture(null);
-  private final List<Request> requests = new ArrayList<>();
+  private final List<CompletableFuture<RestorePoint>> requests = new ArrayList<>();
   private long backoffMs;
   private long retryAtNanos;
   private @Nullable String problem;
   private @Nullable String sweepProblem;
 
-  /**
-   * Whether this process has written a restore point since its last failed task, which shows that
-   * all logs are open. A sweep may discard an incomplete backup, so it must not run while a corrupt
-   * log waits for that backup.
-   */
-  private volatile boolean areLogsOpen;
+  private volatile List<String> gaps = List.of();
 
-  private volatile List<TopicIdPartition> incomplete = List.of();
-
-  public BackupLeader(BackupContext context) {
+  public BackupLeader(BackupContext context, Uploads uploads) {
+    this.uploads = uploads;
     this.context = context;
     this.retryAtNanos = context.clock().monotonicNanos();
   }
@@ -97,16 +84,9 @@ public final class BackupLeader {
     return backoffMs >= REPORTED_BACKOFF_MS;
   }
 
-  /** Describes the tiered partitions that lacked objects at the last sweep, or returns null. */
-  public @Nullable String missingObjects() {
-    List<TopicIdPartition> existing =
-        incomplete.stream()
-            .filter(each -> context.metadata().image().topic(each.topicId()) != null)
-            .toList();
-    return existing.isEmpty() || !isLeader()
-        ? null
-        : "something else has deleted objects of %d partition(s), such as %s"
-            .formatted(existing.size(), existing.getFirst().topicPartition());
+  /** Returns the {@link RestorePoint#gaps} of the last restore point, if this node writes them. */
+  public List<String> gaps() {
+    return isLeader() ? gaps : List.of();
   }
 
   /** Returns why the last sweep has failed on this node, or null. */
@@ -115,13 +95,12 @@ public final class BackupLeader {
   }
 
   /**
-   * Requests a restore point that begins after this call, and returns its time. The request is
-   * retried until the caller completes the future. It fails with a {@link PartitionException} if a
-   * partition still prevents it after ten seconds.
+   * Requests a restore point that begins after this call, and returns it. The request is retried
+   * until the caller completes the future.
    */
-  public synchronized CompletableFuture<Long> requestPoint() {
-    CompletableFuture<Long> request = new CompletableFuture<>();
-    requests.add(new Request(request, context.clock().monotonicNanos()));
+  public synchronized CompletableFuture<RestorePoint> requestPoint() {
+    CompletableFuture<RestorePoint> request = new CompletableFuture<>();
+    requests.add(request);
     backoffMs = 0;
     retryAtNanos = context.clock().monotonicNanos();
     tick();
@@ -130,7 +109,7 @@ public final class BackupLeader {
 
   /** Starts the task that is due. This must be called about once per second. */
   public synchronized void tick() {
-    requests.removeIf(request -> request.result().isDone());
+    requests.removeIf(CompletableFuture::isDone);
     if (task.isDone() && isLeader() && context.clock().monotonicNanos() - retryAtNanos >= 0) {
       CompletableFuture<?> next = next(context.metadata().image());
       if (next != null) {
@@ -160,7 +139,6 @@ public final class BackupLeader {
     long nowMs = context.clock().wallClockMs();
     long expiryMs = context.clock().expiryTimeMs();
     if (sweep.isDone()
-        && areLogsOpen
         && state.lastPointMs() > state.sweptMs()
         && expiryMs - state.sweptMs()
             >= Math.max(
@@ -178,12 +156,12 @@ public final class BackupLeader {
       problem = null;
       return null;
     }
-    List<Request> served = List.copyOf(requests);
-    return new RestorePointWriter(context)
+    List<CompletableFuture<RestorePoint>> served = List.copyOf(requests);
+    return new RestorePointWriter(context, uploads, failingSinceNanos)
         .write()
-        .thenRun(() -> {
-          areLogsOpen = true;
-          served.forEach(each -> each.result().complete(context.state().lastPointMs()));
+        .thenAccept(point -> {
+          gaps = point.gaps();
+          served.forEach(each -> each.complete(point));
         });
   }
 
@@ -210,7 +188,13 @@ public final class BackupLeader {
         context
             .async(() -> {
               MetadataImage image = context.metadata().image();
-              incomplete = findIncomplete(image);
+              TierState.Home home = image.tier().state().home();
+              context.bucket().requireNamespace(home.namespace());
+              // If a report is lost, a later sweep repeats it.
+              for (TierCommand report : Audit.run(context.bucket(), image.tier())) {
+                var _ = report.submit(context.metadata());
+              }
+              context.bucket().writeMarker(home.namespace(), home.clusterId());
               return Sweep.run(context.bucket(), image.tier());
             })
             .whenComplete((deleted, failure) -> {
@@ -221,54 +205,6 @@ public final class BackupLeader {
             });
   }
 
-  /** Returns the tiered partitions that lack objects, and has any others that do copied again. */
-  private List<TopicIdPartition> findIncomplete(MetadataImage image) throws IOException {
-    Inventory inventory = new Inventory(context.bucket());
-    List<TopicIdPartition> found = new ArrayList<>();
-    for (TopicImage topic : new TreeMap<>(image.topicsByName()).values()) {
-      for (PartitionImage partition : topic.partitions()) {
-        TierPointer pointer =
-            image.tier().pointer(topic.id(), partition.partition()).withSeed(null);
-        if (inventory.isComplete(pointer)) {
-          continue;
-        }
-        if (pointer.tiered()) {
-          found.add(new TopicIdPartition(topic.id(), partition.partition(), topic.name()));
-        } else {
-          copyAgain(image, topic, partition);
-        }
-      }
-    }
-    return found;
-  }
-
-  /** If the commit is rejected because of a concurrent upload, the next sweep repeats it. */
-  private void copyAgain(MetadataImage image, TopicImage topic, PartitionImage partition)
-      throws IOException {
-    TierState state = image.tier().state();
-    if (!context.bucket().hasNamespace(state.home().namespace())) {
-      throw new IOException("the store lacks this cluster's directory"); // It may not be mounted.
-    }
-    LOG.error(
-        "The backup of {}-{} has lost objects, and is copied again. Its earlier restore points are"
-            + " incomplete. Check that nothing else deletes from the bucket",
-        topic.name(),
-        partition.partition());
-    TierPointer latest =
-        context.metadata().image().tier().pointer(topic.id(), partition.partition());
-    if (!latest.tiered()) {
-      var _ =
-          new TierCommand.Commit(
-                  topic.id(),
-                  partition.partition(),
-                  image.replicaSetOf(partition).leaderEpoch(),
-                  state.generation(),
-                  latest,
-                  latest.emptyAt(latest.startOffset()))
-              .submit(context.metadata());
-    }
-  }
-
   private synchronized void onEnd(@Nullable Throwable failure) {
     problem = failure == null ? null : StoreFailures.describe(failure);
     backoffMs =
@@ -277,14 +213,8 @@ public final class BackupLeader {
             : Math.min(Math.max(RETRY_MS_MIN, 2 * backoffMs), context.settings().intervalMs());
     retryAtNanos = context.clock().monotonicNanos() + Durations.toNanos(backoffMs);
     if (failure != null) {
-      areLogsOpen = false;
+
       LOG.debug("A task of tiered storage has failed, and is retried: {}", problem);
-      if (Errors.maybeUnwrapException(failure) instanceof PartitionException ofPartition) {
-        long nowNanos = context.clock().monotonicNanos();
-        List.copyOf(requests).stream()
-            .filter(request -> nowNanos - request.sinceNanos() >= PARTITION_WAIT_NANOS)
-            .forEach(request -> request.result().completeExceptionally(ofPartition));
-      }
     }
   }
 }

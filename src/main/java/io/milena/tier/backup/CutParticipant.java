@@ -11,6 +11,7 @@ import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.Uploads;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
@@ -54,14 +56,20 @@ public final class CutParticipant {
     /** Returns the partitions once their records are in the bucket. */
     COLLECT,
     /** Ends a round that has failed. */
-    CANCEL
+    CANCEL,
+    /** Like COLLECT, but gives up the partitions whose uploads are still in progress. */
+    COLLECT_NOW
   }
 
   /** Requests a phase of the round that has a random ID and began in a generation. */
   public record Request(long round, int generation, Phase phase) {}
 
-  /** The result of a phase, which must be requested again unless it is {@code done}. */
-  public record Response(boolean done, List<CutPartition> partitions) {}
+  /**
+   * The result of a phase, which must be requested again unless it is {@code done}.
+   *
+   * @param hasStuckCommit whether the cut has ignored a commit that cannot write all of its markers
+   */
+  public record Response(boolean done, List<CutPartition> partitions, boolean hasStuckCommit) {}
 
   /**
    * A partition that the node led in an epoch. After COLLECT, it has either a result or a problem.
@@ -78,13 +86,11 @@ public final class CutParticipant {
     /** Returns the leader epoch of each loaded partition of {@code __transaction_state}. */
     Map<Integer, Integer> loadedEpochs();
 
-    /**
-     * Returns the wall-clock time of the oldest decision to commit whose markers may be incomplete.
-     */
-    OptionalLong oldestCommitMs();
+    /** Returns the wall-clock time of each decision to commit whose markers may be incomplete. */
+    LongStream commitTimesMs();
   }
 
-  private static final Response DONE = new Response(true, List.of());
+  private static final Response DONE = new Response(true, List.of(), false);
 
   private final Uploads uploads;
   private final MetadataService metadata;
@@ -96,6 +102,7 @@ public final class CutParticipant {
 
   // The current round, guarded by this.
   private long round;
+  private boolean hasStuckCommit;
   private OptionalLong commits = OptionalLong.empty();
   private Map<Integer, Integer> coordinatorEpochs = Map.of();
   private final Map<Replica, Uploads.Cut> cuts = new LinkedHashMap<>();
@@ -138,7 +145,7 @@ public final class CutParticipant {
             metadata.image().tier().state().generation() == request.generation(),
             "its metadata is not current");
         require(
-            coordinator.oldestCommitMs().orElse(Long.MAX_VALUE) > clock.wallClockMs() - PAUSE_MS,
+            commitAgesMs().noneMatch(ageMs -> ageMs >= PAUSE_MS && ageMs < CommitPause.STUCK_MS),
             "a transaction cannot complete its commit");
         round = request.round();
         commits = OptionalLong.empty();
@@ -152,6 +159,13 @@ public final class CutParticipant {
       case COLLECT -> {
         return collect();
       }
+      case COLLECT_NOW -> {
+        cuts.values()
+            .forEach(cut ->
+                cut.result()
+                    .completeExceptionally(new IOException("its upload is still in progress")));
+        return collect();
+      }
       case CANCEL -> {
         pause.end();
         cuts.clear();
@@ -162,10 +176,12 @@ public final class CutParticipant {
 
   private synchronized CompletableFuture<Response> drain(Request request, long deadlineNanos) {
     requireRound(request);
-    // A commit that these three reads miss changes the count, which FINISH detects.
+    // A commit that these reads miss changes the count, which FINISH detects.
     commits = pause.commits();
     coordinatorEpochs = coordinator.loadedEpochs();
-    if (commits.isPresent() && coordinator.oldestCommitMs().isEmpty()) {
+    OptionalLong youngestMs = commitAgesMs().min();
+    hasStuckCommit = youngestMs.isPresent() || pause.isWritingMarkers();
+    if (commits.isPresent() && youngestMs.orElse(Long.MAX_VALUE) >= CommitPause.STUCK_MS) {
       return CompletableFuture.completedFuture(DONE);
     }
     commits = OptionalLong.empty();
@@ -174,6 +190,10 @@ public final class CutParticipant {
     return CompletableFuture.completedFuture(request)
         .thenComposeAsync(
             _ -> drain(request, deadlineNanos), clock.delayed(DRAIN_CHECK_MS, executor));
+  }
+
+  private LongStream commitAgesMs() {
+    return coordinator.commitTimesMs().map(timeMs -> clock.wallClockMs() - timeMs);
   }
 
   private void cut(Phase phase) {
@@ -213,12 +233,12 @@ public final class CutParticipant {
           led.add(new CutPartition(transactions.id(), partition, epoch, null, null)));
     }
     executor.execute(uploads::tick);
-    return new Response(true, led);
+    return new Response(true, led, hasStuckCommit);
   }
 
   private Response collect() {
     if (!cuts.values().stream().allMatch(cut -> cut.result().isDone())) {
-      return new Response(false, List.of());
+      return new Response(false, List.of(), false);
     }
     List<CutPartition> results = new ArrayList<>();
     cuts.forEach((replica, cut) ->
@@ -227,7 +247,7 @@ public final class CutParticipant {
                 ? describe(replica, cut, null, StoreFailures.describe(cut.result().exceptionNow()))
                 : describe(replica, cut, cut.result().resultNow(), null)));
     cuts.clear();
-    return new Response(true, results);
+    return new Response(true, results, false);
   }
 
   private static CutPartition describe(

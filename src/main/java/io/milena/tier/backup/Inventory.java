@@ -1,54 +1,110 @@
 package io.milena.tier.backup;
 
 import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.ChunkSearch;
 import io.milena.tier.format.Extent;
+import io.milena.tier.format.RestorePoint;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partitions whose objects have disappeared from the bucket, for example through a
- * lifecycle rule. It lists each cluster's directory once, so the pointers must be older than the
- * instance. The methods block.
+ * Determines which records of a restore point the bucket has lost. It rebuilds manifests and
+ * searches for substitutes as a restored partition does. The methods block, and modify nothing.
+ *
+ * @param verifies whether to read every chunk. Otherwise the sizes of the objects are compared.
+ * @param progress receives the size of each chunk that has been checked
  */
-final class Inventory {
-  private final Bucket bucket;
-  private final Map<Long, long[]> serialsByNamespace = new HashMap<>();
-
-  Inventory(Bucket bucket) {
-    this.bucket = bucket;
-  }
-
-  /** Returns whether all objects that a pointer refers to exist. Their records are not read. */
-  boolean isComplete(TierPointer pointer) throws IOException {
-    TierPointer.Seed seed = pointer.seed();
-    return isComplete(pointer.manifest(), pointer.startOffset())
-        && (seed == null || isComplete(seed.manifest(), seed.startOffset()));
-  }
-
-  private boolean isComplete(@Nullable ObjectId manifest, long startOffset) throws IOException {
-    if (manifest == null || !exists(manifest)) {
-      return manifest == null;
+public record Inventory(Bucket bucket, boolean verifies, LongConsumer progress) {
+  /**
+   * The lost records of a partition.
+   *
+   * @param remote the offsets whose reads fail
+   * @param seed the offsets without which the partition's replicas cannot start
+   */
+  public record Loss(TopicPartition partition, OffsetSet remote, OffsetSet seed) {
+    @Override
+    public String toString() {
+      return "%s lacks offsets %s, because objects are missing or corrupt: %s"
+          .formatted(
+              partition,
+              remote.plus(seed),
+              seed.hasAny() ? "it stays offline until you accept the loss" : "reads of them fail");
     }
-    for (Extent entry : bucket.manifest(manifest).entries()) {
-      if (entry.endOffset() > startOffset
-          && !(entry.isPage() ? isComplete(entry.object(), startOffset) : exists(entry.object()))) {
-        return false;
+  }
+
+  /** Returns the losses of a topic's partitions. */
+  public List<Loss> lossesOf(RestorePoint.SavedTopic topic) throws IOException {
+    List<Loss> losses = new ArrayList<>();
+    for (int partition = 0; partition < topic.partitions().size(); partition++) {
+      TierPointer pointer = topic.partitions().get(partition);
+      TierPointer.Seed seed = pointer.seed();
+      Loss loss =
+          new Loss(
+              new TopicPartition(topic.name(), partition),
+              pointer.tiered()
+                  ? lost(pointer.manifest(), pointer.startOffset(), pointer.damaged())
+                  : OffsetSet.EMPTY,
+              seed == null
+                  ? OffsetSet.EMPTY
+                  : lost(seed.manifest(), seed.startOffset(), pointer.damaged()));
+      if (loss.remote().hasAny() || loss.seed().hasAny()) {
+        losses.add(loss);
       }
     }
-    return true;
+    return losses;
   }
 
-  private boolean exists(ObjectId object) throws IOException {
-    long[] serials = serialsByNamespace.get(object.namespace());
-    if (serials == null) {
-      serials = bucket.serials(object.namespace());
-      serialsByNamespace.put(object.namespace(), serials);
+  private OffsetSet lost(@Nullable ObjectId manifest, long startOffset, OffsetSet suspect)
+      throws IOException {
+    OffsetSet lost = OffsetSet.EMPTY;
+    Map<Long, Set<Bucket.Listed>> listings = new HashMap<>();
+    for (Extent chunk : manifest == null ? List.<Extent>of() : chunks(manifest, startOffset)) {
+      boolean mustRead =
+          verifies
+              || chunk.isLost()
+              || suspect.within(chunk.baseOffset(), chunk.endOffset()).hasAny()
+              || !isWhole(chunk.object(), listings);
+      if (mustRead && !bucket.isIntact(chunk)) {
+        for (Extent other :
+            ChunkSearch.substitutes(bucket, chunk.within(startOffset, Long.MAX_VALUE))) {
+          lost = other.isLost() ? lost.plus(other.offsets()) : lost;
+        }
+      }
+      progress.accept(chunk.sizeBytes());
     }
-    return Arrays.binarySearch(serials, object.serial()) >= 0;
+    return lost;
+  }
+
+  private List<Extent> chunks(ObjectId manifest, long startOffset) throws IOException {
+    try {
+      return bucket.manifest(manifest).chunks(bucket::manifest, startOffset);
+    } catch (IOException failure) {
+      if (bucket.hasNamespace(manifest.namespace())) {
+        throw failure;
+      }
+      // The cluster was itself restored, from a directory that was deleted.
+      return List.of(Extent.lost(manifest, startOffset, manifest.endOffset(), 0));
+    }
+  }
+
+  private boolean isWhole(ObjectId object, Map<Long, Set<Bucket.Listed>> listings)
+      throws IOException {
+    Set<Bucket.Listed> listing = listings.get(object.series());
+    if (listing == null) {
+      listing = new HashSet<>(bucket.series(object.namespace(), object.series()));
+      listings.put(object.series(), listing);
+    }
+    return listing.contains(new Bucket.Listed(object, true));
   }
 }

@@ -3,84 +3,128 @@ package io.milena.tier.backup;
 import io.milena.cli.Table;
 import io.milena.common.notation.SettingText;
 import io.milena.metadata.image.tier.ObjectId;
-import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.DamagedObjectException;
 import io.milena.tier.format.RestorePoint;
+import io.milena.tier.format.StoredPoints;
+import io.milena.tier.store.StoreFailures;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The restore point that an operator has selected.
  *
- * @param hasUsers whether the users' credentials can be restored
+ * @param isAuthentic whether its signature has been verified, so that the users can be restored
  */
-public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers) {
+public record RestorePlan(ObjectId object, RestorePoint point, boolean isAuthentic) {
+  private static final int LISTED_TOPICS_MAX = 3;
+
   /**
    * Reads the newest restore point up to a time. This does not modify the bucket.
    *
-   * @param namespace the cluster to restore, which may be omitted if only one has such a point
+   * @param namespace the cluster to restore, which may be omitted if only one has restore points
    * @throws IOException if there is none, if the choice is ambiguous, or if the secret is wrong
    */
   public static RestorePlan select(
       Bucket bucket, String url, OptionalLong namespace, long atMs, @Nullable String secret)
       throws IOException {
-    List<TierState.Point> candidates = new ArrayList<>();
-    List<String> ranges = new ArrayList<>();
+    StoredPoints stored = new StoredPoints(bucket);
+    List<List<TierState.Point>> clusters = new ArrayList<>();
     for (long each : namespace.isPresent() ? List.of(namespace.getAsLong()) : bucket.namespaces()) {
       bucket.requireSupported(each);
-      List<TierState.Point> points = bucket.points(each);
-      points.reversed().stream()
-          .filter(point -> point.timeMs() <= atMs)
-          .findFirst()
-          .ifPresent(candidates::add);
-      if (!points.isEmpty()) {
-        ranges.add(
-            "%n  %s/%s has restore points from %s to %s"
-                .formatted(
-                    url,
-                    Bucket.directory(each),
-                    time(points.getFirst().timeMs()),
-                    time(points.getLast().timeMs())));
-      }
+      clusters.add(stored.list(each));
     }
-    if (ranges.isEmpty()) {
+    clusters.removeIf(List::isEmpty);
+    if (clusters.isEmpty()) {
       throw new IOException(
           "it has no restore point. Specify the value of milena.tier of the original cluster");
     }
-    if (candidates.size() != 1) {
+    List<TierState.Point> candidates =
+        clusters.getFirst().stream().filter(point -> point.timeMs() <= atMs).toList();
+    if (clusters.size() > 1 || candidates.isEmpty()) {
       throw new IOException(
-          (candidates.isEmpty()
-                  ? "no restore point is that old. Specify a later time:"
-                  : "several clusters have written to it. Specify the URL of one:")
-              + String.join("", ranges));
+          (clusters.size() > 1
+                  ? "several clusters have written to it. Specify the URL of one:"
+                  : "no restore point is that old. Specify a later time:")
+              + clusters.stream()
+                  .map(points -> describeCluster(stored, url, points))
+                  .collect(Collectors.joining()));
     }
-    RestorePoint point = bucket.read(candidates.getFirst().object(), RestorePoint::read);
-    return new RestorePlan(
-        candidates.getFirst().object(), point, !SavedSettings.users(point, secret).isEmpty());
+    try {
+      RestorePoint point = stored.read(candidates.getLast().object(), secret);
+      var _ = SavedSettings.checked(point);
+      return new RestorePlan(candidates.getLast().object(), point, secret != null);
+    } catch (DamagedObjectException damaged) {
+      throw new IOException(
+          "both copies of the restore point of %s are missing or corrupt. %s"
+              .formatted(
+                  time(candidates.getLast().timeMs()),
+                  candidates.size() == 1
+                      ? "There is no earlier one"
+                      : "Select the one before it with --at "
+                          + time(candidates.get(candidates.size() - 2).timeMs())),
+          damaged);
+    }
   }
 
-  /** Returns the names of the topics that lack objects. This lists the bucket. */
-  public Set<String> incompleteTopics(Bucket bucket) throws IOException {
-    Inventory inventory = new Inventory(bucket);
-    Set<String> names = new TreeSet<>();
-    for (RestorePoint.SavedTopic topic : point.topics()) {
-      for (TierPointer pointer : topic.partitions()) {
-        if (!inventory.isComplete(pointer)) {
-          names.add(topic.name());
-        }
-      }
+  private static String describeCluster(
+      StoredPoints stored, String url, List<TierState.Point> points) {
+    ObjectId last = points.getLast().object();
+    String range =
+        "%n  %s/%s has restore points from %s to %s%n    "
+            .formatted(
+                url,
+                Bucket.directory(last.namespace()),
+                time(points.getFirst().timeMs()),
+                time(points.getLast().timeMs()));
+    try {
+      RestorePoint point = stored.read(last, null);
+      List<String> topics =
+          point.topics().stream()
+              .filter(topic -> !topic.internal())
+              .map(RestorePoint.SavedTopic::name)
+              .toList();
+      return range
+          + "cluster ID %s%s, %d topic(s), such as %s"
+              .formatted(
+                  point.clusterId(),
+                  point.origin().map(", restored from "::concat).orElse(""),
+                  topics.size(),
+                  topics.stream().limit(LISTED_TOPICS_MAX).toList());
+    } catch (IOException failure) {
+      return range + "its last point is unreadable: " + StoreFailures.describe(failure);
     }
-    return names;
   }
 
-  /** Describes what a restore on a number of nodes creates, given the {@link #incompleteTopics}. */
+  /**
+   * Checks the new cluster's security.
+   *
+   * @throws ConfigException if it would not enforce the original's ACLs
+   */
+  public void requireAuthorizer(boolean hasAuthorizer) {
+    if (point.hasAuthorizer() && !hasAuthorizer) {
+      throw new ConfigException(
+          "the original cluster enforced ACLs, and this one would not: add --secure, or set"
+              + " authorizer.class.name");
+    }
+  }
+
+  /** Returns until when the original cluster keeps the point's objects if it is still running. */
+  public long keptUntilMs() {
+    return point.timeMs() + point.graceMs();
+  }
+
+  /**
+   * Describes what a restore on a number of nodes creates, given the topics that lack something.
+   */
   public List<String> describe(int nodes, Set<String> incomplete) {
     Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "SIZE", "COMPLETE UP TO");
     for (RestorePoint.SavedTopic topic : point.topics()) {
@@ -88,10 +132,8 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
           topic.name(),
           topic.partitions().size(),
           Math.min(nodes, topic.replicationFactor()),
-          SettingText.size(topic.partitions().stream().mapToLong(TierPointer::sizeBytes).sum()),
-          incomplete.contains(topic.name())
-              ? "incomplete: objects are missing"
-              : completeness(point, topic));
+          SettingText.size(topic.sizeBytes()),
+          incomplete.contains(topic.name()) ? "incomplete: see below" : completeness(point, topic));
     }
     List<String> lines = new ArrayList<>();
     lines.add(
@@ -101,7 +143,9 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
     lines.addAll(table.lines());
     lines.add(
         "Settings, ACLs and quotas are restored"
-            + (hasUsers ? ", and %d user(s).".formatted(point.userCount()) : "."));
+            + (isAuthentic && point.userCount() > 0
+                ? ", and %d user(s).".formatted(point.userCount())
+                : "."));
 
     return lines;
   }
@@ -115,7 +159,7 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
     List<String> omissions = new ArrayList<>();
     if (point.copiesAllTopics() && !copiesAllTopics) {
       omissions.add(
-          "The original cluster backed up all topics, but this one will not back up new ones. Set"
+          "The original cluster backed up all topics, but this one will not. Set"
               + " milena.tier.all-topics=true.");
     }
     long incomplete =
@@ -125,7 +169,7 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
     if (incomplete > 0) {
       omissions.add("%d topic(s) lack records that were never uploaded.".formatted(incomplete));
     }
-    if (!hasUsers && point.userCount() > 0) {
+    if (!isAuthentic && point.userCount() > 0) {
       omissions.add(
           "The passwords of %d user(s) are not restored, because %s."
               .formatted(
@@ -133,6 +177,12 @@ public record RestorePlan(ObjectId object, RestorePoint point, boolean hasUsers)
                   point.encryptedUsers().isEmpty()
                       ? "the original cluster had no milena.tier.secret"
                       : "milena.tier.secret is not set"));
+    }
+    if (!isAuthentic && point.hasAuthorizer()) {
+      omissions.add(
+          "The ACLs and settings are not authenticated without milena.tier.secret, so anyone who"
+              + " can write to the bucket may have changed them. Review them before you admit"
+              + " clients.");
     }
     return omissions;
   }

@@ -11,12 +11,16 @@ import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.backup.CutParticipant.CutPartition;
 import io.milena.tier.backup.CutParticipant.Phase;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.format.DamagedObjectException;
 import io.milena.tier.format.RestorePoint;
+import io.milena.tier.format.StoredPoints;
 import io.milena.tier.store.StoreFailures;
 import io.milena.tier.upload.Uploads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,46 +30,70 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Leads one attempt to write a restore point. Commits pause while the nodes read their high
  * watermarks, so each transaction is either committed in all of its partitions or open in all of
  * them. The pause only makes success likely: a cut is used only if no commit and no election has
  * overlapped it.
+ *
+ * <p>A partition that cannot take part fails the attempt, so that a failover costs no records. If
+ * its topic keeps failing, the point has an earlier state of that partition instead.
  */
 final class RestorePointWriter {
   private static final long COLLECT_CHECK_MS = 100;
   private static final long COLLECT_MS_MIN = 60_000;
+  private static final String NO_LEADER = "it has no leader";
+
+  /** How long the attempts wait for a topic, which covers a failover. */
+  private static final long TOPIC_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private record Led(int nodeId, Uuid topicId, int partition) {}
 
   private final BackupContext context;
+  private final Uploads uploads;
+  private final Map<String, Long> failingSinceNanos;
+
+  private final long startNanos;
+  private volatile boolean hasStuckCommit;
   private final TierState state;
   private final long round;
   private final long timeMs;
   private final long deadlineNanos;
   private final Set<Integer> nodes = new TreeSet<>();
+  private final Map<Uuid, RestorePoint.Coverage> coverages = new HashMap<>();
+  private final Map<Uuid, RestorePoint.SavedTopic> previousTopics = new HashMap<>();
+  private final List<RestorePoint.Lagging> lagging = new ArrayList<>();
 
   /** The latest response for each partition. */
   private final Map<Led, CutPartition> partitions = new ConcurrentHashMap<>();
 
-  RestorePointWriter(BackupContext context) {
+  /**
+   * Creates an attempt, which updates the times since which the topics have failed earlier ones.
+   */
+  RestorePointWriter(BackupContext context, Uploads uploads, Map<String, Long> failingSinceNanos) {
+    this.uploads = uploads;
+    this.failingSinceNanos = failingSinceNanos;
+
+    this.startNanos = context.clock().monotonicNanos();
     this.context = context;
     this.state = context.state();
-    this.round = context.bucket().newId(state).serial();
+    this.round = context.bucket().random();
     this.timeMs = context.clock().wallClockMs();
     this.deadlineNanos =
-        context.clock().monotonicNanos()
+        startNanos
             + Durations.toNanos(Math.max(COLLECT_MS_MIN, 2 * context.settings().intervalMs()));
   }
 
   /**
    * Returns a future that completes when the restore point is published, or fails with the reason.
    */
-  CompletableFuture<?> write() {
+  CompletableFuture<RestorePoint> write() {
     CompletableFuture<?> cut = context.async(this::findLeaders);
     for (Phase phase : EnumSet.range(Phase.PREPARE, Phase.FINISH)) {
       cut = cut.thenCompose(_ -> run(phase));
@@ -78,18 +106,21 @@ final class RestorePointWriter {
             })
         .thenCompose(_ -> new TierCommand.Confirm().submit(context.metadata()))
         .thenCompose(_ -> context.async(this::verifyLeaders))
-        .thenCompose(image ->
-            run(Phase.COLLECT)
-                .thenCompose(_ ->
-                    context.async(() ->
-                        new TierState.Point(
-                            timeMs, context.bucket().write(state, describe(image)::write)))))
-        .thenCompose(point ->
-            new TierCommand.AddPoint(point, state.lastPointMs())
+        .thenCompose(
+            image -> run(Phase.COLLECT).thenCompose(_ -> context.async(() -> describe(image))))
+        .thenCompose(this::store);
+  }
+
+  private CompletableFuture<RestorePoint> store(RestorePoint point) {
+    StoredPoints points = new StoredPoints(context.bucket());
+    return context
+        .async(() -> points.write(state, point, context.secret()))
+        .thenCompose(stored ->
+            new TierCommand.AddPoint(stored, state.lastPointMs())
                 .submit(context.metadata())
                 .thenCompose(_ ->
                     context.async(() -> {
-                      context.bucket().publish(point);
+                      points.publish(stored.object());
                       return point;
                     })));
   }
@@ -97,15 +128,45 @@ final class RestorePointWriter {
   private Set<Integer> findLeaders() throws IOException {
     MetadataImage image = context.metadata().image();
     for (TopicImage topic : image.topicsByName().values()) {
+      topic.partitions().forEach(partition -> nodes.add(image.replicaSetOf(partition).leader()));
+    }
+    nodes.remove(ReplicaSetImage.NO_LEADER);
+    requireTolerated(
+        image,
+        (_, partition) ->
+            image.replicaSetOf(partition).leader() == ReplicaSetImage.NO_LEADER ? NO_LEADER : null);
+    return nodes;
+  }
+
+  /** Returns why a partition cannot take part, or null. */
+  private interface Check {
+    @Nullable String problemOf(TopicImage topic, PartitionImage partition);
+  }
+
+  /** Fails if a partition has a problem that may still pass. */
+  private void requireTolerated(MetadataImage image, Check check) throws IOException {
+    String failure = null;
+    for (TopicImage topic : existingTopics(image)) {
       for (PartitionImage partition : topic.partitions()) {
-        int leader = image.replicaSetOf(partition).leader();
-        if (leader == ReplicaSetImage.NO_LEADER) {
-          throw failure(topic, partition, "it has no leader");
+        String problem = check.problemOf(topic, partition);
+        if (problem != null
+            && context.clock().monotonicNanos()
+                    - failingSinceNanos.computeIfAbsent(topic.name(), _ -> startNanos)
+                < TOPIC_WAIT_NANOS) {
+          failure = "partition %s-%d: %s".formatted(topic.name(), partition.partition(), problem);
         }
-        nodes.add(leader);
       }
     }
-    return nodes;
+    if (failure != null) {
+      throw new IOException(failure);
+    }
+  }
+
+  /** Omits the topics that were deleted during the attempt. */
+  private List<TopicImage> existingTopics(MetadataImage image) {
+    MetadataImage latest = context.metadata().image();
+    return new TreeMap<>(image.topicsByName())
+        .values().stream().filter(topic -> latest.topic(topic.id()) != null).toList();
   }
 
   private CompletableFuture<Void> run(Phase phase) {
@@ -126,12 +187,14 @@ final class RestorePointWriter {
               .partitions()
               .forEach(
                   each -> partitions.put(new Led(node, each.topicId(), each.partition()), each));
+          if (response.hasStuckCommit()) {
+            hasStuckCommit = true;
+          }
           if (response.done()) {
             return CompletableFuture.completedFuture(null);
           }
           return context.clock().monotonicNanos() - deadlineNanos > 0
-              ? CompletableFuture.failedFuture(
-                  new IOException("node " + node + " has not completed its uploads"))
+              ? run(Phase.COLLECT_NOW, node)
               : CompletableFuture.completedFuture(phase)
                   .thenComposeAsync(
                       _ -> run(phase, node),
@@ -139,39 +202,59 @@ final class RestorePointWriter {
         });
   }
 
-  /**
-   * Returns an image from after the cut, if every partition in it was cut by its current leader.
-   */
+  /** Returns an image from after the cut, which shows whether the current leaders have made it. */
   private MetadataImage verifyLeaders() throws IOException {
     MetadataImage image = context.metadata().image();
-    for (TopicImage topic : image.topicsByName().values()) {
-      for (PartitionImage partition : topic.partitions()) {
-        var _ = cutOf(image, topic, partition);
-      }
-    }
+    requireTolerated(image, (topic, partition) -> problemOf(image, topic, partition));
     return image;
   }
 
-  private CutPartition cutOf(MetadataImage image, TopicImage topic, PartitionImage partition)
-      throws IOException {
+  private @Nullable CutPartition cutOf(
+      MetadataImage image, TopicImage topic, PartitionImage partition) {
     ReplicaSetImage set = image.replicaSetOf(partition);
     CutPartition cut = partitions.get(new Led(set.leader(), topic.id(), partition.partition()));
-    if (cut == null || cut.leaderEpoch() != set.leaderEpoch()) {
-      throw failure(
-          topic, partition, "its leader is new, offline, or has too few replicas in sync");
+    return cut != null && cut.leaderEpoch() == set.leaderEpoch() ? cut : null;
+  }
+
+  private @Nullable String problemOf(
+      MetadataImage image, TopicImage topic, PartitionImage partition) {
+    CutPartition cut = cutOf(image, topic, partition);
+    if (cut == null) {
+      TierPointer.Seed seed = image.tier().pointer(topic.id(), partition.partition()).seed();
+      if (seed != null && seed.manifest() != null) {
+        return "its restored records have not been downloaded from the bucket";
+      }
+      return image.replicaSetOf(partition).leader() == ReplicaSetImage.NO_LEADER
+          ? NO_LEADER
+          : "its leader is new, offline, or has too few replicas in sync";
     }
-    return cut;
+    Uploads.Captured captured = cut.captured();
+    return captured != null && captured.coverage() != coverageOf(image, topic)
+        ? "the topic's settings have just changed, or milena.tier.all-topics differs between the"
+            + " nodes"
+        : cut.problem();
+  }
+
+  private RestorePoint.Coverage coverageOf(MetadataImage image, TopicImage topic) {
+    return coverages.computeIfAbsent(topic.id(), _ -> uploads.coverageOf(image, topic));
   }
 
   private RestorePoint describe(MetadataImage image) throws IOException {
+    requireTolerated(image, (topic, partition) -> problemOf(image, topic, partition));
     List<RestorePoint.SavedTopic> topics = new ArrayList<>();
-    for (TopicImage topic : new TreeMap<>(image.topicsByName()).values()) {
-      // A topic that was deleted during the uploads must not keep the others from being backed up.
-      if (!topic.name().equals(Topic.TRANSACTION_STATE_TOPIC_NAME)
-          && context.metadata().image().topic(topic.id()) != null) {
+    for (TopicImage topic : existingTopics(image)) {
+      boolean isFailing =
+          topic.partitions().stream().anyMatch(each -> problemOf(image, topic, each) != null);
+      if (!isFailing) {
+        failingSinceNanos.remove(topic.name());
+      }
+      if (!topic.name().equals(Topic.TRANSACTION_STATE_TOPIC_NAME)) {
         topics.add(describe(image, topic));
+      } else if (isFailing) {
+        hasStuckCommit = true;
       }
     }
+    failingSinceNanos.keySet().retainAll(image.topicsByName().keySet());
     return new RestorePoint(
         timeMs,
         image.clusterId().orElseThrow(),
@@ -186,32 +269,32 @@ final class RestorePointWriter {
         SavedSettings.of(image),
         image.security().scramCredentials().size(),
         Optional.ofNullable(context.secret())
-            .map(secret -> SavedSettings.encryptUsers(image, secret)));
+            .map(secret -> SavedSettings.encryptUsers(image, secret)),
+        context.settings().graceMs(),
+        Optional.ofNullable(state.restore())
+            .map(restore -> Bucket.directory(restore.point().namespace())),
+        lagging,
+        hasStuckCommit);
   }
 
   private RestorePoint.SavedTopic describe(MetadataImage image, TopicImage topic)
       throws IOException {
     List<TierPointer> pointers = new ArrayList<>();
-    Uploads.Captured first = null;
     for (PartitionImage partition : topic.partitions()) {
       CutPartition cut = cutOf(image, topic, partition);
-      Uploads.Captured captured = cut.captured();
-      if (captured == null) {
-        throw failure(
-            topic,
-            partition,
-            Objects.requireNonNullElse(cut.problem(), "its leader did not report it"));
+      Uploads.Captured captured = cut == null ? null : cut.captured();
+      String problem = problemOf(image, topic, partition);
+      if (captured != null && problem == null) {
+        pointers.add(captured.pointer());
+      } else {
+        pointers.add(lastState(image, topic, partition.partition()));
+        TierPointer.Seed seed = pointers.getLast().seed();
+        lagging.add(
+            new RestorePoint.Lagging(
+                new TopicPartition(topic.name(), partition.partition()),
+                seed == null ? 0 : seed.endOffset(),
+                Objects.requireNonNullElse(problem, "its leader did not report it")));
       }
-      first = first == null ? captured : first;
-      if (captured.coverage() != first.coverage()
-          || captured.pointer().tiered() != first.pointer().tiered()) {
-        throw failure(
-            topic,
-            partition,
-            "the topic's settings have just changed, or milena.tier.all-topics differs between the"
-                + " nodes");
-      }
-      pointers.add(captured.pointer());
     }
     return new RestorePoint.SavedTopic(
         topic.name(),
@@ -220,11 +303,40 @@ final class RestorePointWriter {
         image.replicaSetOf(topic.partitions().getFirst()).targetReplicas().size(),
         image.overrides(MetadataReplay.topicResource(topic.name())),
         SavedSettings.inherited(image, context.node().staticConfig(), topic.name()),
-        Objects.requireNonNull(first).coverage(),
+        coverageOf(image, topic),
         pointers);
   }
 
-  private static IOException failure(TopicImage topic, PartitionImage partition, String reason) {
-    return new PartitionException(new TopicPartition(topic.name(), partition.partition()), reason);
+  /**
+   * Returns the seed of a restored partition, or else its pointer in the previous point. A later
+   * upload is of no use, because it may end within a transaction.
+   */
+  private TierPointer lastState(MetadataImage image, TopicImage topic, int partition)
+      throws IOException {
+    TierPointer pointer = image.tier().pointer(topic.id(), partition);
+    if (pointer.seed() != null && pointer.seed().endOffset() >= pointer.endOffset()) {
+      return pointer;
+    }
+
+    RestorePoint.SavedTopic saved = previousTopics().get(topic.id());
+    return saved != null
+            && saved.coverage() == coverageOf(image, topic)
+            && partition < saved.partitions().size()
+        ? saved.partitions().get(partition)
+        : TierPointer.NONE;
+  }
+
+  private Map<Uuid, RestorePoint.SavedTopic> previousTopics() throws IOException {
+    if (previousTopics.isEmpty() && !state.points().isEmpty()) {
+      try {
+        new StoredPoints(context.bucket())
+            .read(state.points().getLast().object(), null)
+            .topics()
+            .forEach(topic -> previousTopics.put(topic.id(), topic));
+      } catch (DamagedObjectException _) {
+        // The new point then reports that it lacks all offsets of the partition.
+      }
+    }
+    return previousTopics;
   }
 }

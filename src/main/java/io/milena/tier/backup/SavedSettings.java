@@ -73,19 +73,11 @@ final class SavedSettings {
    * cluster.
    */
   static List<MetadataRecord> of(MetadataImage image) {
-    List<MetadataRecord> records =
-        new ArrayList<>(
-            security(
-                image,
-                each ->
-                    each instanceof SecurityRecord.AclAdded
-                        || each instanceof SecurityRecord.QuotaChanged));
+    List<MetadataRecord> records = new ArrayList<>(security(image, SavedSettings::isSaved));
     image
         .configs()
         .forEach((resource, overrides) -> {
-          if (resource.equals(EffectiveConfigs.nodeDefault())
-              || resource.type() == ConfigResource.Type.GROUP
-              || resource.type() == ConfigResource.Type.CLIENT_METRICS) {
+          if (isSaved(resource)) {
             Map<String, Optional<String>> saved = new HashMap<>();
             overrides.forEach((name, value) -> {
               if (isSaved(resource, name)) {
@@ -96,6 +88,37 @@ final class SavedSettings {
           }
         });
     return records;
+  }
+
+  /** Returns the settings of a point, after checking that {@link #of} can have produced them. */
+  static List<MetadataRecord> checked(RestorePoint point) throws IOException {
+    for (MetadataRecord record : point.settings()) {
+      boolean isSaved =
+          switch (record) {
+            case MetadataRecord.SecurityChanged(SecurityRecord change) -> isSaved(change);
+            case MetadataRecord.ConfigsChanged(var resource, var changes) ->
+                isSaved(resource)
+                    && changes.keySet().stream().allMatch(name -> isSaved(resource, name));
+            default -> false;
+          };
+      if (!isSaved) {
+        throw new IOException(
+            "the restore point has a credential or a setting that this release never saves there,"
+                + " so it may be forged. Choose another with --at");
+      }
+    }
+    return point.settings();
+  }
+
+  private static boolean isSaved(SecurityRecord record) {
+    return record instanceof SecurityRecord.AclAdded
+        || record instanceof SecurityRecord.QuotaChanged;
+  }
+
+  private static boolean isSaved(ConfigResource resource) {
+    return resource.equals(EffectiveConfigs.nodeDefault())
+        || resource.type() == ConfigResource.Type.GROUP
+        || resource.type() == ConfigResource.Type.CLIENT_METRICS;
   }
 
   private static boolean isSaved(ConfigResource resource, String name) {

@@ -5,14 +5,24 @@ import io.milena.metadata.image.tier.TierImage;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.DamagedObjectException;
 import io.milena.tier.format.Extent;
+import io.milena.tier.format.Manifest;
 import io.milena.tier.format.RestorePoint;
+import io.milena.tier.format.StoredPoints;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +32,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Only objects that are two generations older than the oldest restore point are considered,
  * because they can no longer be committed. A pointer can only inherit such an object from its
  * predecessor. It is therefore enough to read the oldest retained pointer of each partition, and
- * its current one.
+ * its current one. If a manifest is damaged or has lost offsets, its references are unknown, so its
+ * whole series is kept.
  */
 final class Sweep {
   private final Bucket bucket;
   private final long namespace;
   private final LongStream.Builder referenced = LongStream.builder();
 
+  private final Set<Long> keptSeries = new HashSet<>();
+  private final Map<Uuid, BitSet> markedPartitions = new HashMap<>();
   private @Nullable ObjectId lastMarked;
 
   private Sweep(Bucket bucket, long namespace) {
@@ -37,27 +50,25 @@ final class Sweep {
   }
 
   /**
-   * Runs a sweep. It deletes nothing unless it can read everything that has references.
+   * Runs a sweep. It also replaces the damaged copies of restore points.
    *
    * @param image any committed image, because a later one only has fewer references to old objects
    * @return the number of deleted objects
+   * @throws IOException if a request fails, or after the deletions if a restore point is lost
    */
   static long run(Bucket bucket, TierImage image) throws IOException {
     TierState state = image.state();
     Sweep sweep = new Sweep(bucket, state.home().namespace());
-    Map<Uuid, Integer> partitionCounts = new HashMap<>();
+    StoredPoints points = new StoredPoints(bucket);
+    Set<ObjectId> published = points.withdrawExpired(state);
+    List<Instant> lost = new ArrayList<>();
     for (TierState.Point point : state.points()) {
-      for (RestorePoint.SavedTopic topic :
-          bucket.read(point.object(), RestorePoint::read).topics()) {
-        if (topic.coverage() == RestorePoint.Coverage.NONE) {
-          continue; // The point omits the topic's pointers, which a later point may still continue.
-        }
-        for (int partition = partitionCounts.getOrDefault(topic.id(), 0);
-            partition < topic.partitions().size();
-            partition++) {
-          sweep.mark(topic.partitions().get(partition));
-        }
-        partitionCounts.merge(topic.id(), topic.partitions().size(), Math::max);
+      // The sweeps alternate between the two copies.
+      boolean readsPublished = !published.contains(point.object()) || state.generation() % 2 == 0;
+      try {
+        sweep.mark(points.readAndRepair(point.object(), readsPublished));
+      } catch (DamagedObjectException _) {
+        lost.add(Instant.ofEpochMilli(point.timeMs()));
       }
     }
     for (Map<Integer, TierPointer> topic : image.pointers().values()) {
@@ -65,7 +76,32 @@ final class Sweep {
         sweep.mark(pointer);
       }
     }
-    return state.points().isEmpty() ? 0 : sweep.delete(state);
+    long deleted = lost.size() == state.points().size() ? 0 : sweep.delete(state);
+    if (!lost.isEmpty()) {
+      throw new IOException(
+          "both copies of %d restore point(s) are missing or corrupt, the last from %s"
+              .formatted(lost.size(), lost.getLast()));
+    }
+    return deleted;
+  }
+
+  private void mark(RestorePoint point) throws IOException {
+    Set<TopicPartition> lagging =
+        point.lagging().stream().map(RestorePoint.Lagging::partition).collect(Collectors.toSet());
+    for (RestorePoint.SavedTopic topic : point.topics()) {
+      BitSet marked = markedPartitions.computeIfAbsent(topic.id(), _ -> new BitSet());
+      for (int partition = marked.nextClearBit(0);
+          partition < topic.partitions().size();
+          partition = marked.nextClearBit(partition + 1)) {
+        TierPointer pointer = topic.partitions().get(partition);
+        mark(pointer);
+        // A point may omit or precede the pointer that a later point continues.
+        marked.set(
+            partition,
+            pointer.manifest() != null
+                && !lagging.contains(new TopicPartition(topic.name(), partition)));
+      }
+    }
   }
 
   private void mark(TierPointer pointer) throws IOException {
@@ -76,18 +112,21 @@ final class Sweep {
   }
 
   private void mark(@Nullable ObjectId manifest, long startOffset) throws IOException {
-    if (manifest == null) {
+    // Another cluster's manifest may have been deleted, and cannot refer to our objects.
+    if (manifest == null || manifest.namespace() != namespace) {
       return;
     }
     mark(manifest);
-    // Another cluster's manifest may have been deleted, and cannot refer to our objects.
-    for (Extent entry :
-        manifest.namespace() == namespace
-            ? bucket.manifest(manifest).entries()
-            : List.<Extent>of()) {
+    Manifest content = bucket.manifest(manifest);
+    if (content.isRebuilt()) {
+      keptSeries.add(manifest.series());
+    }
+    for (Extent entry : content.entries()) {
       if (entry.endOffset() > startOffset) {
         if (entry.isPage()) {
           mark(entry.object(), startOffset);
+        } else if (entry.isLost()) {
+          keptSeries.add(entry.object().series());
         } else {
           mark(entry.object());
         }
@@ -97,29 +136,19 @@ final class Sweep {
 
   private void mark(ObjectId object) {
     if (!object.equals(lastMarked)) {
-      referenced.add(object.serial());
+      referenced.add(object.digest());
     }
     lastMarked = object;
   }
 
   private long delete(TierState state) throws IOException {
-    List<TierState.Point> published = bucket.points(namespace);
-    for (TierState.Point point : state.points()) {
-      if (!published.contains(point)) {
-        bucket.publish(point); // Its writer failed after the commit.
-      }
-    }
-    for (TierState.Point point : published) {
-      if (point.object().generation() < state.generation() && !state.points().contains(point)) {
-        bucket.withdraw(point);
-      }
-    }
-    long[] serials = referenced.build().sorted().toArray();
+    long[] digests = referenced.build().sorted().toArray();
     int newestGarbage = state.points().getFirst().object().generation() - 2;
     return bucket.deleteIf(
         namespace,
-        object ->
-            object.generation() <= newestGarbage
-                && Arrays.binarySearch(serials, object.serial()) < 0);
+        listed ->
+            listed.id().generation() <= newestGarbage
+                && !keptSeries.contains(listed.id().series())
+                && Arrays.binarySearch(digests, listed.id().digest()) < 0);
   }
 }

@@ -4,63 +4,81 @@ import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.common.OldRelease;
 import io.milena.metadata.image.tier.ObjectId;
-import io.milena.metadata.image.tier.TierState;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.tier.store.Content;
 import io.milena.tier.store.ObjectStore;
+import io.milena.tier.store.StoreFailures;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
-import java.time.Instant;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Names, writes and verifies the objects in a store. The methods block, and are thread-safe.
  *
  * <pre>
- * cluster-NAMESPACE/cluster-id                     the cluster's ID
- * cluster-NAMESPACE/objects/SE/SERIAL-GENERATION   chunks, a manifest or a restore point
- * cluster-NAMESPACE/points/TIME_SERIAL-GENERATION  publishes a restore point
+ * cluster-NAMESPACE/cluster-id            the cluster's ID
+ * cluster-NAMESPACE/objects/SERIES/NAME   chunks, their index and a manifest, or a restore point
+ * cluster-NAMESPACE/points/SERIES/NAME    the second copy of a committed restore point
  * </pre>
  *
- * <p>A manifest or a restore point consists of a version byte, its own ID, its content and a
- * CRC-32C.
+ * <p>An index, a manifest or a restore point is a section, which consists of a version byte, the
+ * identity of its object, its content and a CRC-32C.
  */
 public final class Bucket {
-  private static final int VERSION = 2;
+  private static final int VERSION = 3;
+  private static final int KEYS_PER_DELETE = 1_000;
+  private static final int VERIFIED_BYTES_PER_REQUEST = 8 << 20;
+
+  /** An object is only considered corrupt after this many reads, because a transfer can be, too. */
+  private static final int READS_MAX = 3;
+
   private static final String MARKER = "/cluster-id";
 
   /** Release 0.3.0 had this in place of {@link #MARKER}. */
-  private static final String OLD_MARKER = "/owner";
+  private static final String OLD_MARKER = "owner";
 
   private static final Pattern DIRECTORY = Pattern.compile("cluster-([0-9a-f]{16})/?");
-  private static final Pattern OBJECT = Pattern.compile("([0-9a-f]{16})-(\\d{1,9})(\\..*\\.tmp)?");
-  private static final Pattern POINT = Pattern.compile("(\\d{1,18})_([0-9a-f]{16}-\\d{1,9})");
 
   private final ObjectStore store;
+  private final LongFunction<ObjectStore> storeByNamespace;
   private final LongSupplier random;
+  private final ManifestCache manifests = new ManifestCache();
+  private volatile OptionalLong checkedNamespace = OptionalLong.empty();
 
-  /** Creates an instance whose namespaces and serial numbers come from {@code random}. */
+  /** Creates an instance whose namespaces and series come from {@code random}. */
   public Bucket(ObjectStore store, LongSupplier random) {
+    this(store, _ -> store, random);
+  }
+
+  /**
+   * Creates an instance that writes to one store, and reads each cluster's objects from its own.
+   */
+  public Bucket(
+      ObjectStore store, LongFunction<ObjectStore> storeByNamespace, LongSupplier random) {
     this.store = store;
+    this.storeByNamespace = storeByNamespace;
     this.random = random;
   }
 
@@ -85,28 +103,33 @@ public final class Bucket {
   /** Creates a directory for a cluster, and returns its namespace. */
   public long createNamespace(Uuid clusterId) throws IOException {
     long namespace = random.getAsLong();
-    putVerified(directory(namespace) + MARKER, Content.of(Utils.utf8(clusterId + "\n")));
+    writeMarker(namespace, clusterId);
     return namespace;
+  }
+
+  /** Writes the object that shows an operator which cluster a directory belongs to. */
+  public void writeMarker(long namespace, Uuid clusterId) throws IOException {
+    putVerified(directory(namespace) + MARKER, Content.of(Utils.utf8(clusterId + "\n")));
   }
 
   /** Returns whether the store has the directory that {@link #createNamespace} created. */
   public boolean hasNamespace(long namespace) throws IOException {
-    return exists(directory(namespace) + MARKER);
+    return !store.list(directory(namespace) + "/").isEmpty();
+  }
+
+  /** Fails unless a cluster's directory exists. Without it, no missing object proves a loss. */
+  public void requireNamespace(long namespace) throws IOException {
+    if (storeByNamespace.apply(namespace).list(directory(namespace) + "/").isEmpty()) {
+      throw new IOException(
+          "the directory %s does not exist: check that every node reaches the same store. If the directory is lost for good, create an empty object %s in its place"
+              .formatted(directory(namespace), directory(namespace) + MARKER));
+    }
   }
 
   /** Fails if a cluster's directory was written by a release whose formats are not supported. */
   public void requireSupported(long namespace) throws IOException {
-    if (exists(directory(namespace) + OLD_MARKER)) {
+    if (store.list(directory(namespace) + "/").contains(OLD_MARKER)) {
       throw new IOException(OldRelease.rejection("its directory " + directory(namespace)));
-    }
-  }
-
-  private boolean exists(String key) throws IOException {
-    try {
-      store.get(key, 0, ObjectStore.TO_END, OutputStream.nullOutputStream());
-      return true;
-    } catch (NoSuchFileException _) {
-      return false;
     }
   }
 
@@ -123,17 +146,12 @@ public final class Bucket {
     store.delete(key);
   }
 
-  /** Returns the ID for a new object of a cluster. */
-  public ObjectId newId(TierState state) {
-    return new ObjectId(state.home().namespace(), state.generation(), random.getAsLong());
+  /** Returns a random number. */
+  public long random() {
+    return random.getAsLong();
   }
 
-  /** Stores an object, and checks that the store then has it. */
-  public void put(ObjectId id, Content content) throws IOException {
-    putVerified(key(id), content);
-  }
-
-  private void putVerified(String key, Content content) throws IOException {
+  void putVerified(String key, Content content) throws IOException {
     store.put(key, content);
     ByteArrayOutputStream last = new ByteArrayOutputStream();
     store.get(key, content.sizeBytes() - 1, 1, last);
@@ -142,153 +160,273 @@ public final class Bucket {
     }
   }
 
-  /** Stores a manifest or a restore point as a new object. */
-  public ObjectId write(TierState state, Consumer<BytesWriter> content) throws IOException {
-    // An empty directory in place of a shared one, such as a missing mount, accepts every write.
-    if (!hasNamespace(state.home().namespace())) {
-      throw new IOException(
-          "%s lacks this cluster's directory %s: check that every node reaches the same store"
-              .formatted(state.home().url(), directory(state.home().namespace())));
+  /** An empty directory in place of a shared one, such as a missing mount, accepts every write. */
+  void requireWritable(long namespace) throws IOException {
+    if (!checkedNamespace.equals(OptionalLong.of(namespace))
+        || !store.isMounted(directory(namespace))) {
+      requireNamespace(namespace);
+      checkedNamespace = OptionalLong.of(namespace);
     }
-    ObjectId id = newId(state);
+  }
+
+  /** Stores an object, and remembers its manifest if it has one. */
+  void put(ObjectId id, Content content, @Nullable Manifest manifest) throws IOException {
+    requireWritable(id.namespace());
+    store.put(ObjectKeys.of(id), content);
+    if (manifest != null) {
+      manifests.put(id, manifest.storedIn(id));
+    }
+  }
+
+  /** Encodes a section of an object whose size and digest need not be known yet. */
+  static byte[] section(ObjectId id, Consumer<BytesWriter> content) {
     BytesWriter out = new BytesWriter();
     out.u8(VERSION);
-    id.write(out);
+    out.list(identity(id), out::number);
     content.accept(out);
     byte[] covered = out.toByteArray();
     out.fixed(checksum(covered, covered.length), Integer.BYTES);
-    put(id, Content.of(out.toByteArray()));
-    return id;
+    return out.toByteArray();
   }
 
-  /** Reads and verifies an object that {@link #write} has stored. */
-  public <T> T read(ObjectId id, Function<BytesReader, T> content) throws IOException {
-    ByteArrayOutputStream received = new ByteArrayOutputStream();
-    store.get(key(id), 0, ObjectStore.TO_END, received);
-    byte[] bytes = received.toByteArray();
+  private static List<Long> identity(ObjectId id) {
+    return List.of(
+        id.namespace(),
+        (long) id.generation(),
+        id.series(),
+        (long) id.leaderEpoch(),
+        id.baseOffset(),
+        id.endOffset());
+  }
+
+  /** Verifies and decodes the output of {@link #section}. */
+  static <T> T decode(ObjectId id, byte[] bytes, Function<BytesReader, T> content)
+      throws IOException {
+    String key = ObjectKeys.of(id);
     int length = bytes.length - Integer.BYTES;
-    if (length < 1 || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes, length)) {
-      throw corrupt(id);
+    if (length < 1
+        || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes, length)
+        || (id.indexPosition() == 0 && Content.of(bytes).shortDigest() != id.digest())) {
+      throw corrupt(key);
     }
-    BytesReader in = new BytesReader(Arrays.copyOf(bytes, length), key(id));
+    BytesReader in = new BytesReader(Arrays.copyOf(bytes, length), key);
     if (in.u8() != VERSION) {
-      throw new IOException(key(id) + " was written by a newer release: upgrade this node");
+      throw new IOException(key + " was written by a newer release: upgrade this node");
     }
-    if (!ObjectId.read(in).equals(id)) {
-      throw corrupt(id);
+    if (!in.list(in::number).equals(identity(id))) {
+      throw corrupt(key);
     }
     return in.readFully(() -> content.apply(in));
   }
 
+  /** Reads a section from one of the keys of an object. */
+  <T> T read(ObjectId id, String key, long position, long end, Function<BytesReader, T> content)
+      throws IOException {
+    return confirmed(() -> {
+      ByteArrayOutputStream received = new ByteArrayOutputStream();
+      get(id, key, position, end - position, received);
+      return decode(id, received.toByteArray(), content);
+    });
+  }
+
+  private void get(ObjectId id, String key, long position, long length, OutputStream target)
+      throws IOException {
+    try {
+      storeByNamespace.apply(id.namespace()).get(key, position, length, target);
+    } catch (NoSuchFileException | EOFException missing) {
+      throw new DamagedObjectException(StoreFailures.describe(missing));
+    }
+  }
+
+  private static <T> T confirmed(StoreFailures.Blocking<T> read) throws IOException {
+    for (int reads = 1; ; reads++) {
+      try {
+        return read.run();
+      } catch (DamagedObjectException damaged) {
+        if (reads == READS_MAX) {
+          throw damaged;
+        }
+      }
+    }
+  }
+
+  /** Returns a manifest or a page, which is rebuilt from the other objects if it is damaged. */
   public Manifest manifest(ObjectId id) throws IOException {
-    return read(id, Manifest::read);
+    Manifest cached = manifests.get(id);
+    if (cached != null) {
+      return cached;
+    }
+    try {
+      Manifest manifest = list(id, id.manifestPosition(), id.sizeBytes());
+      manifests.put(id, manifest);
+      return manifest;
+    } catch (DamagedObjectException _) {
+      requireNamespace(id.namespace());
+      return ChunkSearch.rebuild(this, id);
+    }
+  }
+
+  /** Reads the index or the manifest of an object. */
+  Manifest list(ObjectId id, long position, long end) throws IOException {
+    return read(id, ObjectKeys.of(id), position, end, Manifest::read).storedIn(id);
   }
 
   /**
    * Downloads a chunk with its trailer. If this fails, the target may have received wrong bytes.
+   *
+   * @throws DamagedObjectException if the chunk is missing or has arrived corrupt
    */
   public void download(Extent chunk, OutputStream target) throws IOException {
+    String key = ObjectKeys.of(chunk.object());
+    if (chunk.isLost()) {
+      throw new DamagedObjectException(
+          "no object has offsets %s, and %s is missing or corrupt".formatted(chunk.offsets(), key));
+    }
     CRC32C crc = new CRC32C();
-    store.get(
-        key(chunk.object()),
+    get(
+        chunk.object(),
+        key,
         chunk.position(),
         chunk.storedBytes(),
         new CheckedOutputStream(target, crc));
     if ((int) crc.getValue() != chunk.checksum()) {
-      throw corrupt(chunk.object());
+      throw corrupt(key);
     }
+  }
+
+  /** Like {@link #download}, to the heap. */
+  public byte[] bytes(Extent chunk) throws IOException {
+    return confirmed(() -> {
+      ByteArrayOutputStream received = new ByteArrayOutputStream(Math.max(0, chunk.storedBytes()));
+      download(chunk, received);
+      return received.toByteArray();
+    });
   }
 
   /** Downloads the batches of a chunk that end after an offset to the heap. */
   public ByteBuffer batches(Extent chunk, long offset) throws IOException {
-    ByteArrayOutputStream received = new ByteArrayOutputStream(chunk.storedBytes());
-    download(chunk, received);
-    ByteBuffer bytes = ByteBuffer.wrap(received.toByteArray(), 0, (int) chunk.sizeBytes());
-    while (bytes.hasRemaining() && BatchLayout.lastOffset(bytes, bytes.position()) < offset) {
-      bytes.position(bytes.position() + BatchLayout.sizeBytes(bytes, bytes.position()));
+    ByteBuffer bytes = ByteBuffer.wrap(bytes(chunk), 0, (int) chunk.sizeBytes());
+    int start = positionOf(bytes, offset);
+    return bytes.slice(start, positionOf(bytes, chunk.endOffset()) - start);
+  }
+
+  private static int positionOf(ByteBuffer batches, long offset) {
+    int position = 0;
+    while (position < batches.limit() && BatchLayout.lastOffset(batches, position) < offset) {
+      position += BatchLayout.sizeBytes(batches, position);
     }
-    return bytes.slice();
+    return position;
   }
 
-  /** Makes a restore point visible to a restore that has no metadata. */
-  public void publish(TierState.Point point) throws IOException {
-    putVerified(key(point), Content.of(Utils.utf8(Instant.ofEpochMilli(point.timeMs()) + "\n")));
+  /** Reads a chunk, and returns whether it is unchanged. */
+  public boolean isIntact(Extent chunk) throws IOException {
+    return succeeds(() -> {
+      download(chunk, OutputStream.nullOutputStream());
+      return chunk;
+    });
   }
 
-  /** Reverts {@link #publish}. */
-  public void withdraw(TierState.Point point) throws IOException {
-    store.delete(key(point));
-  }
-
-  /** Returns the published restore points of a cluster, oldest first. */
-  public List<TierState.Point> points(long namespace) throws IOException {
-    return store.list(directory(namespace) + "/points/").stream()
-        .map(POINT::matcher)
-        .filter(Matcher::matches)
-        .map(name ->
-            new TierState.Point(
-                Long.parseLong(name.group(1)), parse(namespace, name.group(2)).orElseThrow()))
-        .sorted(Comparator.comparingLong(TierState.Point::timeMs))
-        .toList();
-  }
-
-  /** Returns the serial numbers of a cluster's objects in ascending order. */
-  public long[] serials(long namespace) throws IOException {
-    LongStream.Builder serials = LongStream.builder();
-    for (String shard : shards(namespace)) {
-      for (String name : store.list(shard)) {
-        parse(namespace, name).ifPresent(id -> serials.add(id.serial()));
+  /** Reads a whole object, and returns whether it is unchanged. */
+  public boolean isIntact(ObjectId id) throws IOException {
+    String key = ObjectKeys.of(id);
+    return succeeds(() -> {
+      MessageDigest digest = Content.newDigest();
+      for (long at = 0; at < id.sizeBytes(); at += VERIFIED_BYTES_PER_REQUEST) {
+        get(
+            id,
+            key,
+            at,
+            Math.min(VERIFIED_BYTES_PER_REQUEST, id.sizeBytes() - at),
+            new DigestOutputStream(OutputStream.nullOutputStream(), digest));
       }
-    }
-    return serials.build().sorted().toArray();
+      if (ByteBuffer.wrap(digest.digest()).getLong() != id.digest()) {
+        throw corrupt(key);
+      }
+      return id;
+    });
   }
 
-  /** Deletes the objects of one cluster that match a filter, and returns their number. */
-  public long deleteIf(long namespace, Predicate<ObjectId> isGarbage) throws IOException {
+  private static boolean succeeds(StoreFailures.Blocking<?> read) throws IOException {
+    try {
+      var _ = confirmed(read);
+      return true;
+    } catch (DamagedObjectException _) {
+      return false;
+    }
+  }
+
+  /** An object as a listing shows it. It is whole if it has the right size and is not temporary. */
+  public record Listed(ObjectId id, boolean isWhole) {}
+
+  /** Lists the objects of one series. */
+  public List<Listed> series(long namespace, long series) throws IOException {
+    return listAll(namespace, ObjectKeys.series(namespace, series));
+  }
+
+  List<Listed> listAll(long namespace, String directory) throws IOException {
+    List<Listed> all = new ArrayList<>();
+    forEach(namespace, directory, all::add);
+    return all;
+  }
+
+  /** Lists the objects of a cluster, one page at a time. */
+  public void forEach(long namespace, Consumer<Listed> action) throws IOException {
+    forEach(namespace, ObjectKeys.objects(namespace), action);
+  }
+
+  private void forEach(long namespace, String directory, Consumer<Listed> action)
+      throws IOException {
+    var _ =
+        deleteIf(
+            namespace,
+            directory,
+            listed -> {
+              action.accept(listed);
+              return false;
+            });
+  }
+
+  /**
+   * Passes each object of a cluster to a filter, deletes those that match, and returns their
+   * number.
+   */
+  public long deleteIf(long namespace, Predicate<Listed> isGarbage) throws IOException {
+    return deleteIf(namespace, ObjectKeys.objects(namespace), isGarbage);
+  }
+
+  long deleteIf(long namespace, String directory, Predicate<Listed> isGarbage) throws IOException {
     long deleted = 0;
-    for (String shard : shards(namespace)) {
-      for (String name : store.list(shard)) {
-        if (parse(namespace, name).filter(isGarbage).isPresent()) {
-          store.delete(shard + name);
-          deleted++;
-        }
+    String token = null;
+    do {
+      ObjectStore.Page page = storeByNamespace.apply(namespace).list(directory, true, token);
+      List<String> garbage = new ArrayList<>();
+      page.sizes()
+          .forEach((name, size) -> {
+            ObjectId id = ObjectKeys.parse(namespace, directory + name);
+            if (id != null
+                && isGarbage.test(
+                    new Listed(id, size == id.sizeBytes() && !name.endsWith(".tmp")))) {
+              garbage.add(directory + name);
+            }
+          });
+      for (int from = 0; from < garbage.size(); from += KEYS_PER_DELETE) {
+        delete(garbage.subList(from, Math.min(garbage.size(), from + KEYS_PER_DELETE)));
       }
-    }
+      deleted += garbage.size();
+      token = page.next();
+    } while (token != null);
     return deleted;
   }
 
-  private List<String> shards(long namespace) throws IOException {
-    String objects = directory(namespace) + "/objects/";
-    return store.list(objects).stream()
-        .filter(name -> name.endsWith("/"))
-        .map(objects::concat)
-        .toList();
-  }
-
-  private static Optional<ObjectId> parse(long namespace, String name) {
-    return Optional.of(OBJECT.matcher(name))
-        .filter(Matcher::matches)
-        .map(id ->
-            new ObjectId(
-                namespace,
-                Integer.parseInt(id.group(2)),
-                HexFormat.fromHexDigitsToLong(id.group(1))));
-  }
-
-  private static String name(ObjectId id) {
-    return HexFormat.of().toHexDigits(id.serial()) + "-" + id.generation();
-  }
-
-  private static String key(ObjectId id) {
-    return directory(id.namespace()) + "/objects/" + name(id).substring(0, 2) + "/" + name(id);
-  }
-
-  private static String key(TierState.Point point) {
-    return directory(point.object().namespace())
-        + "/points/"
-        + point.timeMs()
-        + "_"
-        + name(point.object());
+  private void delete(List<String> keys) throws IOException {
+    try {
+      store.deleteAll(keys);
+    } catch (IOException _) {
+      // The store may not support that request. Any other cause fails the first of these too.
+      for (String key : keys) {
+        store.delete(key);
+      }
+    }
   }
 
   private static int checksum(byte[] bytes, int length) {
@@ -297,7 +435,7 @@ public final class Bucket {
     return (int) crc.getValue();
   }
 
-  private static IOException corrupt(ObjectId id) {
-    return new IOException("the store returned corrupt or incomplete bytes of " + key(id));
+  private static IOException corrupt(String key) {
+    return new DamagedObjectException("the store returned corrupt or incomplete bytes of " + key);
   }
 }

@@ -3,7 +3,6 @@ package io.milena.tier.format;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.metadata.image.tier.ObjectId;
-import io.milena.metadata.image.tier.TierState;
 import io.milena.storage.segment.CompactionState;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,9 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param compactedOffset compaction may have changed the batches below this offset
  * @param purgedOffset the log's {@link CompactionState#purgedOffset} when this copy of it began
  * @param createdMs when this copy began, in milliseconds since the epoch
+ * @param isRebuilt whether the stored manifest is damaged, and this one comes from {@link
+ *     ChunkSearch}
  */
 public record Manifest(
-    List<Extent> entries, long compactedOffset, long purgedOffset, long createdMs) {
+    List<Extent> entries,
+    long compactedOffset,
+    long purgedOffset,
+    long createdMs,
+    boolean isRebuilt) {
   public Manifest {
     entries = List.copyOf(entries);
   }
@@ -30,13 +35,28 @@ public record Manifest(
   @FunctionalInterface
   public interface Loader {
     Manifest load(ObjectId id) throws IOException;
+
+    /**
+     * Returns the page of an entry. A rebuilt page also lists the earlier chunks, which are
+     * omitted.
+     */
+    default Manifest page(Extent entry) throws IOException {
+      Manifest page = load(entry.object());
+      return page.isRebuilt()
+          ? page.with(
+              page.from(this, entry.baseOffset()).stream()
+                  .map(each -> each.within(entry.baseOffset(), entry.endOffset()))
+                  .toList(),
+              CompactionState.NONE)
+          : page;
+    }
   }
 
   /** Returns the first chunk that matches a filter, which must also accept that chunk's page. */
   public @Nullable Extent find(Loader loader, Predicate<Extent> filter) throws IOException {
     for (Extent entry : entries) {
       if (filter.test(entry)) {
-        Extent chunk = entry.isPage() ? loader.load(entry.object()).find(loader, filter) : entry;
+        Extent chunk = entry.isPage() ? loader.page(entry).find(loader, filter) : entry;
         if (chunk != null) {
           return chunk;
         }
@@ -60,7 +80,7 @@ public record Manifest(
       if (entry.endOffset() > offset) {
         remaining.addAll(
             entry.isPage() && entry.baseOffset() < offset
-                ? loader.load(entry.object()).from(loader, offset)
+                ? loader.page(entry).from(loader, offset)
                 : List.of(entry));
       }
     }
@@ -72,37 +92,32 @@ public record Manifest(
    */
   public Manifest with(List<Extent> newEntries, CompactionState source) {
     return new Manifest(
-        newEntries, Math.max(compactedOffset, source.compactedOffset()), purgedOffset, createdMs);
+        newEntries,
+        Math.max(compactedOffset, source.compactedOffset()),
+        purgedOffset,
+        createdMs,
+        false);
   }
 
-  /**
-   * Stores this manifest, after moving each full run of {@code pageEntries} chunks at its end to a
-   * page.
-   */
-  public ObjectId store(Bucket bucket, TierState state, int pageEntries) throws IOException {
-    int first = entries.size();
-    while (first > 0 && !entries.get(first - 1).isPage()) {
-      first--;
+  /** Returns the entries that end after an offset, with every page replaced by its chunks. */
+  public List<Extent> chunks(Loader loader, long offset) throws IOException {
+    List<Extent> chunks = new ArrayList<>();
+    for (Extent entry : from(loader, offset)) {
+      chunks.addAll(entry.isPage() ? loader.page(entry).entries() : List.of(entry));
     }
-    List<Extent> root = new ArrayList<>(entries.subList(0, first));
-    for (; entries.size() - first > pageEntries; first += pageEntries) {
-      List<Extent> page = entries.subList(first, first + pageEntries);
-      root.add(
-          new Extent(
-              bucket.write(state, with(page, CompactionState.NONE)::write),
-              page.getFirst().baseOffset(),
-              page.getLast().endOffset(),
-              Extent.sizeOf(page),
-              Extent.maxTimestampOf(page),
-              0,
-              0,
-              0));
-    }
-    root.addAll(entries.subList(first, entries.size()));
-    return bucket.write(state, with(root, CompactionState.NONE)::write);
+    return chunks;
   }
 
-  private void write(BytesWriter out) {
+  /** Replaces {@link ObjectId#SELF} in the entries. */
+  Manifest storedIn(ObjectId id) {
+    return with(
+        entries.stream()
+            .map(each -> each.object().equals(ObjectId.SELF) ? each.at(id, each.position()) : each)
+            .toList(),
+        CompactionState.NONE);
+  }
+
+  void write(BytesWriter out) {
     out.list(entries, entry -> entry.write(out));
     out.number(compactedOffset);
     out.number(purgedOffset);
@@ -110,6 +125,7 @@ public record Manifest(
   }
 
   static Manifest read(BytesReader in) {
-    return new Manifest(in.list(() -> Extent.read(in)), in.number(), in.number(), in.number());
+    return new Manifest(
+        in.list(() -> Extent.read(in)), in.number(), in.number(), in.number(), false);
   }
 }

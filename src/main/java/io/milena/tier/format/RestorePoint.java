@@ -5,11 +5,13 @@ import io.milena.common.BytesWriter;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.tier.TierPointer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -25,6 +27,10 @@ import org.apache.kafka.common.Uuid;
  * @param userCount the number of SCRAM users in the cluster
  * @param encryptedUsers their credentials, or empty if the cluster had no secret to encrypt them
  *     with
+ * @param graceMs how long after its time the cluster keeps the point's objects
+ * @param origin the directory from which the cluster was itself restored
+ * @param lagging the partitions that could not take part, and have an earlier state
+ * @param hasStuckCommit whether a transaction may have lacked some of its commit markers
  */
 public record RestorePoint(
     long timeMs,
@@ -36,7 +42,20 @@ public record RestorePoint(
     List<SavedTopic> topics,
     List<MetadataRecord> settings,
     int userCount,
-    Optional<String> encryptedUsers) {
+    Optional<String> encryptedUsers,
+    long graceMs,
+    Optional<String> origin,
+    List<Lagging> lagging,
+    boolean hasStuckCommit) {
+  /** A partition of which the point has only the offsets below {@code endOffset}, for a reason. */
+  public record Lagging(TopicPartition partition, long endOffset, String reason) {
+    @Override
+    public String toString() {
+      return "partition %s lacks any offsets from %d on, because %s"
+          .formatted(partition, endOffset, reason);
+    }
+  }
+
   /** The records of a topic that are in the bucket. */
   public enum Coverage {
     ALL,
@@ -62,6 +81,11 @@ public record RestorePoint(
       Map<String, String> inherited,
       Coverage coverage,
       List<TierPointer> partitions) {
+    /** Returns the size of the topic's batches in the bucket. */
+    public long sizeBytes() {
+      return partitions.stream().mapToLong(TierPointer::sizeBytes).sum();
+    }
+
     private void write(BytesWriter out) {
       out.string(name);
       out.uuid(id);
@@ -86,6 +110,17 @@ public record RestorePoint(
     }
   }
 
+  /** Returns a clause for each thing that a fault has kept out of this point. */
+  public List<String> gaps() {
+    List<String> gaps = new ArrayList<>(lagging.stream().map(Lagging::toString).toList());
+    if (hasStuckCommit) {
+      gaps.add(
+          "a transaction may be committed in only some of its partitions, because its coordinator"
+              + " or one of them was unavailable");
+    }
+    return gaps;
+  }
+
   /** Serializes this restore point. */
   public void write(BytesWriter out) {
     out.number(timeMs);
@@ -98,6 +133,17 @@ public record RestorePoint(
     out.bytes(MetadataRecordCodec.encode(settings, MetadataRecordCodec.OLDEST));
     out.number(userCount);
     out.optional(encryptedUsers);
+    out.number(graceMs);
+    out.optional(origin);
+    out.list(
+        lagging,
+        each -> {
+          out.string(each.partition().topic());
+          out.number(each.partition().partition());
+          out.number(each.endOffset());
+          out.string(each.reason());
+        });
+    out.bool(hasStuckCommit);
   }
 
   /** Deserializes the output of {@link #write}. */
@@ -112,7 +158,12 @@ public record RestorePoint(
         in.list(() -> SavedTopic.read(in)),
         MetadataRecordCodec.decode(in.bytes()),
         in.int32(),
-        in.optional());
+        in.optional(),
+        in.number(),
+        in.optional(),
+        in.list(() ->
+            new Lagging(new TopicPartition(in.string(), in.int32()), in.number(), in.string())),
+        in.bool());
   }
 
   private static void writeMap(BytesWriter out, Map<String, String> map) {

@@ -39,6 +39,9 @@ final class CachedChunk {
   private final FileChannel channel;
   private final int sizeBytes;
 
+  /** The file may continue after this offset with batches that are not part of the log. */
+  private final long endOffset;
+
   /** The positions of some batches, by base offset. */
   private final NavigableMap<Long, Integer> index = new TreeMap<>();
 
@@ -54,6 +57,7 @@ final class CachedChunk {
 
   private CachedChunk(Path file, Extent extent) throws IOException {
     this.file = file;
+    this.endOffset = extent.endOffset();
     this.sizeBytes = (int) extent.sizeBytes();
     try (FileChannel written = FileChannel.open(file)) {
       this.aborted =
@@ -111,7 +115,7 @@ final class CachedChunk {
     long baseOffset = offset;
     int length = 0;
     for (BatchHeader batch = scanner.next();
-        batch != null && batch.baseOffset() < upperBoundOffset;
+        batch != null && batch.baseOffset() < Math.min(endOffset, upperBoundOffset);
         batch = scanner.next()) {
       if (batch.lastOffset() < offset) {
         continue;
@@ -137,7 +141,7 @@ final class CachedChunk {
     return IntStream.range(0, aborted.size())
         .filter(i -> markerOffsets[i] >= offset)
         .mapToObj(aborted::get)
-        .filter(each -> each.firstOffset() < upperBoundOffset)
+        .filter(each -> each.firstOffset() < Math.min(endOffset, upperBoundOffset))
         .toList();
   }
 
@@ -169,7 +173,8 @@ final class CachedChunk {
               MemoryRecords.readableRecords(
                       SegmentReader.readFully(channel, scanner.position(), batch.sizeBytes()))
                   .firstBatch())) {
-        while (records.advanceTo(offset) && records.offset() < upperBoundOffset) {
+        while (records.advanceTo(offset)
+            && records.offset() < Math.min(endOffset, upperBoundOffset)) {
           if (records.timestampMs() > olderMs) {
             olderMs = records.timestampMs();
             found =

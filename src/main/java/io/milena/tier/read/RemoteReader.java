@@ -18,6 +18,8 @@ import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RemoteReadException;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.ChunkSearch;
+import io.milena.tier.format.DamagedObjectException;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.Manifest;
 import io.milena.tier.store.StoreFailures;
@@ -25,8 +27,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -35,9 +37,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Gives the replicas of a node access to the bucket. This class is thread-safe. */
 public final class RemoteReader implements RemoteLogs {
+  private static final Logger LOG = LoggerFactory.getLogger(RemoteReader.class);
 
   /** The heap that a manifest is assumed to need. The cache gets 1/32 of the heap. */
   private static final long MANIFEST_BYTES = 32 * 1024;
@@ -131,7 +136,7 @@ public final class RemoteReader implements RemoteLogs {
    * Reads a cached chunk. If its file is corrupt or has just been evicted, it is downloaded again.
    */
   <T> T withChunk(Extent extent, Replica replica, ChunkRead<T> read) throws RemoteReadException {
-    CachedChunk chunk = chunks.get(extent, weightOf(extent), () -> fetch(extent), replica);
+    CachedChunk chunk = chunks.get(extent, weightOf(extent), () -> fetch(extent, replica), replica);
     try {
       return read.from(chunk);
     } catch (IOException failure) {
@@ -145,8 +150,8 @@ public final class RemoteReader implements RemoteLogs {
     return chunks.readAhead(extent);
   }
 
-  void prefetch(Extent extent, int readAhead) {
-    chunks.prefetch(extent, weightOf(extent), () -> fetch(extent), readAhead);
+  void prefetch(Extent extent, Replica replica, int readAhead) {
+    chunks.prefetch(extent, weightOf(extent), () -> fetch(extent, replica), readAhead);
   }
 
   RemoteReadException later(Replica replica, String reason) {
@@ -157,40 +162,56 @@ public final class RemoteReader implements RemoteLogs {
     return Math.max(CHUNK_WEIGHT_MIN, extent.storedBytes());
   }
 
-  private CachedChunk fetch(Extent extent) throws IOException {
+  private CachedChunk fetch(Extent extent, Replica replica) throws IOException {
     Files.createDirectories(directory);
-    return CachedChunk.download(
-        bucket, extent, directory.resolve(files.incrementAndGet() + ".chunk"));
+    try {
+      return CachedChunk.download(
+          bucket, extent, directory.resolve(files.incrementAndGet() + ".chunk"));
+    } catch (DamagedObjectException damaged) {
+      report(replica, extent);
+      throw damaged;
+    }
+  }
+
+  /** If the report is lost, the next read repeats it. */
+  private void report(Replica replica, Extent chunk) {
+    int partition = replica.partition().partition();
+    TierPointer pointer = metadata.image().tier().pointer(replica.topicId(), partition);
+    if (!pointer.damaged().within(chunk.baseOffset(), chunk.endOffset()).hasAny()) {
+      var _ =
+          new TierCommand.ReportDamage(replica.topicId(), partition, chunk.offsets())
+              .submit(metadata);
+    }
   }
 
   @Override
-  public CompletionStage<Void> download(TierPointer.Seed seed, ReplicatedLog log) {
-    return StoreFailures.async(restores, () -> fill(log, seed, true)).thenRun(() -> {});
+  public CompletionStage<Void> download(
+      TierPointer.Seed seed, ReplicatedLog log, boolean acceptsLoss) {
+    return StoreFailures.async(restores, () -> fill(log, seed, true, acceptsLoss))
+        .thenRun(() -> {});
   }
 
   @Override
   public CompletionStage<Void> append(TierPointer.Seed records, ReplicatedLog log) {
-    return StoreFailures.async(restores, () -> fill(log, records, false)).thenRun(() -> {});
+    return StoreFailures.async(restores, () -> fill(log, records, false, false)).thenRun(() -> {});
   }
 
-  private ReplicatedLog fill(ReplicatedLog log, TierPointer.Seed seed, boolean replaces)
+  private ReplicatedLog fill(
+      ReplicatedLog log, TierPointer.Seed seed, boolean replaces, boolean acceptsLoss)
       throws IOException {
-    Map<ObjectId, Manifest> pages = new HashMap<>();
-    Manifest.Loader loader =
-        id -> {
-          if (!pages.containsKey(id)) {
-            pages.clear();
-            pages.put(id, bucket.manifest(id));
-          }
-          return Objects.requireNonNull(pages.get(id));
-        };
     Manifest manifest = bucket.manifest(Objects.requireNonNull(seed.manifest()));
+    Deque<Extent> remaining =
+        new ArrayDeque<>(manifest.chunks(bucket::manifest, seed.startOffset()));
     for (long offset = seed.startOffset(); offset < seed.endOffset(); offset = log.logEndOffset()) {
-      Extent chunk = manifest.chunkAt(loader, offset);
-      if (chunk == null) {
+      if (remaining.isEmpty()) {
         throw new IOException("the bucket lacks the records from offset " + offset + " on");
       }
-      ByteBuffer batches = bucket.batches(chunk, offset);
+      ByteBuffer batches = readFirst(remaining, offset);
+      Extent chunk = remaining.remove();
+      if (batches == null) {
+        skip(log, chunk, acceptsLoss);
+        continue;
+      }
       if (replaces && offset == seed.startOffset()) {
         log.truncateFullyAndStartAt(Math.min(offset, BatchLayout.baseOffset(batches, 0)));
       }
@@ -206,6 +227,33 @@ public final class RemoteReader implements RemoteLogs {
       }
     }
     return log;
+  }
+
+  /** Reads the first chunk, after replacing it if it is damaged. Returns null if it is lost. */
+  private @Nullable ByteBuffer readFirst(Deque<Extent> remaining, long offset) throws IOException {
+    try {
+      return bucket.batches(remaining.element(), offset);
+    } catch (DamagedObjectException _) {
+      bucket.requireNamespace(remaining.element().object().namespace());
+      ChunkSearch.substitutes(bucket, remaining.remove().within(offset, Long.MAX_VALUE))
+          .reversed()
+          .forEach(remaining::addFirst);
+      return remaining.element().isLost() ? null : bucket.batches(remaining.element(), offset);
+    }
+  }
+
+  /** The earlier records go too, because the lost ones may include their tombstones and markers. */
+  private static void skip(ReplicatedLog log, Extent lost, boolean acceptsLoss) throws IOException {
+    if (!acceptsLoss) {
+      throw new IOException(
+          "the bucket has lost offsets %s (see docs/operations/tiered-storage.md#missing-objects)"
+              .formatted(lost.offsets()));
+    }
+    LOG.error(
+        "The bucket has lost offsets {} of a restored partition. It starts after them, because its"
+            + " topic has unclean.leader.election.enable=true",
+        lost.offsets());
+    log.truncateFullyAndStartAt(lost.endOffset());
   }
 
   private static boolean hasGap(ByteBuffer batches, long offset) {
@@ -242,8 +290,9 @@ public final class RemoteReader implements RemoteLogs {
   public CompletionStage<Void> deleteRecords(Replica replica, int leaderEpoch, long offset) {
     MetadataImage image = metadata.image();
     int partition = replica.partition().partition();
-    return TierConfigs.isTiered(image, replica.partition().topic())
-            && offset > image.tier().pointer(replica.topicId(), partition).startOffset()
+    TierPointer pointer = image.tier().pointer(replica.topicId(), partition);
+    return (pointer.tiered() || TierConfigs.isTiered(image, replica.partition().topic()))
+            && offset > pointer.startOffset()
         ? new TierCommand.DeleteRecords(replica.topicId(), partition, leaderEpoch, offset)
             .submit(metadata)
         : CompletableFuture.completedStage(null);

@@ -103,7 +103,7 @@ record TieredLogView(RemoteReader reader, Replica replica, LogView local, TierPo
       Extent next = chunkAt(chunk.endOffset());
       int readAhead = reader.readAhead(chunk);
       for (int i = 0; i < readAhead && next != null; i++) {
-        reader.prefetch(next, readAhead);
+        reader.prefetch(next, replica, readAhead);
         next = chunkAt(next.endOffset());
       }
     } catch (RemoteReadException _) {

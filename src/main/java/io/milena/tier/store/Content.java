@@ -35,8 +35,13 @@ public final class Content {
 
   public static Content of(byte[] bytes) {
     Content content = new Content();
-    content.add(ByteBuffer.wrap(bytes), () -> ByteBuffer.wrap(bytes));
+    content.add(bytes);
     return content;
+  }
+
+  /** Appends bytes that stay on the heap. */
+  public void add(byte[] bytes) {
+    add(ByteBuffer.wrap(bytes), () -> ByteBuffer.wrap(bytes));
   }
 
   /**
@@ -50,6 +55,11 @@ public final class Content {
 
   public long sizeBytes() {
     return sizeBytes;
+  }
+
+  /** Returns the first eight bytes of {@link #md5}. */
+  public long shortDigest() {
+    return ByteBuffer.wrap(Base64.getDecoder().decode(md5())).getLong();
   }
 
   /** Returns the MD5 in Base64. Nothing may be added afterwards. */
@@ -100,7 +110,8 @@ public final class Content {
     }
   }
 
-  private static MessageDigest newDigest() {
+  /** Returns an instance of the algorithm of {@link #md5}. */
+  public static MessageDigest newDigest() {
     try {
       return MessageDigest.getInstance("MD5");
     } catch (NoSuchAlgorithmException missing) {

@@ -6,18 +6,25 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Stores each object as a file. All nodes must see the same directory. */
 record DirectoryStore(Path root) implements ObjectStore {
   private static final int COPY_BYTES = 128 * 1024;
+  private static final int PAGE_NAMES = 1_000;
 
   @Override
   public void put(String key, Content content) throws IOException {
@@ -63,19 +70,60 @@ record DirectoryStore(Path root) implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String directory) throws IOException {
-    try (Stream<Path> entries = Files.list(root.resolve(directory))) {
-      return entries
-          .map(entry -> entry.getFileName() + (Files.isDirectory(entry) ? "/" : ""))
-          .sorted()
-          .toList();
-    } catch (NoSuchFileException _) {
-      return List.of();
+  public Page list(String directory, boolean isRecursive, @Nullable String token)
+      throws IOException {
+    SortedMap<String, Long> sizes = new TreeMap<>();
+    for (String name : names(root.resolve(directory)).tailSet(token == null ? "" : token)) {
+      if (sizes.size() >= PAGE_NAMES) {
+        return new Page(sizes, name);
+      }
+      collect(root.resolve(directory), name, isRecursive, sizes);
     }
+    return new Page(sizes, null);
+  }
+
+  private static void collect(
+      Path directory, String name, boolean isRecursive, Map<String, Long> sizes)
+      throws IOException {
+    Path entry = directory.resolve(name);
+    if (!Files.isDirectory(entry)) {
+      try {
+        sizes.put(name, Files.size(entry));
+      } catch (NoSuchFileException _) {
+        // It was renamed or deleted during the listing.
+      }
+    } else if (isRecursive) {
+      for (String child : names(entry)) {
+        collect(directory, name + "/" + child, true, sizes);
+      }
+    } else {
+      sizes.put(name + "/", 0L);
+    }
+  }
+
+  private static SortedSet<String> names(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return new TreeSet<>(entries.map(entry -> entry.getFileName().toString()).toList());
+    } catch (NoSuchFileException _) {
+      return new TreeSet<>();
+    }
+  }
+
+  @Override
+  public boolean isMounted(String directory) {
+    return Files.isDirectory(root.resolve(directory));
   }
 
   @Override
   public void delete(String key) throws IOException {
     Files.deleteIfExists(root.resolve(key));
+    Path parent = Path.of(key).getParent();
+    if (parent != null) {
+      try {
+        Files.deleteIfExists(root.resolve(parent));
+      } catch (DirectoryNotEmptyException _) {
+        // As in S3, a directory disappears only with its last object.
+      }
+    }
   }
 }

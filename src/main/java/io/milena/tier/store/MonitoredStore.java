@@ -2,6 +2,7 @@ package io.milena.tier.store;
 
 import io.milena.common.Clock;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts and throttles the requests to a store. After several failures in a row, it lets only one
@@ -26,21 +28,30 @@ public final class MonitoredStore implements ObjectStore {
     }
   }
 
+  /** The counters that all stores of a node share. */
+  public record Totals(Counters puts, Counters gets, Counters lists, Counters deletes) {
+    public Totals() {
+      this(new Counters(), new Counters(), new Counters(), new Counters());
+    }
+  }
+
   private interface Call {
     void run() throws IOException;
   }
 
   private final ObjectStore store;
   private final ByteRateCompactionThrottle throttle;
-  private final Counters puts = new Counters();
-  private final Counters gets = new Counters();
-  private final Counters deletes = new Counters();
+  private final Totals totals;
+  private final Counters throttled;
   private final AtomicInteger failures = new AtomicInteger();
   private final Semaphore probe = new Semaphore(1);
   private volatile String lastFailure = "";
   private volatile boolean isClosed;
 
-  public MonitoredStore(ObjectStore store, Clock clock) {
+  /** Creates a store whose {@link #limit} applies to the {@code throttled} part of the totals. */
+  public MonitoredStore(ObjectStore store, Totals totals, Counters throttled, Clock clock) {
+    this.totals = totals;
+    this.throttled = throttled;
     this.store = store;
     this.throttle = new ByteRateCompactionThrottle(clock, Double.MAX_VALUE);
   }
@@ -50,38 +61,37 @@ public final class MonitoredStore implements ObjectStore {
     throttle.bytesPerSecond((double) bytesPerSecond);
   }
 
-  public Counters puts() {
-    return puts;
-  }
-
-  public Counters gets() {
-    return gets;
-  }
-
-  public Counters deletes() {
-    return deletes;
-  }
-
   @Override
   public void put(String key, Content content) throws IOException {
-    call(puts, content.sizeBytes(), () -> store.put(key, content));
+    call(totals.puts(), content.sizeBytes(), () -> store.put(key, content));
   }
 
   @Override
   public void get(String key, long position, long length, OutputStream target) throws IOException {
-    call(gets, Math.max(0, length), () -> store.get(key, position, length, target));
+    call(totals.gets(), Math.max(0, length), () -> store.get(key, position, length, target));
   }
 
   @Override
-  public List<String> list(String directory) throws IOException {
-    List<String> names = new ArrayList<>();
-    call(gets, 0, () -> names.addAll(store.list(directory)));
-    return names;
+  public Page list(String directory, boolean isRecursive, @Nullable String token)
+      throws IOException {
+    List<Page> response = new ArrayList<>();
+    call(totals.lists(), 0, () -> response.add(store.list(directory, isRecursive, token)));
+    return response.getFirst();
+  }
+
+  @Override
+  public boolean isMounted(String directory) {
+    return store.isMounted(directory);
+  }
+
+  @Override
+  public void deleteAll(List<String> keys) throws IOException {
+    call(totals.deletes(), 0, () -> store.deleteAll(keys));
   }
 
   @Override
   public void delete(String key) throws IOException {
-    call(deletes, 0, () -> store.delete(key));
+    call(totals.deletes(), 0, () -> store.delete(key));
   }
 
   private void call(Counters counters, long bytes, Call call) throws IOException {
@@ -95,7 +105,7 @@ public final class MonitoredStore implements ObjectStore {
       failures.set(0);
     } catch (IOException failure) {
       counters.errors().increment();
-      if (!(failure instanceof NoSuchFileException)) {
+      if (!(failure instanceof NoSuchFileException || failure instanceof EOFException)) {
         lastFailure = StoreFailures.describe(failure);
         failures.incrementAndGet();
       }
@@ -106,7 +116,7 @@ public final class MonitoredStore implements ObjectStore {
       }
     }
     counters.bytes().add(bytes);
-    if (bytes > 0) {
+    if (bytes > 0 && counters.equals(throttled)) {
       synchronized (throttle) {
         var _ = throttle.proceed(bytes);
       }

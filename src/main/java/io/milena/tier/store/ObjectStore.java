@@ -3,7 +3,9 @@ package io.milena.tier.store;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -28,14 +30,55 @@ public interface ObjectStore extends AutoCloseable {
    *
    * @param length a positive number of bytes, or {@link #TO_END}
    * @throws NoSuchFileException if the object does not exist
+   * @throws java.io.EOFException possibly, if it ends before the range
    */
   void get(String key, long position, long length, OutputStream target) throws IOException;
 
   /**
-   * Returns the names in a directory, which is empty or ends with a slash, as those of
-   * subdirectories do.
+   * One response of a listing.
+   *
+   * @param sizes the sizes in bytes, by name relative to the directory
+   * @param next the token of the next page, or null
    */
-  List<String> list(String directory) throws IOException;
+  record Page(SortedMap<String, Long> sizes, @Nullable String next) {}
+
+  /**
+   * Lists a directory, which is empty or ends with a slash, with one request.
+   *
+   * @param isRecursive whether to list the objects in subdirectories. Otherwise these are listed
+   *     themselves, with a slash at the end.
+   * @param token null for the first page
+   */
+  Page list(String directory, boolean isRecursive, @Nullable String token) throws IOException;
+
+  /** Returns the names of all objects and subdirectories in a directory. */
+  default List<String> list(String directory) throws IOException {
+    List<String> names = new ArrayList<>();
+    String token = null;
+    do {
+      Page page = list(directory, false, token);
+      names.addAll(page.sizes().keySet());
+      token = page.next();
+    } while (token != null);
+    return names;
+  }
+
+  /** Returns false if the store is a file system that lacks a directory. This sends no request. */
+  default boolean isMounted(String directory) {
+    return true;
+  }
+
+  /** Returns how many requests the store's client has repeated on its own. */
+  default long retries() {
+    return 0;
+  }
+
+  /** Deletes up to 1,000 objects with one request, which not every store supports. */
+  default void deleteAll(List<String> keys) throws IOException {
+    for (String key : keys) {
+      delete(key);
+    }
+  }
 
   /** Deletes an object if it exists. */
   void delete(String key) throws IOException;

@@ -1,30 +1,37 @@
 package io.milena.tier.store;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.metrics.CoreMetric;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.metrics.MetricCollection;
+import software.amazon.awssdk.metrics.MetricPublisher;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
@@ -38,9 +45,11 @@ final class S3Store implements ObjectStore {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
   private static final int UPLOAD_BYTES_PER_SECOND_MIN = 256 * 1024;
+  private static final int RANGE_NOT_SATISFIABLE = 416;
 
   private final String bucket;
   private final String prefix;
+  private final LongAdder retries = new LongAdder();
   private final @Nullable URI endpoint;
 
   private final LongFunction<Duration> timeoutByUploadSize;
@@ -86,7 +95,9 @@ final class S3Store implements ObjectStore {
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
-              .overrideConfiguration(all -> all.apiCallTimeout(timeoutByUploadSize.apply(0)));
+              .overrideConfiguration(all ->
+                  all.apiCallTimeout(timeoutByUploadSize.apply(0))
+                      .addMetricPublisher(new RetryCounter()));
       if (endpoint != null) {
         builder
             .endpointOverride(endpoint)
@@ -117,6 +128,7 @@ final class S3Store implements ObjectStore {
       // HttpURLConnection loses a response that precedes the end of the request. A request without
       // a body reveals a wrong bucket or wrong credentials.
       if (StoreFailures.describe(failure).contains("Error writing request body")) {
+        retries.increment();
         var _ = list(key + "/");
       }
       throw failure;
@@ -151,20 +163,54 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String directory) throws IOException {
+  public Page list(String directory, boolean isRecursive, @Nullable String token)
+      throws IOException {
     String start = prefix + directory;
-    List<String> names = new ArrayList<>();
-    call(
-        directory,
-        s3 -> {
-          for (ListObjectsV2Response page :
-              s3.listObjectsV2Paginator(list -> list.bucket(bucket).prefix(start).delimiter("/"))) {
-            page.commonPrefixes()
-                .forEach(each -> names.add(each.prefix().substring(start.length())));
-            page.contents().forEach(each -> names.add(each.key().substring(start.length())));
-          }
-        });
-    return names;
+    ListObjectsV2Response page =
+        call(
+            directory,
+            s3 ->
+                s3.listObjectsV2(list ->
+                    list.bucket(bucket)
+                        .prefix(start)
+                        .delimiter(isRecursive ? null : "/")
+                        .continuationToken(token)));
+    SortedMap<String, Long> sizes = new TreeMap<>();
+    page.commonPrefixes().forEach(each -> sizes.put(each.prefix().substring(start.length()), 0L));
+    page.contents().forEach(each -> sizes.put(each.key().substring(start.length()), each.size()));
+    return new Page(
+        sizes, Boolean.TRUE.equals(page.isTruncated()) ? page.nextContinuationToken() : null);
+  }
+
+  @Override
+  public void deleteAll(List<String> keys) throws IOException {
+    List<ObjectIdentifier> objects =
+        keys.stream().map(key -> ObjectIdentifier.builder().key(prefix + key).build()).toList();
+    var errors =
+        call(
+                "",
+                s3 ->
+                    s3.deleteObjects(request ->
+                        request.bucket(bucket).delete(all -> all.objects(objects).quiet(true))))
+            .errors();
+    if (!errors.isEmpty()) {
+      throw new IOException("the store has not deleted " + errors.getFirst());
+    }
+  }
+
+  @Override
+  public long retries() {
+    return retries.sum();
+  }
+
+  private final class RetryCounter implements MetricPublisher {
+    @Override
+    public void publish(MetricCollection call) {
+      call.metricValues(CoreMetric.RETRY_COUNT).forEach(retries::add);
+    }
+
+    @Override
+    public void close() {}
   }
 
   @Override
@@ -172,12 +218,15 @@ final class S3Store implements ObjectStore {
     call(key, s3 -> s3.deleteObject(delete -> delete.bucket(bucket).key(prefix + key)));
   }
 
-  private void call(String key, Consumer<S3Client> request) throws IOException {
+  private <T> T call(String key, Function<S3Client, T> request) throws IOException {
     try {
-      request.accept(client());
+      return request.apply(client());
     } catch (NoSuchKeyException _) {
       throw new NoSuchFileException("s3://" + bucket + "/" + prefix + key);
     } catch (S3Exception rejected) {
+      if (rejected.statusCode() == RANGE_NOT_SATISFIABLE) {
+        throw new EOFException(key + " is truncated");
+      }
       AwsErrorDetails error = rejected.awsErrorDetails();
       throw new IOException(
           "the store responded with "

@@ -7,7 +7,6 @@ import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RegionReader;
-import io.milena.tier.format.Bucket;
 import io.milena.tier.format.Extent;
 import io.milena.tier.store.Content;
 import java.io.IOException;
@@ -26,7 +25,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 final class ObjectBuilder {
   private static final int READ_BYTES = 512 * 1024;
 
-  private final ObjectId id;
+  private final long spanMs;
   private final LogView log;
   private final UploadSettings settings;
   private final long nowMs;
@@ -42,16 +41,20 @@ final class ObjectBuilder {
   private long baseOffset;
   private long endOffset;
   private int sizeBytes;
+  private long firstTimestampMs = -1;
   private long maxTimestampMs = -1;
 
+  /**
+   * Creates a builder whose chunks span at most {@code spanMs}, because each expires as a whole.
+   */
   ObjectBuilder(
-      ObjectId id,
+      long spanMs,
       LogView log,
       long startOffset,
       UploadSettings settings,
       long nowMs,
       Consumer<BatchHeader> onBatch) {
-    this.id = id;
+    this.spanMs = spanMs;
     this.log = log;
     this.offset = startOffset;
     this.baseOffset = startOffset;
@@ -110,6 +113,13 @@ final class ObjectBuilder {
       if (BatchLayout.computedCrc(bytes, length, batch.sizeBytes()) != batch.crc()) {
         throw new CorruptLogException(Math.max(offset, batch.baseOffset()), "a checksum is wrong");
       }
+      if (firstTimestampMs >= 0 && batch.maxTimestamp() - firstTimestampMs > spanMs) {
+        if (length > 0) {
+          break;
+        }
+        endChunk();
+      }
+      firstTimestampMs = firstTimestampMs < 0 ? batch.maxTimestamp() : firstTimestampMs;
       onBatch.accept(batch);
       endOffset = batch.nextOffset();
       maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestamp());
@@ -133,29 +143,32 @@ final class ObjectBuilder {
     checksum.update(trailer);
     chunks.add(
         new Extent(
-            id,
+            ObjectId.SELF,
             baseOffset,
             endOffset,
             sizeBytes,
+            firstTimestampMs < 0 ? nowMs : firstTimestampMs,
             maxTimestampMs < 0 ? nowMs : maxTimestampMs,
             content.sizeBytes() - sizeBytes,
             sizeBytes + trailer.length,
             (int) checksum.getValue()));
-    content.add(ByteBuffer.wrap(trailer), () -> ByteBuffer.wrap(trailer));
+    content.add(trailer);
+    firstTimestampMs = -1;
     checksum.reset();
     baseOffset = endOffset;
     sizeBytes = 0;
     maxTimestampMs = -1;
   }
 
-  /** Stores the object unless it is empty, and returns its chunks. */
-  List<Extent> store(Bucket bucket) throws IOException {
+  /** Ends the last chunk, and returns all chunks as parts of {@link ObjectId#SELF}. */
+  List<Extent> finish() throws IOException {
     if (sizeBytes > 0) {
       endChunk();
     }
-    if (!chunks.isEmpty()) {
-      bucket.put(id, content);
-    }
     return chunks;
+  }
+
+  Content content() {
+    return content;
   }
 }

@@ -2,24 +2,25 @@ package io.milena.tier.upload;
 
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.TierPointer;
-import io.milena.metadata.image.tier.TierState;
 import io.milena.replication.CompactedCopy;
 import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.Retention;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.SegmentFile;
-import io.milena.tier.format.Bucket;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.Manifest;
+import io.milena.tier.format.SeriesWriter;
+import io.milena.tier.store.Content;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the next pointer of a partition from one view of its leader, and stores the objects that
@@ -28,23 +29,21 @@ import org.jspecify.annotations.Nullable;
  * @param view a view whose high watermark is current, so that its last stable offset is final
  */
 record PartitionUpload(
-    Bucket bucket,
-    TierState state,
-    UploadSettings settings,
-    UploadPolicy policy,
-    ReplicaView view,
-    long nowMs) {
+    PartitionObjects objects, UploadPolicy policy, ReplicaView view, long nowMs) {
   /** Adapts a pointer to the policy and to the log, without using the store. */
   TierPointer align(TierPointer committed) {
     LogView log = view.log();
     TierPointer pointer =
         committed.seed() != null && committed.seed().isReplicatedAt(view.highWatermark())
-            ? committed.withSeed(null)
+            ? committed
+                .withSeed(null)
+                .withInherited(committed.tiered() ? committed.inheritedBytes() : 0)
             : committed;
     if (!policy.isTiered() && !policy.copies()) {
       return TierPointer.NONE.withSeed(pointer.seed());
     }
-    if (pointer.tiered()) {
+    // A restored topic is served from the bucket until the disk has all of its remaining records.
+    if (pointer.tiered() && (policy.isTiered() || pointer.startOffset() != log.logStartOffset())) {
       if (log.logStartOffset() <= pointer.endOffset()) {
         return pointer;
       }
@@ -52,11 +51,15 @@ record PartitionUpload(
           ? pointer.emptyAt(log.logStartOffset())
           : pointer.endingAt(log.logStartOffset(), -1, pointer.manifest());
     }
+    if (pointer.tiered()) {
+      return pointer.withTiered(false);
+    }
     // A copy that has missed a purged tombstone or marker would bring back deleted records.
     boolean hasMissedPurge =
         pointer.endOffset() < CompactedCopy.reported(log.compaction(), log).purgedOffset();
     boolean isMostlySuperseded =
-        policy.log().compact() && pointer.sizeBytes() > 2 * log.sizeBytes() + settings.chunkBytes();
+        policy.log().compact()
+            && pointer.sizeBytes() > 2 * log.sizeBytes() + objects.settings.chunkBytes();
     // Clients are about to read the copy, which may have records that compaction has removed since.
     boolean wouldUndoCompaction =
         policy.isTiered() && log.compaction().compactedOffset() > log.logStartOffset();
@@ -79,18 +82,68 @@ record PartitionUpload(
           view.log().batches(pointer.endOffset(), view.highWatermark()),
           policy.log(),
           nowMs,
-          bucket::manifest);
+          objects.loader(pointer));
     }
     long purgedOffset = view.log().compaction().purgedOffset();
     if (pointer.manifest() == null || purgedOffset == 0) {
       return pointer;
     }
     // The values of deleted keys must leave the bucket too, which requires a new copy.
-    Manifest manifest = bucket.manifest(pointer.manifest());
+    Manifest manifest = manifestOf(pointer);
     return manifest.purgedOffset() < purgedOffset
-            && nowMs - manifest.createdMs() > settings.graceMs()
+            && nowMs - manifest.createdMs() > objects.settings.graceMs()
         ? pointer.emptyAt(pointer.startOffset())
         : pointer;
+  }
+
+  /** Gives a restored partition a manifest of its own, which lists the original's chunks. */
+  TierPointer adopt(TierPointer pointer) throws IOException {
+    if (pointer.manifest() == null || objects.isOwn(pointer.manifest())) {
+      return pointer;
+    }
+    Manifest original = manifestOf(pointer);
+    List<Extent> chunks = original.chunks(objects.loader(pointer), pointer.startOffset());
+    SeriesWriter writer = objects.writer(pointer, view.leaderEpoch());
+    // No index in the new series lists these chunks, so a rebuild needs a second copy of the list.
+    var _ =
+        writer.storeManifest(
+            new Content(), new Manifest(chunks, original.compactedOffset(), 0, -1, false));
+    return pointer
+        .endingAt(
+            pointer.endOffset(),
+            pointer.lastEpoch(),
+            writer.storeManifest(new Content(), with(original, chunks)))
+        .withInherited(Extent.sizeOf(chunks));
+  }
+
+  /**
+   * Reads back about one object's worth of the records that local retention is waiting to delete.
+   */
+  TierPointer verify(TierPointer pointer) throws IOException {
+    if (!policy.isTiered() || !pointer.tiered() || pointer.manifest() == null) {
+      return pointer;
+    }
+    LogView log = view.log();
+    long wanted = Retention.localStartOffset(log, policy.log(), nowMs, pointer.endOffset());
+    long offset = Math.max(pointer.startOffset(), pointer.deletableOffset(log.logStartOffset()));
+    if (offset >= wanted) {
+      // If the local retention was raised in time, the records are verified again when it ends.
+      return pointer.withVerified(Math.min(wanted, pointer.verifiedOffset()));
+    }
+    Manifest manifest = manifestOf(pointer);
+    for (long bytes = 0; offset < wanted && bytes < objects.settings.objectBytes(); ) {
+      Extent chunk = manifest.chunkAt(objects.loader(pointer), offset);
+      if (chunk == null) {
+        return pointer.withVerified(Math.min(wanted, pointer.endOffset()));
+      }
+      if (pointer.damaged().within(offset, chunk.endOffset()).hasAny()
+          || !objects.bucket.isIntact(chunk)) {
+        return pointer.withVerified(offset).withDamaged(pointer.damaged().plus(chunk.offsets()));
+      }
+      offset = Math.min(wanted, chunk.endOffset());
+      bytes += objects.settings.workOf(chunk);
+    }
+    return pointer.withVerified(offset);
   }
 
   /**
@@ -104,21 +157,27 @@ record PartitionUpload(
       return pointer;
     }
     Manifest manifest = manifestOf(pointer);
-    List<Extent> entries = manifest.from(bucket::manifest, pointer.startOffset());
+    List<Extent> entries = manifest.from(objects.loader(pointer), pointer.startOffset());
     long offset = absorbSmallChunks(entries, pointer);
     long required =
         Math.max(
             pointer.endOffset() + 1,
             pointer.tiered() ? 0 : Math.min(bound, log.compaction().compactedOffset()));
-    while (offset < required) {
-      ObjectBuilder object =
-          new ObjectBuilder(bucket.newId(state), log, offset, settings, nowMs, _ -> {});
+    SeriesWriter writer = objects.writer(pointer, view.leaderEpoch());
+    while (true) {
+      ObjectBuilder object = builder(offset, nowMs, _ -> {});
       offset = object.addUpTo(bound);
-      entries.addAll(object.store(bucket));
+      if (offset >= required) {
+        entries.addAll(object.finish());
+        return pointer
+            .endingAt(
+                offset,
+                log.epochAt(offset - 1),
+                writer.storeManifest(object.content(), with(manifest, entries)))
+            .withSize(Extent.sizeOf(entries), Extent.maxTimestampOf(entries));
+      }
+      entries.addAll(writer.storeChunks(object.content(), with(manifest, object.finish())));
     }
-    return pointer
-        .endingAt(offset, log.epochAt(offset - 1), store(manifest, entries))
-        .withSize(Extent.sizeOf(entries), Extent.maxTimestampOf(entries));
   }
 
   /**
@@ -126,15 +185,24 @@ record PartitionUpload(
    * they are uploaded again. Each is at most twice as large as what follows it, so a record is
    * uploaded a logarithmic number of times.
    */
-  private long absorbSmallChunks(List<Extent> entries, TierPointer pointer) {
+  private long absorbSmallChunks(List<Extent> entries, TierPointer pointer) throws IOException {
     LogView log = view.log();
     long offset = pointer.endOffset();
     long bytes = log.availableBytes(offset, view.lastStableOffset());
+    if (entries.isEmpty() || bytes > objects.settings.chunkBytes()) {
+      return offset;
+    }
+    long newestMs =
+        log.batches(offset, view.lastStableOffset()).stream()
+            .mapToLong(file -> file.newestTimestampMs() < 0 ? nowMs : file.newestTimestampMs())
+            .max()
+            .orElse(nowMs);
     while (!entries.isEmpty()) {
       Extent last = entries.getLast();
       if (last.isPage()
+          || newestMs - last.firstTimestampMs() > policy.log().segmentMs()
           || last.sizeBytes() > 2 * bytes
-          || last.sizeBytes() + bytes > settings.chunkBytes()
+          || last.sizeBytes() + bytes > objects.settings.chunkBytes()
           || last.baseOffset() < Math.max(log.logStartOffset(), log.compaction().compactedOffset())
           || !hasAll(last)) {
         break;
@@ -169,25 +237,26 @@ record PartitionUpload(
     TierPointer pointer =
         committed
             .withSeed(null)
-            .withTiered(policy.isTiered() || (policy.copies() && !policy.log().compact()));
+            .withTiered(
+                committed.tiered()
+                    || policy.isTiered()
+                    || (policy.copies() && !policy.log().compact()));
     if (pointer.manifest() != null && pointer.endOffset() > view.lastStableOffset()) {
       throw new IllegalStateException("the bucket has records after the last stable offset");
     }
     if (!policy.copies() || pointer.endOffset() >= end) {
       TierPointer ended =
           pointer.manifest() == null ? pointer.emptyAt(end) : filledUpTo(end, pointer);
-      return seeded(ended, end, ended.manifest());
+      return ended.seededUpTo(end, ended.manifest());
     }
     Manifest manifest = manifestOf(pointer);
-    List<Extent> entries = manifest.from(bucket::manifest, pointer.startOffset());
+    List<Extent> entries = manifest.from(objects.loader(pointer), pointer.startOffset());
     Map<Long, BatchHeader> open = new TreeMap<>();
-    for (long offset = pointer.endOffset(); offset < view.highWatermark(); ) {
+    SeriesWriter writer = objects.writer(pointer, ObjectId.SNAPSHOT_EPOCH);
+    for (long offset = pointer.endOffset(); ; ) {
       ObjectBuilder object =
-          new ObjectBuilder(
-              bucket.newId(state),
-              view.log(),
+          builder(
               offset,
-              settings,
               nowMs,
               batch -> {
                 if (batch.control()) {
@@ -197,8 +266,11 @@ record PartitionUpload(
                 }
               });
       offset = object.addUpTo(view.highWatermark());
-      for (BatchHeader last :
-          offset < view.highWatermark() ? List.<BatchHeader>of() : List.copyOf(open.values())) {
+      if (offset < view.highWatermark()) {
+        entries.addAll(writer.storeChunks(object.content(), with(manifest, object.finish())));
+        continue;
+      }
+      for (BatchHeader last : List.copyOf(open.values())) {
         object.add(
             MemoryRecords.withEndTransactionMarker(
                 end++,
@@ -208,9 +280,10 @@ record PartitionUpload(
                 last.producerEpoch(),
                 new EndTransactionMarker(ControlRecordType.ABORT, 0)));
       }
-      entries.addAll(object.store(bucket));
+      entries.addAll(object.finish());
+      return pointer.seededUpTo(
+          end, writer.storeManifest(object.content(), with(manifest, entries)));
     }
-    return seeded(pointer, end, store(manifest, entries));
   }
 
   /** Adds empty batches for offsets that were never uploaded, so that consumers reach the end. */
@@ -219,43 +292,36 @@ record PartitionUpload(
     if (pointer.endOffset() >= endOffset) {
       return pointer.endingAt(endOffset, epoch, pointer.manifest());
     }
-    ObjectBuilder object =
-        new ObjectBuilder(
-            bucket.newId(state),
-            view.log(),
-            pointer.endOffset(),
-            settings,
-            pointer.maxTimestampMs(),
-            _ -> {});
+    ObjectBuilder object = builder(pointer.endOffset(), pointer.maxTimestampMs(), _ -> {});
     for (MemoryRecords filler : MirrorLog.fillers(pointer.endOffset(), endOffset, epoch)) {
       object.add(filler);
     }
     Manifest manifest = manifestOf(pointer);
-    List<Extent> entries = manifest.from(bucket::manifest, pointer.startOffset());
-    entries.addAll(object.store(bucket));
-    return pointer.endingAt(endOffset, epoch, store(manifest, entries));
+    List<Extent> entries = manifest.from(objects.loader(pointer), pointer.startOffset());
+    entries.addAll(object.finish());
+    return pointer.endingAt(
+        endOffset,
+        epoch,
+        objects
+            .writer(pointer, ObjectId.SNAPSHOT_EPOCH)
+            .storeManifest(object.content(), with(manifest, entries)));
   }
 
-  /** A restored topic that cannot be tiered needs all of its records in the seed. */
-  private static TierPointer seeded(
-      TierPointer pointer, long endOffset, @Nullable ObjectId manifest) {
-    long startOffset = pointer.tiered() ? pointer.endOffset() : pointer.startOffset();
-    return endOffset == 0
-        ? pointer
-        : pointer.withSeed(
-            new TierPointer.Seed(
-                startOffset, endOffset, startOffset < endOffset ? manifest : null));
-  }
-
-  private Manifest manifestOf(TierPointer pointer) throws IOException {
+  Manifest manifestOf(TierPointer pointer) throws IOException {
     return pointer.manifest() == null
-        ? new Manifest(List.of(), 0, view.log().compaction().purgedOffset(), nowMs)
-        : bucket.manifest(pointer.manifest());
+        ? new Manifest(List.of(), 0, view.log().compaction().purgedOffset(), nowMs, false)
+        : objects.loader(pointer).load(pointer.manifest());
   }
 
-  private ObjectId store(Manifest manifest, List<Extent> entries) throws IOException {
-    return manifest
-        .with(entries, view.log().compaction())
-        .store(bucket, state, settings.pageEntries());
+  Manifest with(Manifest manifest, List<Extent> entries) {
+    return manifest.with(entries, view.log().compaction());
+  }
+
+  /**
+   * Returns a builder that reads the log from an offset, and dates undated records {@code timeMs}.
+   */
+  ObjectBuilder builder(long offset, long timeMs, Consumer<BatchHeader> onBatch) {
+    return new ObjectBuilder(
+        policy.log().segmentMs(), view.log(), offset, objects.settings, timeMs, onBatch);
   }
 }

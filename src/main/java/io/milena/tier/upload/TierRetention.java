@@ -72,7 +72,7 @@ final class TierRetention {
   private boolean expire(List<Extent> entries, Manifest.Loader loader) throws IOException {
     for (Extent entry : entries) {
       if (!expire(entry.endOffset(), entry.sizeBytes(), entry.maxTimestampMs())
-          && !(entry.isPage() && expire(loader.load(entry.object()).entries(), loader))) {
+          && !(entry.isPage() && expire(loader.page(entry).entries(), loader))) {
         return false;
       }
     }

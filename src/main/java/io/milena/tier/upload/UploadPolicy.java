@@ -3,8 +3,10 @@ package io.milena.tier.upload;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.tier.TierImage;
 import io.milena.storage.batch.LogConfig;
 import io.milena.tier.format.RestorePoint;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 
 /**
@@ -27,6 +29,13 @@ record UploadPolicy(boolean isTiered, boolean copies, LogConfig log) {
             && !TierConfigs.isCopyDisabled(image, topic.name())
             && !topic.name().equals(Topic.TRANSACTION_STATE_TOPIC_NAME);
     return new UploadPolicy(isTiered, copies, log);
+  }
+
+  /** A restored topic is backed up in any case while its older records are only in the bucket. */
+  UploadPolicy forPointers(TierImage image, Uuid topicId) {
+    return !copies && !isTiered && image.servesFromBucket(topicId)
+        ? new UploadPolicy(false, true, log)
+        : this;
   }
 
   /** Returns how long records may wait if no restore point requests their upload. */

@@ -1,11 +1,13 @@
 package io.milena.tier.upload;
 
 import io.milena.common.Clock;
+import io.milena.common.RecordLimits;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.replication.Replica;
@@ -23,9 +25,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +48,9 @@ public final class Uploads {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
   private static final long RETRY_MS_MIN = 500;
   private static final long RETRY_MS_MAX = 30_000;
+
+  /** Each repair holds a few chunks on the heap, and some threads must remain for uploads. */
+  private static final int REPAIRS_MAX = Math.clamp(RecordLimits.HEAP_BYTES >> 27, 1, 4);
 
   /** A partition's part of a restore point. */
   public record Captured(RestorePoint.Coverage coverage, TierPointer pointer) {}
@@ -77,6 +84,17 @@ public final class Uploads {
 
     long markMs;
 
+    /** Whether local retention may be waiting for records to be read back. */
+    boolean isVerificationDue;
+
+    /** Where the current pass of {@link PartitionRepair} continues. */
+    long repairOffset = PartitionRepair.DONE;
+
+    /** The generation in which that pass began, and the damage that it knows of. */
+    int repairGeneration = -1;
+
+    OffsetSet knownDamage = OffsetSet.EMPTY;
+
     Led(Replica replica, long nowMs) {
       this.replica = replica;
       retryAtMs = nowMs;
@@ -99,6 +117,8 @@ public final class Uploads {
   private final Map<Replica, Led> partitions = new LinkedHashMap<>();
   private final Map<Uuid, UploadPolicy> policies = new HashMap<>();
   private MetadataImage ofPolicies = MetadataImage.EMPTY;
+  private final SequencedSet<Led> awaitingRepair = new LinkedHashSet<>();
+  private int repairsInProgress;
 
   /**
    * Creates an instance.
@@ -136,6 +156,7 @@ public final class Uploads {
       if (!led.isBusy && !isTracked(image, led.replica)) {
         abandonCut(led, "its leader has changed");
         each.remove();
+        awaitingRepair.remove(led);
       }
     }
     for (Replica replica : replicas.all()) {
@@ -172,6 +193,7 @@ public final class Uploads {
       Led led = led(replica);
       abandonCut(led, "another restore point has begun");
       led.cut = cut;
+      led.retryAtMs = nowMs();
     } else {
       long end = view.highWatermark();
       cut.result()
@@ -186,13 +208,22 @@ public final class Uploads {
 
   /** Describes what the bucket holds of a topic, in a few words. */
   public String describePolicy(MetadataImage image, TopicImage topic) {
-    UploadPolicy policy =
-        UploadPolicy.of(image, topic, configs.apply(image, topic.name()), settings);
+    UploadPolicy policy = uncachedPolicy(image, topic);
     return switch (policy.coverage()) {
       case ALL -> policy.isTiered() ? "tiered" : "backed up";
       case UNTIL_COPY_DISABLED -> "tiered, uploads disabled";
       case NONE -> "not backed up";
     };
+  }
+
+  /** Returns which records of a topic a restore point has. */
+  public RestorePoint.Coverage coverageOf(MetadataImage image, TopicImage topic) {
+    return uncachedPolicy(image, topic).coverage();
+  }
+
+  private UploadPolicy uncachedPolicy(MetadataImage image, TopicImage topic) {
+    return UploadPolicy.of(image, topic, configs.apply(image, topic.name()), settings)
+        .forPointers(image.tier(), topic.id());
   }
 
   /** Returns whether a replica belongs to a compacted topic. */
@@ -230,6 +261,9 @@ public final class Uploads {
     if (led.cut != null && led.cut.view().leaderEpoch() != view.leaderEpoch()) {
       abandonCut(led, "its leader has changed");
     }
+    if (led.cut != null && !led.isBusy && (led.cut.result().isDone() || !isUsable(view))) {
+      abandonCut(led, "too few replicas are in sync");
+    }
     if (policy == null
         || led.isBusy
         || nowMs < led.retryAtMs
@@ -246,9 +280,13 @@ public final class Uploads {
                     || view.log().availableBytes(pointer.endOffset(), view.lastStableOffset())
                         >= Math.min(settings.objectBytes(), policy.log().segmentBytes())));
     boolean checks = nowMs - led.checkedMs >= settings.retentionCheckMs();
-    if (!uploads
-        && !checks
-        && (pointer.tiered() == policy.isTiered() || view.log().logEndOffset() == 0)) {
+    boolean adapts =
+        (policy.isTiered() && !pointer.tiered() && view.log().logEndOffset() > 0)
+            || (pointer.seed() != null && pointer.seed().isReplicatedAt(view.highWatermark()))
+            || (pointer.manifest() != null && !objectsOf(image, led).isOwn(pointer.manifest()));
+    boolean repairs =
+        cut == null && !adapts && admitRepair(led, pointer, image.tier().state().generation());
+    if (!uploads && !checks && !adapts && !repairs && !led.isVerificationDue) {
       return;
     }
     if (uploads && hasRecords && pointer.endOffset() >= led.markOffset) {
@@ -257,7 +295,42 @@ public final class Uploads {
     }
     led.checkedMs = checks ? nowMs : led.checkedMs;
     led.isBusy = true;
-    executor.execute(new Step(led, policy, view, cut, uploads, checks));
+    executor.execute(new Step(led, policy, view, cut, uploads, checks, repairs));
+  }
+
+  /** Returns whether a step may repair. A pass begins after new damage, and once per sweep. */
+  private boolean admitRepair(Led led, TierPointer pointer, int generation) {
+    if (pointer.manifest() == null
+        || (!pointer.damaged().hasAny() && pointer.inheritedBytes() == 0)) {
+      led.repairOffset = PartitionRepair.DONE;
+      led.knownDamage = OffsetSet.EMPTY;
+      return false;
+    }
+    boolean hasNewDamage = !led.knownDamage.plus(pointer.damaged()).equals(led.knownDamage);
+    if (hasNewDamage
+        || (led.repairOffset == PartitionRepair.DONE && led.repairGeneration != generation)) {
+      led.repairOffset = 0;
+      led.repairGeneration = generation;
+      led.knownDamage = pointer.damaged();
+    }
+    if (led.repairOffset == PartitionRepair.DONE) {
+      return false;
+    }
+    if (repairsInProgress == REPAIRS_MAX) {
+      awaitingRepair.add(led);
+      return false;
+    }
+    repairsInProgress++;
+    return true;
+  }
+
+  private PartitionObjects objectsOf(MetadataImage image, Led led) {
+    return new PartitionObjects(
+        bucket,
+        image.tier().state(),
+        settings,
+        led.replica.topicId(),
+        led.replica.partition().partition());
   }
 
   /** One commit of a partition, or the completion of its cut if there is nothing to commit. */
@@ -268,6 +341,10 @@ public final class Uploads {
     private final @Nullable Cut cut;
     private final boolean uploads;
     private final boolean checks;
+    private final boolean repairs;
+    private long repairOffset;
+    private OffsetSet knownDamage;
+    private boolean hasCommitted;
     private @Nullable Exception failure;
 
     Step(
@@ -276,13 +353,17 @@ public final class Uploads {
         ReplicaView view,
         @Nullable Cut cut,
         boolean uploads,
-        boolean checks) {
+        boolean checks,
+        boolean repairs) {
       this.led = led;
       this.policy = policy;
       this.view = view;
       this.cut = cut;
       this.uploads = uploads;
       this.checks = checks;
+      this.repairs = repairs;
+      this.repairOffset = led.repairOffset;
+      this.knownDamage = led.knownDamage;
     }
 
     @Override
@@ -299,7 +380,7 @@ public final class Uploads {
         end(new IOException("its leader has changed"));
         return;
       }
-      TierPointer after = next(state, before);
+      TierPointer after = next(objectsOf(image, led), before);
       if (after.equals(before)) {
         end(failure);
         return;
@@ -326,21 +407,22 @@ public final class Uploads {
     /**
      * Returns as much of the change as has succeeded, because retention must not depend on uploads.
      */
-    private TierPointer next(TierState state, TierPointer before) {
-      PartitionUpload latest =
-          new PartitionUpload(bucket, state, settings, policy, view, clock.expiryTimeMs());
+    private TierPointer next(PartitionObjects objects, TierPointer before) {
+      PartitionUpload latest = new PartitionUpload(objects, policy, view, clock.expiryTimeMs());
       PartitionUpload chosen =
           new PartitionUpload(
-              bucket,
-              state,
-              settings,
-              policy,
-              cut == null ? view : cut.view(),
-              clock.wallClockMs());
+              objects, policy, cut == null ? view : cut.view(), clock.wallClockMs());
       TierPointer after = chosen.align(before);
       try {
         after = checks ? latest.expire(after) : after;
+        after = chosen.adopt(after);
         after = uploads ? upload(chosen, after) : after;
+        after = objects.withFoundDamage(after);
+        if (repairs && after.manifest() != null) {
+          after = repair(chosen, after);
+        } else if (cut == null) {
+          after = objects.withFoundDamage(latest.verify(after));
+        }
         if (cut != null && after.equals(before)) {
           cut.result().complete(new Captured(policy.coverage(), chosen.snapshot(before)));
         }
@@ -354,6 +436,16 @@ public final class Uploads {
         }
       }
       return after;
+    }
+
+    private TierPointer repair(PartitionUpload upload, TierPointer pointer) throws IOException {
+      PartitionRepair repair =
+          new PartitionRepair(
+              upload, pointer, repairOffset, !led.replica.hasUnrepairedCorruption());
+      TierPointer repaired = repair.run();
+      repairOffset = repair.nextOffset();
+      knownDamage = repaired.damaged();
+      return repaired;
     }
 
     private TierPointer upload(PartitionUpload upload, TierPointer pointer) throws IOException {
@@ -370,6 +462,14 @@ public final class Uploads {
     }
 
     private void onCommitted(TierPointer before, TierPointer after) {
+      hasCommitted = true;
+      if (repairs && before.damaged().hasAny() && !after.damaged().hasAny()) {
+        LOG.warn(
+            "Offsets {} of {} were uploaded again, because an object was missing or corrupt. Check"
+                + " that nothing else modifies the bucket",
+            before.damaged(),
+            led.replica.partition());
+      }
       long localStart = (cut == null ? view : cut.view()).log().logStartOffset();
       if (before.tiered() && before.manifest() != null && localStart > before.endOffset()) {
         LOG.error(
@@ -412,11 +512,38 @@ public final class Uploads {
                 || led.backoffMs >= Math.min(4 * RETRY_MS_MIN, settings.intervalMs()))) {
           abandonCut(led, String.valueOf(led.problem));
         }
-        if (cause == null && uploads) {
+        led.isVerificationDue =
+            policy.isTiered() && (hasCommitted || cut != null || repairs || cause != null);
+        if (repairs) {
+          endRepair(cause == null);
+        }
+        if (cause == null && (uploads || repairs || hasCommitted)) {
           startIfDue(led);
         }
       }
     }
+
+    private void endRepair(boolean hasSucceeded) {
+      if (hasSucceeded) {
+        led.repairOffset = repairOffset;
+        led.knownDamage = knownDamage;
+      }
+      repairsInProgress--;
+      while (repairsInProgress < REPAIRS_MAX && !awaitingRepair.isEmpty()) {
+        startIfDue(awaitingRepair.removeFirst());
+      }
+    }
+  }
+
+  /** Returns why a partition cannot verify, repair or copy its objects, or null. */
+  public synchronized @Nullable String upkeepProblem() {
+    return partitions.values().stream()
+        .filter(led ->
+            led.backoffMs >= Math.min(RETRY_MS_MAX, settings.intervalMs())
+                && (led.isVerificationDue || led.repairOffset != PartitionRepair.DONE))
+        .map(led -> "partition " + led.replica.partition() + ": " + led.problem)
+        .findFirst()
+        .orElse(null);
   }
 
   /** Returns the partitions that have records to upload. */
@@ -454,9 +581,11 @@ public final class Uploads {
     TopicImage topic = image.topic(replica.topicId());
     return topic == null
         ? null
-        : policies.computeIfAbsent(
-            topic.id(),
-            _ -> UploadPolicy.of(image, topic, configs.apply(image, topic.name()), settings));
+        : policies
+            .computeIfAbsent(
+                topic.id(),
+                _ -> UploadPolicy.of(image, topic, configs.apply(image, topic.name()), settings))
+            .forPointers(image.tier(), topic.id());
   }
 
   private static TierPointer pointerOf(MetadataImage image, Replica replica) {

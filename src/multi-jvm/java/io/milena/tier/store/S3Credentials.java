@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Gives the SDK's default chain the credentials of {@link S3Server}, so that no test uses the
  * developer's.
  */
-final class S3Credentials implements BeforeAllCallback {
+public final class S3Credentials implements BeforeAllCallback {
   @Override
   public void beforeAll(ExtensionContext context) {
     System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY);

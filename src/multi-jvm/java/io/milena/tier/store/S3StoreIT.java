@@ -8,11 +8,13 @@ import io.milena.clients.ForeignClient;
 import io.milena.testing.process.NodeProcess;
 import io.milena.tier.S3Server;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -66,7 +68,7 @@ class S3StoreIT {
     assertThat(get("digits", 7, ObjectStore.TO_END)).isEqualTo("789");
     assertThat(get("digits", 2, 3)).isEqualTo("234");
     assertThat(get("digits", 9, 1)).isEqualTo("9");
-    assertThatThrownBy(() -> get("digits", 11, 1)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> get("digits", 11, 1)).isInstanceOf(EOFException.class);
   }
 
   @Test
@@ -79,6 +81,16 @@ class S3StoreIT {
         .isInstanceOf(NoSuchFileException.class)
         .hasMessageEndingWith("/deleted/key");
     assertThat(store.list("deleted/")).isEmpty();
+  }
+
+  @Test
+  void listsSizesAndDeletesSeveralObjectsWithOneRequest() throws IOException {
+    put("bulk/a/b", "12");
+    put("bulk/c", "123");
+    assertThat(store.list("bulk/", true, null).sizes()).isEqualTo(Map.of("a/b", 2L, "c", 3L));
+
+    store.deleteAll(List.of("bulk/a/b", "bulk/c"));
+    assertThat(store.list("bulk/", true, null).sizes()).isEmpty();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.milena.tier.backup;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.broker.DirectMetadata;
@@ -9,9 +10,11 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.tier.backup.CutParticipant.Phase;
 import io.milena.tier.backup.CutParticipant.Request;
+import io.milena.tier.upload.Uploads;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
@@ -38,14 +41,33 @@ class CutParticipantTest implements CutParticipant.CoordinatorState, ReplicaDire
         .hasMessageContaining("a transaction was committed");
   }
 
+  @Test
+  void commitThatWaitsForAnUnavailablePartitionStopsBlockingCuts() {
+    var clock = new ManualClock();
+    var pause = new CommitPause(clock);
+    pause.writeMarkers(CompletableFuture::new);
+    assertThat(pause.commits()).isEmpty();
+
+    clock.advanceMs(CommitPause.STUCK_MS);
+    var metadata = DirectMetadata.withNodes(1);
+    var uploads = new Uploads(null, metadata, this, null, null, Runnable::run, clock);
+    var participant =
+        new CutParticipant(uploads, metadata, this, pause, this, Runnable::run, clock);
+    participant.handle(new Request(7, 0, Phase.PREPARE)).join();
+    participant.handle(new Request(7, 0, Phase.PAUSE)).join();
+
+    assertThat(participant.handle(new Request(7, 0, Phase.FINISH)).join().hasStuckCommit())
+        .isTrue();
+  }
+
   @Override
   public Map<Integer, Integer> loadedEpochs() {
     return Map.of(0, coordinatorEpoch);
   }
 
   @Override
-  public OptionalLong oldestCommitMs() {
-    return OptionalLong.empty();
+  public LongStream commitTimesMs() {
+    return LongStream.empty();
   }
 
   @Override

@@ -10,6 +10,9 @@ import io.milena.tier.format.Bucket;
 import io.milena.tier.format.Manifest;
 import io.milena.tier.format.RestorePoint;
 import io.milena.tier.format.RestorePoint.Coverage;
+import io.milena.tier.format.SeriesWriter;
+import io.milena.tier.format.StoredPoints;
+import io.milena.tier.store.Content;
 import io.milena.tier.store.MemoryStore;
 import java.io.IOException;
 import java.util.List;
@@ -45,9 +48,8 @@ class SweepTest {
     Sweep.run(
         bucket, new TierImage(generation(CURRENT).withPoints(points), TierImage.EMPTY.pointers()));
 
-    assertThat(bucket.serials(namespace))
-        .contains(referenced.serial())
-        .doesNotContain(garbage.serial());
+    assertThat(bucket.isIntact(referenced)).isTrue();
+    assertThat(bucket.isIntact(garbage)).isFalse();
   }
 
   private TierState generation(int generation) {
@@ -56,7 +58,8 @@ class SweepTest {
   }
 
   private ObjectId oldManifest() throws IOException {
-    return new Manifest(List.of(), 0, 0, 0).store(bucket, generation(1), 10);
+    return new SeriesWriter(bucket, generation(1), bucket.random(), 0, 10)
+        .storeManifest(new Content(), new Manifest(List.of(), 0, 0, 0, false));
   }
 
   private TierState.Point point(long timeMs, Coverage coverage, TierPointer pointer)
@@ -66,7 +69,20 @@ class SweepTest {
             "t", ID, false, 1, Map.of(), Map.of(), coverage, List.of(pointer));
     var point =
         new RestorePoint(
-            timeMs, ID, false, false, 0, 0, List.of(topic), List.of(), 0, Optional.empty());
-    return new TierState.Point(timeMs, bucket.write(generation(CURRENT), point::write));
+            timeMs,
+            ID,
+            false,
+            false,
+            0,
+            0,
+            List.of(topic),
+            List.of(),
+            0,
+            Optional.empty(),
+            0,
+            Optional.empty(),
+            List.of(),
+            false);
+    return new StoredPoints(bucket).write(generation(CURRENT), point, null);
   }
 }

@@ -1,13 +1,14 @@
 package io.milena.tier.store;
 
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -18,10 +19,12 @@ public final class MemoryStore implements ObjectStore {
     NONE,
     UNAVAILABLE,
     LOST_RESPONSE,
-    /** A response has too few bytes, or an upload is acknowledged but not stored. */
+    /** A response has too few bytes. */
     TRUNCATED,
     FLIPPED_BIT
   }
+
+  private static final int PAGE_NAMES = 50;
 
   private final NavigableMap<String, byte[]> objects;
   private final Supplier<StoreFault> faults;
@@ -38,6 +41,11 @@ public final class MemoryStore implements ObjectStore {
   /** Returns a connection to the same objects, whose requests suffer faults. */
   public MemoryStore with(Supplier<StoreFault> newFaults) {
     return new MemoryStore(objects, newFaults);
+  }
+
+  /** Returns an independent store with the same objects. */
+  public MemoryStore copy() {
+    return new MemoryStore(new TreeMap<>(objects), () -> StoreFault.NONE);
   }
 
   public Set<String> keys() {
@@ -63,9 +71,7 @@ public final class MemoryStore implements ObjectStore {
     StoreFault fault = begin();
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     content.writeTo(bytes);
-    if (fault != StoreFault.TRUNCATED) {
-      objects.put(key, bytes.toByteArray());
-    }
+    objects.put(key, bytes.toByteArray());
     end(fault);
   }
 
@@ -76,9 +82,14 @@ public final class MemoryStore implements ObjectStore {
     if (object == null) {
       throw new NoSuchFileException(key);
     }
+    if (position >= object.length) {
+      throw new EOFException(key);
+    }
     byte[] bytes =
         Arrays.copyOfRange(
-            object, (int) position, length == TO_END ? object.length : (int) (position + length));
+            object,
+            (int) position,
+            length == TO_END ? object.length : (int) Math.min(object.length, position + length));
     if (fault == StoreFault.FLIPPED_BIT) {
       bytes[Math.floorMod(key.hashCode(), bytes.length)] ^= 1;
     }
@@ -87,15 +98,23 @@ public final class MemoryStore implements ObjectStore {
   }
 
   @Override
-  public List<String> list(String directory) throws IOException {
+  public Page list(String directory, boolean isRecursive, String token) throws IOException {
     end(begin());
-    return objects.subMap(directory, directory + Character.MAX_VALUE).keySet().stream()
-        .map(key -> {
-          int slash = key.indexOf('/', directory.length());
-          return key.substring(directory.length(), slash < 0 ? key.length() : slash + 1);
-        })
-        .distinct()
-        .toList();
+    SortedMap<String, Long> sizes = new TreeMap<>();
+    for (var object :
+        objects
+            .subMap(token == null ? directory : token, directory + Character.MAX_VALUE)
+            .entrySet()) {
+      String key = object.getKey();
+      if (isRecursive && sizes.size() == PAGE_NAMES) {
+        return new Page(sizes, key);
+      }
+      int slash = isRecursive ? -1 : key.indexOf('/', directory.length());
+      sizes.put(
+          key.substring(directory.length(), slash < 0 ? key.length() : slash + 1),
+          (long) object.getValue().length);
+    }
+    return new Page(sizes, null);
   }
 
   @Override

@@ -50,15 +50,17 @@ class PartitionUploadTest {
         new ReplicaCore(1, PARTITION, log, new ReplicaConfig(CONFIG, 1), 11, IsrListener.NONE);
     var upload =
         new PartitionUpload(
-            new Bucket(new MemoryStore(), () -> 0),
-            TierState.NONE,
-            new UploadSettings(1, 1, 1, true, 100, 100, 10),
+            new PartitionObjects(
+                new Bucket(new MemoryStore(), () -> 0),
+                TierState.NONE,
+                new UploadSettings(1, 1, 1, true, false),
+                Uuid.ONE_UUID,
+                0),
             new UploadPolicy(false, true, CONFIG),
             core.view(),
             0);
 
-    TierPointer aligned =
-        upload.align(TierPointer.NONE.endingAt(end, epoch, new ObjectId(1, 0, 1)));
+    TierPointer aligned = upload.align(TierPointer.NONE.endingAt(end, epoch, ObjectId.SELF));
 
     assertThat(aligned.endOffset()).isEqualTo(retainedEnd);
     log.discard();

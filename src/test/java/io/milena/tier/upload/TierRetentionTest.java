@@ -2,6 +2,7 @@ package io.milena.tier.upload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.storage.batch.LogConfig;
@@ -9,6 +10,8 @@ import io.milena.storage.segment.SegmentFile;
 import io.milena.tier.format.Bucket;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.Manifest;
+import io.milena.tier.format.SeriesWriter;
+import io.milena.tier.store.Content;
 import io.milena.tier.store.MemoryStore;
 import java.io.IOException;
 import java.util.List;
@@ -45,18 +48,25 @@ class TierRetentionTest {
         IntStream.range(0, 10)
             .mapToObj(i ->
                 new Extent(
-                    bucket.newId(state), 10L * i, 10L * i + 10, 100, 10L * i + 10, 0, 101, 0))
+                    new ObjectId(1, 0, 1, 0, 0, 0, 0, 0, 0, i),
+                    10L * i,
+                    10L * i + 10,
+                    100,
+                    10L * i,
+                    10L * i + 10,
+                    0,
+                    101,
+                    0))
             .toList();
     pointer =
-        new TierPointer(
-            true,
-            0,
-            100,
-            0,
-            1_000,
-            100,
-            new Manifest(chunks, 0, 0, 0).store(bucket, state, 4),
-            null);
+        TierPointer.NONE
+            .withTiered(true)
+            .withSize(1_000, 100)
+            .endingAt(
+                100,
+                0,
+                new SeriesWriter(bucket, state, 1, 0, 4)
+                    .storeManifest(new Content(), new Manifest(chunks, 0, 0, 0, false)));
   }
 
   /** Applies a limit to the bucket and to two local files that follow it in the same pattern. */

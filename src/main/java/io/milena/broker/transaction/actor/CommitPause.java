@@ -1,11 +1,13 @@
 package io.milena.broker.transaction.actor;
 
 import io.milena.common.Clock;
+import io.milena.common.Durations;
+import java.util.LinkedHashMap;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -15,11 +17,22 @@ import java.util.function.Supplier;
  * thread-safe.
  */
 public final class CommitPause {
+  /**
+   * After this time, a commit only waits for an unavailable partition, and no longer counts as in
+   * progress.
+   */
+  public static final long STUCK_MS = 10_000;
+
   private final Clock clock;
-  private final AtomicLong started = new AtomicLong();
-  private final AtomicLong completed = new AtomicLong();
+
   private final AtomicInteger requests = new AtomicInteger();
   private volatile CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
+
+  // Guarded by this.
+  private long started;
+
+  /** When each commit that is writing its markers began, by its number. */
+  private final SequencedMap<Long, Long> writingSinceNanos = new LinkedHashMap<>();
 
   public CommitPause(Clock clock) {
     this.clock = clock;
@@ -47,17 +60,32 @@ public final class CommitPause {
 
   /** Counts and runs the writing of a transaction's commit markers. */
   public <T> CompletableFuture<T> writeMarkers(Supplier<CompletableFuture<T>> write) {
-    started.incrementAndGet();
+    long number = onStarted();
     CompletableFuture<T> written = write.get();
-    var _ = written.whenComplete((_, _) -> completed.incrementAndGet());
+    var _ = written.whenComplete((_, _) -> onCompleted(number));
     return written;
   }
 
   /** Returns the number of commits so far, or empty while one is in progress. */
-  public OptionalLong commits() {
-    long count = completed.get();
-    return requests.get() == 0 && started.get() == count
-        ? OptionalLong.of(count)
-        : OptionalLong.empty();
+  public synchronized OptionalLong commits() {
+    boolean isWriting =
+        !writingSinceNanos.isEmpty()
+            && clock.monotonicNanos() - writingSinceNanos.lastEntry().getValue()
+                < Durations.toNanos(STUCK_MS);
+    return requests.get() == 0 && !isWriting ? OptionalLong.of(started) : OptionalLong.empty();
+  }
+
+  /** Returns whether any commit, however old, is writing its markers. */
+  public synchronized boolean isWritingMarkers() {
+    return !writingSinceNanos.isEmpty();
+  }
+
+  private synchronized long onStarted() {
+    writingSinceNanos.put(++started, clock.monotonicNanos());
+    return started;
+  }
+
+  private synchronized void onCompleted(long number) {
+    writingSinceNanos.remove(number);
   }
 }

@@ -1,5 +1,6 @@
 package io.milena.metadata.image.tier;
 
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
@@ -30,13 +31,21 @@ public record TierImage(TierState state, PMap<Uuid, PMap<Integer, TierPointer>> 
     return ofTopic(topicId).values().stream().mapToLong(TierPointer::sizeBytes).sum();
   }
 
+  /** Returns whether clients read a part of a topic from the bucket, whatever its settings are. */
+  public boolean servesFromBucket(Uuid topicId) {
+    return ofTopic(topicId).values().stream().anyMatch(TierPointer::tiered);
+  }
+
   /** Returns whether the bucket may have the only copy of a record. */
   public boolean isRequired() {
     return state.isRestoring()
-        || pointers.values().stream()
-            .flatMap(topic -> topic.values().stream())
+        || allPointers()
             .anyMatch(
                 each -> each.tiered() || (each.seed() != null && each.seed().manifest() != null));
+  }
+
+  public Stream<TierPointer> allPointers() {
+    return pointers.values().stream().flatMap(topic -> topic.values().stream());
   }
 
   public TierImage with(TierState newState) {

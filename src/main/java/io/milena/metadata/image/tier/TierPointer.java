@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * so the metadata does not grow with the log.
  *
  * @param tiered true if the bucket is authoritative for the range: clients see {@code startOffset}
- *     as the log start offset, and replicas delete only records below {@code endOffset}. Otherwise
- *     the range is a backup that follows the leader's log.
+ *     as the log start offset, and replicas delete only records below {@link #deletableOffset}.
+ *     Otherwise the range is a backup that follows the leader's log.
  * @param startOffset the first offset that has not been deleted
  * @param endOffset the exclusive end of the range, below which every transaction has ended
  * @param lastEpoch the leader epoch of the record before {@code endOffset}, or -1 if it is unknown
@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param maxTimestampMs an upper bound of their timestamps, or -1 if there are none
  * @param manifest the list of objects, or null if there are none
  * @param seed the records with which the replicas of a restored partition start, or null
+ * @param verifiedOffset the leader has read the records below this offset back from the bucket,
+ *     because local retention is about to delete them
+ * @param inheritedBytes how much a restored partition has yet to copy from the original's objects
+ * @param damaged the offsets whose objects were found missing or corrupt, and are not repaired yet
  */
 public record TierPointer(
     boolean tiered,
@@ -28,9 +32,19 @@ public record TierPointer(
     long sizeBytes,
     long maxTimestampMs,
     @Nullable ObjectId manifest,
-    @Nullable Seed seed) {
+    @Nullable Seed seed,
+    long verifiedOffset,
+    long inheritedBytes,
+    OffsetSet damaged) {
+  private static final int DAMAGED_SPANS_MAX = 32;
+
   /** The pointer of a partition that has nothing in the bucket. It is not stored. */
-  public static final TierPointer NONE = new TierPointer(false, 0, 0, -1, 0, -1, null, null);
+  public static final TierPointer NONE =
+      new TierPointer(false, 0, 0, -1, 0, -1, null, null, 0, 0, OffsetSet.EMPTY);
+
+  public TierPointer {
+    damaged = damaged.within(startOffset, endOffset).limitedTo(DAMAGED_SPANS_MAX);
+  }
 
   /**
    * The initial local log of a restored partition. Every replica downloads it before it leads or
@@ -62,7 +76,7 @@ public record TierPointer(
 
   /** Returns a pointer without records, whose range starts and ends at an offset. */
   public TierPointer emptyAt(long offset) {
-    return new TierPointer(tiered, offset, offset, -1, 0, -1, null, seed);
+    return new TierPointer(tiered, offset, offset, -1, 0, -1, null, seed, 0, 0, OffsetSet.EMPTY);
   }
 
   /** Returns a pointer without the records below an offset, which may be beyond its end. */
@@ -73,28 +87,141 @@ public record TierPointer(
     return offset >= endOffset
         ? emptyAt(offset)
         : new TierPointer(
-            tiered, offset, endOffset, lastEpoch, sizeBytes, maxTimestampMs, manifest, seed);
+            tiered,
+            offset,
+            endOffset,
+            lastEpoch,
+            sizeBytes,
+            maxTimestampMs,
+            manifest,
+            seed,
+            verifiedOffset,
+            inheritedBytes,
+            damaged);
   }
 
   /** Returns a pointer with another end and another list of objects. */
   public TierPointer endingAt(long offset, int epoch, @Nullable ObjectId newManifest) {
     return new TierPointer(
-        tiered, startOffset, offset, epoch, sizeBytes, maxTimestampMs, newManifest, seed);
+        tiered,
+        startOffset,
+        offset,
+        epoch,
+        sizeBytes,
+        maxTimestampMs,
+        newManifest,
+        seed,
+        verifiedOffset,
+        inheritedBytes,
+        damaged);
   }
 
   public TierPointer withSize(long bytes, long timestampMs) {
     return new TierPointer(
-        tiered, startOffset, endOffset, lastEpoch, bytes, timestampMs, manifest, seed);
+        tiered,
+        startOffset,
+        endOffset,
+        lastEpoch,
+        bytes,
+        timestampMs,
+        manifest,
+        seed,
+        verifiedOffset,
+        inheritedBytes,
+        damaged);
   }
 
   public TierPointer withTiered(boolean isTiered) {
     return new TierPointer(
-        isTiered, startOffset, endOffset, lastEpoch, sizeBytes, maxTimestampMs, manifest, seed);
+        isTiered,
+        startOffset,
+        endOffset,
+        lastEpoch,
+        sizeBytes,
+        maxTimestampMs,
+        manifest,
+        seed,
+        verifiedOffset,
+        inheritedBytes,
+        damaged);
   }
 
   public TierPointer withSeed(@Nullable Seed newSeed) {
     return new TierPointer(
-        tiered, startOffset, endOffset, lastEpoch, sizeBytes, maxTimestampMs, manifest, newSeed);
+        tiered,
+        startOffset,
+        endOffset,
+        lastEpoch,
+        sizeBytes,
+        maxTimestampMs,
+        manifest,
+        newSeed,
+        verifiedOffset,
+        inheritedBytes,
+        damaged);
+  }
+
+  public TierPointer withVerified(long offset) {
+    return new TierPointer(
+        tiered,
+        startOffset,
+        endOffset,
+        lastEpoch,
+        sizeBytes,
+        maxTimestampMs,
+        manifest,
+        seed,
+        offset,
+        inheritedBytes,
+        damaged);
+  }
+
+  public TierPointer withInherited(long bytes) {
+    return new TierPointer(
+        tiered,
+        startOffset,
+        endOffset,
+        lastEpoch,
+        sizeBytes,
+        maxTimestampMs,
+        manifest,
+        seed,
+        verifiedOffset,
+        bytes,
+        damaged);
+  }
+
+  public TierPointer withDamaged(OffsetSet offsets) {
+    return new TierPointer(
+        tiered,
+        startOffset,
+        endOffset,
+        lastEpoch,
+        sizeBytes,
+        maxTimestampMs,
+        manifest,
+        seed,
+        verifiedOffset,
+        inheritedBytes,
+        offsets);
+  }
+
+  /** Returns the offset below which a replica whose log starts at an offset may delete records. */
+  public long deletableOffset(long localStartOffset) {
+    OffsetSet needed = damaged.within(localStartOffset, verifiedOffset);
+    return Math.max(
+        localStartOffset, needed.hasAny() ? needed.spans().getFirst().start() : verifiedOffset);
+  }
+
+  /**
+   * Returns the pointer of a restored partition that ends at an offset. Unless it is tiered, its
+   * seed has all of its records.
+   *
+   * @param records lists the batches up to that offset
+   */
+  public TierPointer seededUpTo(long offset, @Nullable ObjectId records) {
+    long start = tiered ? endOffset : startOffset;
+    return offset == 0 ? this : withSeed(new Seed(start, offset, start < offset ? records : null));
   }
 
   /** Serializes this pointer. */
@@ -112,6 +239,14 @@ public record TierPointer(
       out.number(seed.endOffset());
       ObjectId.writeNullable(out, seed.manifest());
     }
+    out.number(verifiedOffset);
+    out.number(inheritedBytes);
+    out.list(
+        damaged.spans(),
+        span -> {
+          out.number(span.start());
+          out.number(span.end());
+        });
   }
 
   /** Deserializes the output of {@link #write}. */
@@ -124,6 +259,9 @@ public record TierPointer(
         in.number(),
         in.number(),
         ObjectId.readNullable(in),
-        in.bool() ? new Seed(in.number(), in.number(), ObjectId.readNullable(in)) : null);
+        in.bool() ? new Seed(in.number(), in.number(), ObjectId.readNullable(in)) : null,
+        in.number(),
+        in.number(),
+        new OffsetSet(in.list(() -> new OffsetSet.Span(in.number(), in.number()))));
   }
 }

@@ -3,6 +3,7 @@ package io.milena.metadata.image.tier;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +44,30 @@ public record TierState(
    *
    * @param request the URL and the time that the operator specified
    * @param nodes the number of nodes that must run before the topics are created
+   * @param source the original's bucket, or null if that is the cluster's own
+   * @param rejected a sentence for each topic that could not be created
+   * @param keptUntilMs until when the original keeps the point's objects if it still runs
    */
-  public record Restore(String request, ObjectId point, int nodes, boolean complete) {}
+  public record Restore(
+      String request,
+      ObjectId point,
+      int nodes,
+      boolean complete,
+      @Nullable Source source,
+      List<String> rejected,
+      long keptUntilMs) {
+    /** Returns this restore after its end. */
+    public Restore completed(List<String> rejections) {
+      return new Restore(request, point, nodes, true, source, rejections, keptUntilMs);
+    }
+
+    public Restore withoutSource() {
+      return new Restore(request, point, nodes, complete, null, rejected, keptUntilMs);
+    }
+  }
+
+  /** Another bucket, with the URL of its S3-compatible server or null. */
+  public record Source(String url, @Nullable String endpoint) {}
 
   /** Returns whether the topics of a restore point are still being created. */
   public boolean isRestoring() {
@@ -83,6 +106,14 @@ public record TierState(
       restore.point().write(out);
       out.number(restore.nodes());
       out.bool(restore.complete());
+      Source source = restore.source();
+      out.bool(source != null);
+      if (source != null) {
+        out.string(source.url());
+        out.optional(Optional.ofNullable(source.endpoint()));
+      }
+      out.list(restore.rejected(), out::string);
+      out.number(restore.keptUntilMs());
     }
   }
 
@@ -93,6 +124,15 @@ public record TierState(
         in.int32(),
         in.number(),
         in.list(() -> new Point(in.number(), ObjectId.read(in))),
-        in.bool() ? new Restore(in.string(), ObjectId.read(in), in.int32(), in.bool()) : null);
+        in.bool()
+            ? new Restore(
+                in.string(),
+                ObjectId.read(in),
+                in.int32(),
+                in.bool(),
+                in.bool() ? new Source(in.string(), in.optional().orElse(null)) : null,
+                in.list(in::string),
+                in.number())
+            : null);
   }
 }

@@ -641,7 +641,10 @@ final class ServingReplica {
       }
       if (tier.tiered()) {
         handle.followTierStart(log);
-        log.enforceLocalRetention(now, expiryMs, Math.min(tier.endOffset(), core.highWatermark()));
+        log.enforceLocalRetention(
+            now,
+            expiryMs,
+            Math.min(tier.deletableOffset(log.logStartOffset()), core.highWatermark()));
       } else {
         log.enforceRetention(now, expiryMs, core.highWatermark());
       }

@@ -70,7 +70,7 @@ public record BackupRepair(PartitionLog log, TierPointer.Seed records, boolean i
     }
     LogMove copy = new LogMove(log, topicId, directory, clock);
     return remote
-        .download(records, copy.begin())
+        .download(records, copy.begin(), false)
         .thenApply(_ -> copy.replaceSource())
         .whenComplete((_, _) -> {
           copy.abandon();

@@ -1,0 +1,125 @@
+package io.milena.tier.backup;
+
+import io.milena.metadata.command.TierCommand;
+import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.OffsetSet;
+import io.milena.metadata.image.tier.TierImage;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.format.Extent;
+import io.milena.tier.format.Manifest;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Finds the damaged objects that the current pointers refer to. It compares the size of each with a
+ * listing, and reads a random sample. The methods block.
+ */
+final class Audit {
+  private static final int SAMPLE_OBJECTS = 200;
+  private static final long SAMPLE_BYTES = 1L << 30;
+
+  private record Partition(Uuid topicId, int index) {}
+
+  /** A partition's use of an object, with a random rank in the sample. */
+  private record Use(Partition partition, ObjectId object, OffsetSet offsets, long rank) {}
+
+  private final Bucket bucket;
+  private final long namespace;
+  private final long[] wholeDigests;
+  private final RandomGenerator random;
+  private final Queue<Use> sample = new PriorityQueue<>(Comparator.comparingLong(Use::rank));
+  private final Map<Partition, OffsetSet> damaged = new LinkedHashMap<>();
+
+  private Audit(Bucket bucket, long namespace) throws IOException {
+    this.bucket = bucket;
+    this.namespace = namespace;
+    this.random = new SplittableRandom(bucket.random());
+    LongStream.Builder digests = LongStream.builder();
+    bucket.forEach(
+        namespace,
+        listed -> {
+          if (listed.isWhole()) {
+            digests.add(listed.id().digest());
+          }
+        });
+    this.wholeDigests = digests.build().sorted().toArray();
+  }
+
+  /** Returns a report for each partition with damage. */
+  static List<TierCommand.ReportDamage> run(Bucket bucket, TierImage image) throws IOException {
+    Audit audit = new Audit(bucket, image.state().home().namespace());
+    for (Uuid topicId : image.pointers().keySet()) {
+      for (Map.Entry<Integer, TierPointer> each : image.ofTopic(topicId).entrySet()) {
+        audit.check(new Partition(topicId, each.getKey()), each.getValue());
+      }
+    }
+    audit.readSample();
+    return audit.damaged.entrySet().stream()
+        .map(each ->
+            new TierCommand.ReportDamage(
+                each.getKey().topicId(), each.getKey().index(), each.getValue()))
+        .toList();
+  }
+
+  private void check(Partition partition, TierPointer pointer) throws IOException {
+    ObjectId root = pointer.manifest();
+    if (root == null || root.namespace() != namespace) {
+      return;
+    }
+    Map<ObjectId, OffsetSet> uses = new LinkedHashMap<>();
+    Manifest.Loader loader =
+        id -> {
+          Manifest manifest = bucket.manifest(id);
+          uses.put(id, id.lastOffset());
+          if (manifest.isRebuilt()) {
+            report(partition, id.lastOffset());
+          }
+          return manifest;
+        };
+    for (Extent chunk : loader.load(root).chunks(loader, pointer.startOffset())) {
+      if (chunk.isLost()) {
+        report(partition, chunk.offsets());
+      } else if (chunk.object().namespace() == namespace) {
+        uses.merge(chunk.object(), chunk.offsets(), OffsetSet::plus);
+      }
+    }
+    uses.forEach(
+        (object, offsets) -> check(new Use(partition, object, offsets, random.nextLong())));
+  }
+
+  private void check(Use use) {
+    if (Arrays.binarySearch(wholeDigests, use.object().digest()) < 0) {
+      report(use.partition(), use.offsets());
+      return;
+    }
+    sample.add(use);
+    if (sample.size() > SAMPLE_OBJECTS) {
+      sample.remove();
+    }
+  }
+
+  private void readSample() throws IOException {
+    for (long bytes = 0; !sample.isEmpty() && bytes < SAMPLE_BYTES; ) {
+      Use use = sample.remove();
+      bytes += use.object().sizeBytes();
+      if (!bucket.isIntact(use.object())) {
+        report(use.partition(), use.offsets());
+      }
+    }
+  }
+
+  private void report(Partition partition, OffsetSet offsets) {
+    damaged.merge(partition, offsets, OffsetSet::plus);
+  }
+}

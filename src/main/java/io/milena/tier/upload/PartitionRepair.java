@@ -1,0 +1,196 @@
+package io.milena.tier.upload;
+
+import io.milena.metadata.image.tier.ObjectId;
+import io.milena.metadata.image.tier.OffsetSet;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.storage.segment.LogView;
+import io.milena.tier.format.ChunkSearch;
+import io.milena.tier.format.DamagedObjectException;
+import io.milena.tier.format.Extent;
+import io.milena.tier.format.Manifest;
+import io.milena.tier.format.SeriesWriter;
+import io.milena.tier.store.Content;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One step of a pass that moves the damaged and the inherited chunks of a partition to new objects.
+ * The records come from the chunk itself, from the local log, or from other objects. Offsets that
+ * none of these has stay in the manifest and in {@link TierPointer#damaged}, so that no consumer
+ * skips them and a later pass tries again. The methods block.
+ */
+final class PartitionRepair {
+  /** The {@link #nextOffset} after the last step of a pass. */
+  static final long DONE = Long.MAX_VALUE;
+
+  private final PartitionUpload upload;
+  private final PartitionObjects objects;
+  private final TierPointer pointer;
+  private final Manifest.Loader loader;
+  private final Manifest manifest;
+  private final SeriesWriter writer;
+  private final long fromOffset;
+  private final boolean isLogValid;
+
+  private final List<Extent> entries = new ArrayList<>();
+  private OffsetSet unrepaired = OffsetSet.EMPTY;
+  private long nextOffset = DONE;
+  private long workBytes;
+  private long copiedBytes;
+
+  // The downloaded chunks that are not stored yet.
+  private final List<Extent> pending = new ArrayList<>();
+  private Content pendingBytes = new Content();
+
+  /**
+   * Prepares a step that begins at an offset.
+   *
+   * @param isLogValid false if the local log has corruption, and therefore cannot be a source
+   */
+  PartitionRepair(PartitionUpload upload, TierPointer pointer, long fromOffset, boolean isLogValid)
+      throws IOException {
+    this.upload = upload;
+    this.objects = upload.objects();
+    this.pointer = pointer;
+    this.loader = objects.loader(pointer);
+    this.manifest = upload.manifestOf(pointer);
+    this.writer = objects.writer(pointer, upload.view().leaderEpoch());
+    this.fromOffset = fromOffset;
+    this.isLogValid = isLogValid;
+  }
+
+  /** Returns the offset at which the next step begins, after {@link #run}. */
+  long nextOffset() {
+    return nextOffset;
+  }
+
+  /** Moves about one object's worth of chunks, and returns the pointer to commit. */
+  TierPointer run() throws IOException {
+    visit(manifest.from(loader, pointer.startOffset()));
+    flush();
+    if (!pointer.tiered() && unrepaired.hasAny() && isLogValid) {
+      // Compaction has changed these records, and only a whole copy represents a state of the log.
+      nextOffset = DONE;
+      return upload.upload(pointer.emptyAt(pointer.startOffset()));
+    }
+    Manifest repaired = upload.with(manifest, entries);
+    long inheritedBytes =
+        nextOffset == DONE && pointer.inheritedBytes() > 0
+            ? Extent.sizeOf(
+                repaired.chunks(loader, pointer.startOffset()).stream()
+                    .filter(objects::isInherited)
+                    .toList())
+            : Math.max(
+                Long.signum(pointer.inheritedBytes()), pointer.inheritedBytes() - copiedBytes);
+    OffsetSet damaged = pointer.damaged();
+    TierPointer result =
+        pointer
+            .withInherited(inheritedBytes)
+            .withDamaged(
+                damaged
+                    .within(0, fromOffset)
+                    .plus(unrepaired)
+                    .plus(damaged.within(nextOffset, DONE)));
+    return workBytes == 0
+        ? result
+        : result
+            .endingAt(
+                pointer.endOffset(),
+                pointer.lastEpoch(),
+                writer.storeManifest(new Content(), repaired))
+            .withSize(Extent.sizeOf(entries), Extent.maxTimestampOf(entries))
+            .withVerified(0);
+  }
+
+  private void visit(List<Extent> extents) throws IOException {
+    for (Extent entry : extents) {
+      if (nextOffset != DONE || !mustMove(entry)) {
+        keep(entry);
+      } else if (entry.isPage()) {
+        visit(loader.page(entry).entries());
+      } else {
+        move(entry.within(pointer.startOffset(), DONE));
+        workBytes += objects.settings.workOf(entry);
+        nextOffset = workBytes >= objects.settings.objectBytes() ? entry.endOffset() : DONE;
+      }
+    }
+  }
+
+  private boolean mustMove(Extent entry) throws IOException {
+    if (entry.endOffset() <= fromOffset) {
+      return false;
+    }
+    if (entry.isLost()
+        || pointer.damaged().within(entry.baseOffset(), entry.endOffset()).hasAny()) {
+      return true;
+    }
+    return entry.isPage()
+        ? pointer.inheritedBytes() > 0
+            && loader.page(entry).entries().stream().anyMatch(objects::mustCopy)
+        : objects.mustCopy(entry);
+  }
+
+  private void move(Extent chunk) throws IOException {
+    try {
+      copy(chunk);
+    } catch (DamagedObjectException _) {
+      long localOffset = localOffsetIn(chunk);
+      if (localOffset > chunk.baseOffset()) {
+        substitute(chunk.within(0, localOffset));
+      }
+      for (long offset = localOffset; offset < chunk.endOffset(); ) {
+        flush();
+        ObjectBuilder object = upload.builder(offset, chunk.maxTimestampMs(), _ -> {});
+        offset = object.addUpTo(chunk.endOffset());
+        entries.addAll(
+            writer.storeChunks(object.content(), upload.with(manifest, object.finish())));
+      }
+    }
+  }
+
+  /** Returns the offset from which the local log can replace the rest of a chunk. */
+  private long localOffsetIn(Extent chunk) {
+    LogView log = upload.view().log();
+    boolean isCompacted =
+        !pointer.tiered() && chunk.baseOffset() < log.compaction().compactedOffset();
+    return !isLogValid || isCompacted || log.logEndOffset() < chunk.endOffset()
+        ? chunk.endOffset()
+        : Math.clamp(log.logStartOffset(), chunk.baseOffset(), chunk.endOffset());
+  }
+
+  private void substitute(Extent chunk) throws IOException {
+    for (Extent other : ChunkSearch.substitutes(objects.bucket, chunk)) {
+      if (other.isLost()) {
+        // The old entry becomes readable at once if an operator puts its object back.
+        keep(other.offsets().equals(chunk.offsets()) ? chunk : other);
+        unrepaired = unrepaired.plus(other.offsets());
+      } else {
+        copy(other);
+      }
+    }
+  }
+
+  private void copy(Extent chunk) throws IOException {
+    byte[] bytes = objects.bucket.bytes(chunk);
+    pending.add(chunk.at(ObjectId.SELF, pendingBytes.sizeBytes()));
+    pendingBytes.add(bytes);
+    copiedBytes += objects.isInherited(chunk) ? chunk.sizeBytes() : 0;
+    if (pendingBytes.sizeBytes() >= objects.settings.chunkBytes()) {
+      flush();
+    }
+  }
+
+  private void keep(Extent entry) throws IOException {
+    flush();
+    entries.add(entry);
+  }
+
+  private void flush() throws IOException {
+    if (!pending.isEmpty()) {
+      entries.addAll(writer.storeChunks(pendingBytes, upload.with(manifest, pending)));
+      pending.clear();
+      pendingBytes = new Content();
+    }
+  }
+}

@@ -1,0 +1,326 @@
+package io.milena.tier;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.image.MetadataRecord;
+import io.milena.metadata.image.MetadataReplay;
+import io.milena.metadata.image.tier.OffsetSet;
+import io.milena.metadata.image.tier.TierPointer;
+import io.milena.metadata.image.tier.TierState;
+import io.milena.tier.backup.RestorePlan;
+import io.milena.tier.backup.Restores;
+import io.milena.tier.format.Bucket;
+import io.milena.tier.format.RestorePoint;
+import io.milena.tier.format.StoredPoints;
+import io.milena.tier.store.Content;
+import io.milena.tier.store.MemoryStore;
+import io.milena.tier.store.ObjectDamage;
+import io.milena.tier.upload.UploadSettings;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Scripts situations in virtual time, with the default intervals and sizes. */
+@Tag("slow")
+class BucketScenariosTest {
+  private static final String TIERED = "remote.storage.enable=true";
+  private static final int HOUR = 12;
+  private static final int SWEEP = 3 * HOUR + 2;
+
+  private final MemoryStore store = new MemoryStore();
+  private final Random random = new Random(1);
+  private final VirtualCluster cluster = newCluster(false);
+
+  private VirtualCluster newCluster(boolean isDrill) {
+    return new VirtualCluster(
+        store, new UploadSettings(300_000, 86_400_000, 300_000, true, isDrill), random);
+  }
+
+  /** Creates a topic whose offsets 0 to 19 and 20 to 24 are in two objects. */
+  private VirtualReplica uploaded(String topic, String... settings) {
+    VirtualReplica replica = cluster.create(topic, 1, settings);
+    for (int count : List.of(20, 5)) {
+      replica.produce(count);
+      cluster.run(2);
+    }
+    return replica;
+  }
+
+  private String keyOf(VirtualReplica replica, long offset) {
+    return store.keys().stream()
+        .filter(key ->
+            ObjectDamage.seriesOf(key) == replica.pointer().manifest().series()
+                && ObjectDamage.offsetsOf(key).within(offset, offset + 1).hasAny())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private VirtualCluster restored() throws IOException {
+    return newCluster(false).restore(cluster.plan(Long.MAX_VALUE));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void damagedObjectIsUploadedAgainBeforeItsLocalCopyIsDeleted(ObjectDamage damage)
+      throws IOException {
+    VirtualReplica replica = uploaded("t", TIERED);
+    damage.apply(store, keyOf(replica, 0), random);
+
+    cluster.alter("t", "local.retention.ms", "1");
+    cluster.run(2);
+
+    assertThat(replica.log.logStartOffset()).isEqualTo(25);
+    assertThat(replica.unreadable().spans()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void sweepRepairsABackupForEarlierRestorePointsToo(ObjectDamage damage) throws IOException {
+    VirtualReplica replica = uploaded("t", "cleanup.policy=compact");
+    RestorePlan earlier = cluster.plan(Long.MAX_VALUE);
+    damage.apply(store, keyOf(replica, 20), random);
+
+    cluster.run(SWEEP);
+
+    assertThat(newCluster(false).restore(earlier).find(replica.partition()).log.logEndOffset())
+        .isEqualTo(25);
+  }
+
+  @Test
+  void lostManifestCostsOnlyTheRecordsBesideItUntilItIsPutBack() throws IOException {
+    VirtualReplica replica = uploaded("t", TIERED, "local.retention.ms=1");
+    String key = keyOf(replica, 20);
+    byte[] bytes = ObjectDamage.read(store, key);
+    store.delete(key);
+    cluster.restart();
+
+    replica.produce(5);
+    cluster.run(2);
+    assertThat(replica.pointer().endOffset()).isEqualTo(30);
+    assertThat(replica.pointer().damaged())
+        .isEqualTo(OffsetSet.of(20, 25))
+        .isEqualTo(replica.unreadable());
+
+    store.put(key, Content.of(bytes));
+    cluster.run(SWEEP);
+    assertThat(replica.pointer().damaged())
+        .isEqualTo(OffsetSet.EMPTY)
+        .isEqualTo(replica.unreadable());
+  }
+
+  @Test
+  void offlinePartitionKeepsItsLastStateBeyondTheGracePeriodAndDelaysNoOther() throws IOException {
+    VirtualReplica broken = uploaded("broken");
+    VirtualReplica healthy = uploaded("healthy");
+    broken.produce(5);
+    healthy.produce(5);
+    broken.isOnline = false;
+
+    cluster.run(40 * HOUR);
+
+    assertThat(cluster.leader.gaps())
+        .singleElement()
+        .asString()
+        .contains("broken-0 lacks any offsets from 25 on");
+    assertThat(restored().all())
+        .allMatch(each -> !each.unreadable().hasAny())
+        .extracting(each -> each.log.logEndOffset())
+        .containsExactly(25L, 30L);
+  }
+
+  @Test
+  void largeTopicServesFromTheBucketWithItsOriginalSettings() throws IOException {
+    TopicPartition first = cluster.create("t", 130, "retention.ms=3600000").partition();
+    cluster.all().forEach(replica -> replica.produce(1));
+    cluster.run(2);
+
+    VirtualCluster copy = restored();
+    assertThat(copy.image().overrides(MetadataReplay.topicResource("t")))
+        .containsOnlyKeys("retention.ms");
+    assertThat(copy.alter("t", "remote.storage.enable", "false")).isEmpty();
+    assertThat(copy.alter("t", "cleanup.policy", "compact")).contains("--download");
+    copy.run(1);
+    assertThat(copy.find(first).log.logStartOffset()).isEqualTo(1);
+    assertThat(copy.find(first).unreadable().spans()).isEmpty();
+
+    copy.run(HOUR + 2);
+    assertThat(copy.alter("t", "cleanup.policy", "compact")).isEmpty();
+  }
+
+  @Test
+  void drillCopiesNoRecordsAndSharedPrefixRequiresAChoice() throws IOException {
+    VirtualReplica replica = uploaded("t", TIERED);
+    RestorePlan plan = cluster.plan(Long.MAX_VALUE);
+    VirtualCluster drill = newCluster(true).restore(plan);
+    drill.run(2);
+
+    TierPointer pointer = drill.find(replica.partition()).pointer();
+    assertThat(pointer.manifest().namespace()).isEqualTo(drill.namespace());
+    assertThat(pointer.inheritedBytes()).isEqualTo(replica.pointer().sizeBytes());
+    assertThatThrownBy(() ->
+            RestorePlan.select(
+                cluster.bucket(), "URL", OptionalLong.empty(), plan.point().timeMs(), null))
+        .hasMessageContainingAll(
+            "several clusters",
+            "cluster ID",
+            "[t]",
+            "restored from " + Bucket.directory(cluster.namespace()));
+  }
+
+  @Test
+  void lostRestorePointNamesItsPredecessor() throws IOException {
+    uploaded("t");
+    List<TierState.Point> points = cluster.image().tier().state().points().reversed();
+    for (String key : store.keys()) {
+      if (key.contains("/" + points.getFirst().timeMs())) {
+        ObjectDamage.FLIPPED_BIT.apply(store, key, random);
+      }
+    }
+
+    assertThatThrownBy(this::restored)
+        .hasMessageContaining("--at " + Instant.ofEpochMilli(points.get(1).timeMs()));
+  }
+
+  /** Adds a newer restore point with other contents. */
+  private void addPoint(
+      List<RestorePoint.SavedTopic> topics, List<MetadataRecord> settings, String secret)
+      throws IOException {
+    new StoredPoints(cluster.bucket())
+        .write(
+            cluster.image().tier().state(),
+            new RestorePoint(
+                cluster.time.wallClockMs() + 1,
+                Uuid.ONE_UUID,
+                false,
+                true,
+                0,
+                0,
+                topics,
+                settings,
+                0,
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                List.of(),
+                false),
+            secret);
+  }
+
+  @ParameterizedTest
+  @CsvSource({", not signed", "another, not the secret"})
+  void forgedRestorePointIsRejected(String secret, String message) throws IOException {
+    uploaded("t");
+    addPoint(
+        List.of(),
+        List.of(
+            new MetadataRecord.ConfigsChanged(
+                EffectiveConfigs.nodeDefault(), Map.of("ssl.client.auth", Optional.of("none")))),
+        secret);
+
+    assertThatThrownBy(this::restored).hasMessageContaining(message);
+    assertThatThrownBy(() ->
+            RestorePlan.select(cluster.bucket(), "URL", OptionalLong.empty(), Long.MAX_VALUE, null))
+        .hasMessageContaining("never saves");
+  }
+
+  @Test
+  void invalidSettingsCostAtMostTheirTopic() throws IOException {
+    VirtualReplica replica = uploaded("t", TIERED);
+    RestorePoint.SavedTopic saved = cluster.plan(Long.MAX_VALUE).point().topics().getFirst();
+    var invalid =
+        new RestorePoint.SavedTopic(
+            "invalid",
+            new Uuid(9, 9),
+            false,
+            1,
+            Map.of("unknown", "1"),
+            Map.of(),
+            saved.coverage(),
+            saved.partitions());
+    var compacted =
+        new RestorePoint.SavedTopic(
+            "t",
+            saved.id(),
+            false,
+            1,
+            saved.overrides(),
+            Map.of("cleanup.policy", "compact"),
+            saved.coverage(),
+            saved.partitions());
+    addPoint(List.of(invalid, compacted), List.of(), VirtualCluster.SECRET);
+
+    VirtualCluster copy = restored();
+
+    assertThat(copy.image().tier().state().restore().rejected())
+        .containsExactly(Restores.rejectionOf(invalid).orElseThrow());
+    assertThat(copy.find(replica.partition()).unreadable().spans()).isEmpty();
+  }
+
+  /** The first records are uploaded together, and the others one by one. */
+  @Test
+  void noRecordOutlivesItsRetentionByMoreThanASegment() {
+    VirtualReplica replica =
+        cluster.create("t", 1, TIERED, "retention.ms=6000000", "segment.ms=600000");
+    for (int age = 15; age > 0; age--) {
+      replica.produceAt(cluster.time.wallClockMs() - 300_000L * age);
+    }
+    for (int i = 0; i < 80; i++) {
+      replica.produce(1);
+      cluster.run(1);
+      assertThat(replica.log.logEndOffset() - replica.pointer().startOffset())
+          .isBetween(Math.min(16L + i, 20), 20L + 2);
+    }
+  }
+
+  @Test
+  void nodeWhoseClockIsNotConfirmedDeletesNothingInTheBucket() {
+    VirtualReplica replica = uploaded("t", TIERED, "retention.ms=3600000");
+    Set<String> keys = store.keys();
+    String records = keyOf(replica, 0);
+
+    cluster.time.isConfirmed = false;
+    cluster.run(40 * HOUR);
+    assertThat(replica.pointer().startOffset()).isZero();
+    assertThat(store.keys()).containsAll(keys);
+
+    cluster.time.isConfirmed = true;
+    cluster.run(40 * HOUR);
+    assertThat(store.keys()).doesNotContain(records);
+  }
+
+  @Test
+  void partitionCostsOneRequestPerUploadAndNoneWhileIdle() {
+    cluster.create("t", 50, TIERED);
+    cluster.all().forEach(replica -> replica.produce(1));
+    cluster.run(2);
+    long before = requests();
+
+    cluster.run(1);
+    assertThat(requests() - before).isEqualTo(5);
+
+    cluster.all().forEach(replica -> replica.produce(1));
+    cluster.run(1);
+    assertThat(requests() - before).isEqualTo(2 * 5 + 50);
+  }
+
+  private long requests() {
+    return Stream.of(cluster.requests.puts(), cluster.requests.gets(), cluster.requests.lists())
+        .mapToLong(each -> each.requests().sum())
+        .sum();
+  }
+}

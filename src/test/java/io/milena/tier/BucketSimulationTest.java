@@ -1,0 +1,18 @@
+package io.milena.tier;
+
+import io.milena.Seeds;
+import io.milena.tier.store.MemoryStore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Runs {@link BucketSimulation}, which lists the invariants, on the heap. */
+@Tag("extended")
+class BucketSimulationTest {
+  @Test
+  @Timeout(value = 10, unit = TimeUnit.HOURS)
+  void damageToOneObjectCostsOnlyTheRecordsWithoutAnotherCopy() {
+    Seeds.range(20).forEach(seed -> BucketSimulation.run(new MemoryStore(), seed));
+  }
+}
