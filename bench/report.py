@@ -110,8 +110,11 @@ TIER_TARGETS = [  # the target, and the figure by which its figure is divided
     (Target(tier.HISTORY, 'remote_mb_per_s', 'throughput', 'MB/s', 0.5, at_least=True), 'local_mb_per_s'),
     (Target(tier.HISTORY, 'first_record_ms', 'first record', 'ms', 300), None),
     (Target(tier.DECOMMISSION, 'tiered_s', 'duration', 's', 0.2), 'local_s'),
-    (Target(tier.RESTORE, 'all_s', 'first record', 's', 30), None),
-    (Target(tier.RESTORE, 'tenth_s', 'the same with a tenth of the data', 's', 30), None),
+    (Target(tier.RESTORE, 'all_s', 'first record', 's', 12), None),
+    (Target(tier.RESTORE, 'tenth_s', 'the same with a tenth of the data', 's', 12), None),
+    (Target(tier.REQUESTS, 'idle_per_hour', 'idle', 'requests/h', 300), None),
+    (Target(tier.REQUESTS, 'busy_per_hour', 'one record per partition and interval', 'requests/h', 30_000), None),
+    (Target(tier.REQUESTS, 'remote_only_per_hour', 'the same without local retention', 'requests/h', 30_000), None),
 ]
 
 SQL_TARGETS = [  # workload, title, figure, limit

@@ -1,4 +1,4 @@
-"""MinIO on the loopback interface, and a proxy that delays its requests."""
+"""MinIO on the loopback interface, and a proxy that delays and records its requests."""
 import contextlib
 import os
 import shutil
@@ -55,13 +55,13 @@ def _is_ready(port):
 
 
 @contextlib.contextmanager
-def delayed(port, delay_s):
-    """Yields the port of a proxy that delays each HTTP request to a port."""
+def delayed(port, delay_s, requests=None):
+    """Yields the port of a proxy that delays each HTTP request to a port, and appends its first line to a list."""
     def serve(client, *_):
         with socket.create_connection(('127.0.0.1', port)) as server:
             responses = threading.Thread(target=_copy, args=(server, client, 0), daemon=True)
             responses.start()
-            _copy(client, server, delay_s)
+            _copy(client, server, delay_s, requests)
             responses.join()
 
     with socketserver.ThreadingTCPServer(('127.0.0.1', 0), serve) as proxy:
@@ -74,12 +74,14 @@ def delayed(port, delay_s):
             proxy.shutdown()
 
 
-def _copy(source, target, delay_s):
+def _copy(source, target, delay_s, requests=None):
     buffer = bytearray(1 << 20)
     with contextlib.suppress(OSError):
         target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         while size := source.recv_into(buffer):
-            if buffer.startswith((b'GET /', b'PUT /', b'DELETE /')):  # requests are not pipelined, so each begins a read
+            if buffer.startswith((b'GET /', b'PUT /', b'POST /', b'HEAD /', b'DELETE /')):  # requests are not pipelined, so each begins a read
+                if requests is not None:
+                    requests.append(buffer[:buffer.find(b'\r')].decode())
                 time.sleep(delay_s)
             target.sendall(memoryview(buffer)[:size])
     with contextlib.suppress(OSError):

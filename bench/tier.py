@@ -12,22 +12,24 @@ from operations import INTERVAL_S, NODES, RECORD_BYTES, RECORDS_PER_S, STORED_RE
 from sides import Milena, SideFailed
 from tools import read_report
 
-LATENCY, HISTORY, DECOMMISSION, RESTORE = NAMES = 'tier-latency', 'tier-history', 'tier-decommission', 'tier-restore'
+LATENCY, HISTORY, DECOMMISSION, RESTORE, REQUESTS = NAMES = 'tier-latency', 'tier-history', 'tier-decommission', 'tier-restore', 'tier-requests'
 URL = 's3://%s/milena' % store.BUCKET
 READERS, MOVED_PARTITIONS, RESTORED_PARTITIONS = 10, 12, 1000
 STORE_DELAY_S = 0.03
 LOCAL_SHARE = 0.05
 TIMEOUT_S = 600
+POINTS_PER_HOUR, POINTS_PER_GRACE_PERIOD, SWEEPS_PER_GRACE_PERIOD = 12, 288, 8  # with the default settings
 
 
 class Tiered(Milena):
     """Milena with a bucket. It deletes local segments soon after their upload."""
 
-    def __init__(self, side, store_port, nodes, restore_points):
+    def __init__(self, side, store_port, nodes, restore_points, grace_period):
         super().__init__(side.directory, side.tools, side.port, False, nodes)
         self._environment = {'AWS_ACCESS_KEY_ID': store.USER, 'AWS_SECRET_ACCESS_KEY': store.PASSWORD, 'AWS_SESSION_TOKEN': ''}
         self._options = ['--http', 'off', '-o', 'milena.tier=' + URL, '-o', 'milena.tier.endpoint=http://127.0.0.1:%d' % store_port,
-                         '-o', 'milena.tier.interval=' + restore_points, '-o', 'log.retention.check.interval.ms=1000']
+                         '-o', 'milena.tier.interval=' + restore_points, '-o', 'milena.tier.grace-period=' + grace_period,
+                         '-o', 'log.retention.check.interval.ms=1000']
 
     def _start_options(self, nodes):
         return super()._start_options(nodes) + self._options
@@ -87,11 +89,12 @@ def _await(condition, description):
 
 
 @contextlib.contextmanager
-def _cluster(side, nodes=1, delay_s=0, restore_points='2s'):
+def _cluster(side, nodes=1, delay_s=0, restore_points='2s', grace_period='1d', requests=None):
     """Yields a new cluster and the process of its store. Frequent restore points upload the end of each log without a long wait."""
     port = side.port + NODES
-    with store.minio(side.directory + '-minio', port) as minio, store.delayed(port, delay_s) if delay_s else contextlib.nullcontext(port) as store_port:
-        cluster = Tiered(side, store_port, nodes, restore_points)
+    proxy = store.delayed(port, delay_s, requests) if delay_s or requests is not None else contextlib.nullcontext(port)
+    with store.minio(side.directory + '-minio', port) as minio, proxy as store_port:
+        cluster = Tiered(side, store_port, nodes, restore_points, grace_period)
         try:
             cluster.wipe()
             cluster.start('first')
@@ -161,5 +164,34 @@ def restore(side, passes, scale):
             yield passes, {figure: round(node.restore(topic.name), 2)}
 
 
+def count_requests(side, passes, _):
+    """Counts at a proxy, with one second for the default interval. A slow machine adds sweeps and restore points, so it never lowers a figure."""
+    requests = []
+
+    def puts(part, start=0):
+        return [index for index, line in enumerate(requests[start:], start) if line.startswith('PUT') and part in line]
+
+    def busy_hour(is_settled):
+        start = len(requests)
+        for _ in range(POINTS_PER_HOUR):
+            wire.produce_to_each(node.endpoint, 'quiet', RESTORED_PARTITIONS)
+            produced = len(requests)
+            _await(lambda: len(puts('/points/', produced)) >= 2 and is_settled(), 'a restore point with the records')
+        return len(requests) - start
+
+    with _cluster(side, restore_points='1s', grace_period='%ds' % POINTS_PER_GRACE_PERIOD, requests=requests) as (node, _):
+        wire.create_topic(node.endpoint, 'quiet', RESTORED_PARTITIONS, {'remote.storage.enable': 'true', 'file.delete.delay.ms': '0'})
+        wire.await_writable(node.endpoint, 'quiet', RESTORED_PARTITIONS, time.monotonic() + TIMEOUT_S)
+        # Each sweep writes this object, and reads the restore points of a whole grace period.
+        _await(lambda: len(puts('/cluster-id')) >= SWEEPS_PER_GRACE_PERIOD + 4, 'the end of a grace period')
+        first, last = puts('/cluster-id')[-2:]
+        points = sum(index < last for index in puts('/points/', first))
+        yield passes, {'idle_per_hour': round((last - first) / points * POINTS_PER_HOUR)}
+        yield passes, {'busy_per_hour': busy_hour(lambda: True)}
+        wire.alter_topic(node.endpoint, 'quiet', {'local.retention.ms': '1'})
+        _await(lambda: node.local_bytes('quiet') == 0, 'the deletion of the local records')
+        yield passes, {'remote_only_per_hour': busy_hour(lambda: node.local_bytes('quiet') == 0)}
+
+
 # Each workload yields the number of a pass and its figures.
-WORKLOADS = {LATENCY: latency, HISTORY: history, DECOMMISSION: decommission, RESTORE: restore}
+WORKLOADS = {LATENCY: latency, HISTORY: history, DECOMMISSION: decommission, RESTORE: restore, REQUESTS: count_requests}

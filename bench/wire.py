@@ -429,6 +429,12 @@ def produce_one(endpoint, topic, timeout_s=10.0):
     return _produce(endpoint, topic, [0], timeout_s)[0]
 
 
+def produce_to_each(endpoint, topic, count, timeout_s=60.0):
+    """Produces one record to each partition of a topic on one node."""
+    if any(_produce(endpoint, topic, list(range(count)), timeout_s).values()):
+        raise WireError('a partition of %s has rejected a record' % topic)
+
+
 def _produce(endpoint, topic, indexes, timeout_s):
     with contextlib.closing(Connection(endpoint, timeout_s)) as connection:
         return {index: error for index, (error, _) in connection.produce(topic, indexes, b'hello').items()}
