@@ -16,6 +16,9 @@ import java.time.Duration;
 public record CleanerSettings(
     boolean enabled, int threads, Duration backoff, long dedupeBufferBytes, double bytesPerSecond) {
 
+  /** Kafka accepts smaller values, but compaction fails unless the keys of a batch fit. */
+  private static final long DEDUPE_BUFFER_BYTES_MIN = 16 << 20;
+
   public CleanerSettings {
     if (threads < 1) {
       throw new IllegalArgumentException(
@@ -32,7 +35,7 @@ public record CleanerSettings(
 
   /** Returns one thread's share of the offset map memory. */
   long dedupeBufferBytesEach() {
-    return dedupeBufferBytes / threads;
+    return Math.max(dedupeBufferBytes, DEDUPE_BUFFER_BYTES_MIN) / threads;
   }
 
   /** Returns one thread's share of the I/O rate limit. */
