@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.utils.Utils;
 
 /** Validates the definition of a link. */
@@ -19,6 +20,7 @@ public final class LinkSettings {
   private static final Pattern ALLOWED =
       Pattern.compile(
           "bootstrap\\.servers|security\\.protocol|sasl\\.(mechanism|jaas\\.config)"
+              + "|sasl\\.kerberos\\.(service\\.name|ticket\\.renew\\.[a-z.]+|min\\.time\\.before\\.relogin)"
               + "|ssl\\.((trust|key)store\\.[a-z.]+|key\\.password|protocol|enabled\\.protocols"
               + "|cipher\\.suites|endpoint\\.identification\\.algorithm)");
 
@@ -27,6 +29,14 @@ public final class LinkSettings {
           "\\s*org\\.apache\\.kafka\\.common\\.security\\.(scram\\.Scram|plain\\.Plain)LoginModule"
               + "\\s+required(\\s+(username|password|tokenauth)\\s*=\\s*"
               + "(\"([^\"\\\\\\n]|\\\\.)*\"|'[^'\\\\\\n]*'))+\\s*;\\s*");
+
+  /** A ticket cache would make the nodes run kinit, and would expire unattended. */
+  private static final Pattern KERBEROS_LOGIN =
+      Pattern.compile(
+          "\\s*com\\.sun\\.security\\.auth\\.module\\.Krb5LoginModule\\s+required(\\s+("
+              + "(keyTab|principal|serviceName|useKeyTab|storeKey|doNotPrompt|refreshKrb5Config|client)"
+              + "\\s*=\\s*(\"[^\"\\\\\\n]*\"|'[^'\\\\\\n]*'|\\w+)"
+              + "|(useTicketCache|renewTGT|debug)\\s*=\\s*(false|\"false\")))+\\s*;\\s*");
 
   private static final int PATTERN_LENGTH_MAX = 10_000;
 
@@ -49,16 +59,18 @@ public final class LinkSettings {
           "a link does not support the client setting " + name + ": remove it");
     }
     String login = settings.get("sasl.jaas.config");
-    if (login != null
-        || settings
-            .getOrDefault("security.protocol", "")
-            .toUpperCase(Locale.ROOT)
-            .contains("SASL")) {
+    if (usesKerberos(settings)) {
+      require(
+          login != null && KERBEROS_LOGIN.matches(login) && login.contains("keyTab"),
+          "the SASL mechanism GSSAPI, which is the default, needs sasl.jaas.config with"
+              + " Krb5LoginModule, useKeyTab=true, a principal and a keyTab that exists on every"
+              + " node; a ticket cache is not supported");
+    } else if (login != null || usesSasl(settings)) {
       require(
           login != null
               && LOGIN.matches(login)
               && settings.getOrDefault("sasl.mechanism", "").matches("PLAIN|SCRAM-SHA-(256|512)"),
-          "a link supports the SASL mechanisms PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512: set"
+          "a link supports the SASL mechanisms GSSAPI, PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512: set"
               + " sasl.mechanism, and sasl.jaas.config with a quoted username and password");
     }
     for (String address : link.source().split(",", -1)) {
@@ -69,11 +81,27 @@ public final class LinkSettings {
     var _ = matcher(link.topics());
   }
 
+  /** Returns whether client settings select Kerberos. */
+  public static boolean usesKerberos(Map<String, String> settings) {
+    return usesSasl(settings) && settings.getOrDefault("sasl.mechanism", "GSSAPI").equals("GSSAPI");
+  }
+
+  private static boolean usesSasl(Map<String, String> settings) {
+    return settings.getOrDefault("security.protocol", "").toUpperCase(Locale.ROOT).contains("SASL");
+  }
+
   /** Returns a test for the topics that a link copies, which include the schema registry's. */
   public static Predicate<String> selection(Link link) {
     return matcher(link.topics())
-        .and(topic -> !topic.startsWith("__"))
+        .and(topic -> !isBrokerTopic(topic))
         .or(SchemaValidation.TOPIC::equals);
+  }
+
+  /** Returns whether a topic holds the state of a cluster's brokers, so that no link copies it. */
+  public static boolean isBrokerTopic(String topic) {
+    return Topic.isInternal(topic)
+        || topic.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)
+        || topic.equals("__remote_log_metadata");
   }
 
   /**

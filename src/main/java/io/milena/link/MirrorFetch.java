@@ -22,6 +22,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  */
 public record MirrorFetch(ReplicaView view, long offset) {
 
+  private static final String MISSED = "before they were copied";
+
   /** The consequence of a response. */
   public sealed interface Outcome {}
 
@@ -38,6 +40,13 @@ public record MirrorFetch(ReplicaView view, long offset) {
 
   /** The mirror can no longer be identical to the source. */
   public record Stop(String reason) implements Outcome {}
+
+  /**
+   * Returns whether the reason of a {@link Stop} is that the source has removed uncopied records.
+   */
+  public static boolean hasMissedRecords(String reason) {
+    return reason.endsWith(MISSED);
+  }
 
   /**
    * Returns the next fetch of a leader. A mirror starts wherever the source starts at that time.
@@ -81,8 +90,8 @@ public record MirrorFetch(ReplicaView view, long offset) {
         ? Optional.empty()
         : Optional.of(
             new Stop(
-                "the source deleted offsets %d to %d before they were copied"
-                    .formatted(offset, sourceStartOffset - 1)));
+                "the source deleted offsets %d to %d %s"
+                    .formatted(offset, sourceStartOffset - 1, MISSED)));
   }
 
   /**
@@ -133,8 +142,8 @@ public record MirrorFetch(ReplicaView view, long offset) {
       }
       if (mayMissTombstones && !isBlank && batch.recordCount() < batch.nextOffset() - end) {
         return new Stop(
-            "the mirror lagged for longer than delete.retention.ms, so the source may have compacted tombstones from offset %d on before they were copied"
-                .formatted(end));
+            "the mirror lagged for longer than delete.retention.ms, so the source may have compacted tombstones from offset %d on %s"
+                .formatted(end, MISSED));
       }
       if (batch.baseOffset() != end || MirrorLog.isFiller(batch)) {
         // A filler of a Milena source is a run of its own, because it may have to start a segment.

@@ -8,8 +8,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The overrides that make a mirror behave like its source.
@@ -43,8 +45,7 @@ public record MirroredSettings(Map<String, String> overrides, List<String> notes
     for (DescribeConfigsResourceResult setting : source) {
       String name = setting.name();
       String value = setting.value();
-      boolean isOverride =
-          setting.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id();
+      boolean isOverride = isOverride(setting);
       if (value == null
           || (value.equals(effective.get(name)) && (!isOverride || overridden.contains(name)))) {
         continue;
@@ -68,5 +69,35 @@ public record MirroredSettings(Map<String, String> overrides, List<String> notes
       }
     }
     return new MirroredSettings(overrides, notes);
+  }
+
+  /**
+   * Returns whether a topic would behave differently after a move.
+   *
+   * @param other the setting in the cluster that the topic moves to, or null if that has none
+   * @param isNewCluster whether the topic has not run there before, so that a weaker default is
+   *     news
+   */
+  static boolean differs(
+      DescribeConfigsResourceResult setting,
+      @Nullable DescribeConfigsResourceResult other,
+      boolean isNewCluster) {
+    String name = setting.name();
+    if (setting.value() == null || LOCAL.matcher(name).matches()) {
+      return false;
+    }
+    if (other == null || other.value() == null) {
+      return isOverride(setting);
+    }
+    if (GUARANTEES.matcher(name).matches() && !isOverride(setting) && !isOverride(other)) {
+      return isNewCluster
+          && name.equals(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG)
+          && Integer.parseInt(other.value()) < Integer.parseInt(setting.value());
+    }
+    return !setting.value().equals(other.value());
+  }
+
+  private static boolean isOverride(DescribeConfigsResourceResult setting) {
+    return setting.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id();
   }
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.Link;
 import io.milena.metadata.image.LinkRecord;
 import io.milena.metadata.image.MetadataImage;
@@ -26,6 +27,9 @@ final class LinkRules {
 
   /** Each link has threads and buffers on every node. */
   private static final int LINKS_MAX = 16;
+
+  /** Limits the heap for the pairs of a group and a topic whose offsets are copied. */
+  private static final int COPIED_OFFSETS_MAX = 200_000;
 
   /**
    * An epoch is raised to a multiple of this, so that few elections in the source require it. With
@@ -110,7 +114,12 @@ final class LinkRules {
             draft.image(), new MetadataCommand.DeleteTopics(List.of(reference)), context);
     MetadataReply.TopicDeleted result = deletion.reply().topics().getFirst();
     if (result.error() != Errors.NONE) {
-      throw new Rejection(result.error(), result.message());
+      throw new Rejection(
+          result.error(),
+          isDispensable(draft.image(), requireNonNull(draft.image().topic(id)).name())
+              ? result.message()
+              : "the promoted topics need the schemas in _schemas: keep them with 'link promote"
+                  + " --topics _schemas', or with 'link failover' if the source is unavailable");
     }
     deletion.records().forEach(draft::add);
   }
@@ -181,6 +190,38 @@ final class LinkRules {
     return FENCED.contains(next)
         || old == State.TRUNCATING
         || (old == State.PROMOTING && next == State.PROMOTED);
+  }
+
+  static Decision<MetadataReply.Done> recordOffsets(
+      MetadataImage image, MetadataCommand.RecordCopiedOffsets command) {
+    return atomically(
+        image,
+        draft -> {
+          for (LinkRecord.OffsetsCopied copy : command.copies()) {
+            Mirror mirror = image.topics().links().mirrors().get(copy.topicId());
+            if (mirror != null && !mirror.link().isEmpty()) {
+              add(draft, copy);
+            }
+          }
+          if (draft.image().topics().links().offsets().values().stream().mapToInt(Map::size).sum()
+              > COPIED_OFFSETS_MAX) {
+            throw rejection(
+                "links copy the offsets of at most %d pairs of a group and a topic: delete unused groups"
+                    .formatted(COPIED_OFFSETS_MAX));
+          }
+        });
+  }
+
+  /**
+   * Returns whether a topic is only a copy. Promoted topics depend on the mirror of the schemas.
+   */
+  static boolean isDispensable(MetadataImage image, String topic) {
+    Mirror mirror = image.topics().mirror(topic);
+    return mirror != null
+        && !mirror.state().acceptsWrites()
+        && (!topic.equals(SchemaValidation.TOPIC)
+            || image.topics().links().mirrors().values().stream()
+                .noneMatch(each -> each.state().acceptsWrites()));
   }
 
   static Decision<MetadataReply.Done> raiseEpoch(

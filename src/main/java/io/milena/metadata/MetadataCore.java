@@ -70,6 +70,7 @@ public final class MetadataCore {
       case MetadataCommand.DeleteLink delete -> LinkRules.delete(image, delete, context);
       case MetadataCommand.CreateMirror create -> LinkRules.createMirror(image, create, context);
       case MetadataCommand.ChangeMirrors change -> LinkRules.change(image, change);
+      case MetadataCommand.RecordCopiedOffsets copied -> LinkRules.recordOffsets(image, copied);
       case MetadataCommand.RaiseLeaderEpoch raise -> LinkRules.raiseEpoch(image, raise);
       case MetadataCommand.CreateAcls create -> SecurityRules.createAcls(image, create);
       case MetadataCommand.DeleteAcls delete -> SecurityRules.deleteAcls(image, delete);

@@ -132,8 +132,7 @@ final class TopicRules {
                   + topic.id()
                   + ") was already named in the request.");
         }
-        Mirror mirror = image.topics().mirror(topic.name());
-        if (mirror == null || mirror.state().acceptsWrites()) { // A read-only mirror is a copy.
+        if (!LinkRules.isDispensable(image, topic.name())) {
           ProtectedTopics.check(image, context, topic.name(), "deleting it");
         }
         draft.add(new MetadataRecord.TopicDeleted(topic.id()));

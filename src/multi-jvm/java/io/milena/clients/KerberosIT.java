@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
 import io.milena.cli.Commands;
+import io.milena.link.LinkedCluster;
 import io.milena.node.TestNode;
 import io.milena.node.settings.StartupException;
 import io.milena.testing.process.FreePorts;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -241,6 +243,20 @@ class KerberosIT {
       assertThat(topics(second, "unmapped"))
           .as("DEFAULT maps every principal of the realm")
           .isEmpty();
+    }
+  }
+
+  @Test
+  void aLinkAuthenticatesWithAKeytab() throws Exception {
+    Map<String, String> settings = client(node, SERVICE).settings();
+    Path file =
+        Files.writeString(
+            data.resolve("source.properties"), Utils.mkString(settings, "", "", "=", "\n"));
+    try (TestNode secured = startNode(data.resolve("source"), Map.of());
+        TestNode target = TestNode.start(data.resolve("target"));
+        LinkedCluster source = new LinkedCluster(secured.bootstrap(), settings);
+        LinkedCluster mirror = new LinkedCluster(target.bootstrap())) {
+      mirror.assertRoundTrip(source, "linked", "--source-config " + file, "--producers-stopped");
     }
   }
 }

@@ -64,9 +64,10 @@ class DisasterRecoveryIT {
         primary.produce(topic, "left behind");
       }
       primary.commit("billing", "orders", 4);
+      primary.create("uncopied", 1, Map.of());
       nodes.kill();
 
-      assertThat(standby.link(0, "failover dr"))
+      assertThat(standby.link(0, "failover dr --accept source --accept records:*"))
           .contains(
               "orders-0: records from offset 2 on may be missing",
               "complete up to",
@@ -77,7 +78,13 @@ class DisasterRecoveryIT {
 
       nodes.start();
       String reverse = "reverse dr --from " + standby.bootstrap;
-      assertThat(primary.link(0, reverse))
+      assertThat(primary.link(1, reverse))
+          .contains("'records:orders'", "'group:billing'", "'topic:uncopied'");
+      primary.admin.deleteTopics(List.of("uncopied")).all().get();
+      assertThat(
+              primary.link(
+                  0,
+                  reverse + " --accept records:* --accept group:billing --accept topic:uncopied"))
           .contains("orders-0: offsets 2 to 3", "stock-0 is compacted");
       assertThat(primary.offsets("billing").values())
           .extracting(OffsetAndMetadata::offset)
@@ -92,7 +99,7 @@ class DisasterRecoveryIT {
 
       // The node that controls links crashes, and the truncation must not look like a loss.
       nodes.nodes.getFirst().kill();
-      primary.link(0, "promote dr --producers-stopped");
+      primary.link(0, "promote dr --producers-stopped --accept group:billing");
       assertThat(primary.link(1, reverse)).contains("more recently");
       standby.link(0, "reverse dr --from " + primary.bootstrap);
       for (String topic : TOPICS) {
@@ -135,7 +142,10 @@ class DisasterRecoveryIT {
             "create dr --topics .* --from %s --source-config %s"
                 .formatted(primary.bootstrap, firstFile));
         assertThat(standby.admin.deleteAcls(List.of(revoked.toFilter())).all().get()).hasSize(1);
-        assertThat(standby.link(0, "promote dr")).contains("delete it in the source too");
+        assertThat(standby.link(1, "promote dr"))
+            .contains("delete it in the source too", "'acls:User:former'");
+        standby.link(0, "promote dr --accept acls:User:former");
+        primary.admin.deleteAcls(List.of(revoked.toFilter())).all().get();
         assertThat(standby.admin.describeAcls(revoked.toFilter()).values().get()).isEmpty();
         assertThat(first.image().security().acls()).containsAll(LinkAcls.block("orders"));
         standby.commit("billing", "orders", 0);

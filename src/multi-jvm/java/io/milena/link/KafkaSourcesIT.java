@@ -93,6 +93,81 @@ class KafkaSourcesIT {
   }
 
   @Test
+  void kafkaThatAllowsEveryone() throws Exception {
+    try (KafkaCluster kafka = new KafkaCluster(directory.resolve("kafka"), "broker", 1);
+        TestNode node =
+            TestNode.start(
+                directory.resolve("milena"), Map.of("log.cleaner.dedupe.buffer.size", "8000000"));
+        LinkedCluster source = new LinkedCluster(kafka.bootstrap());
+        LinkedCluster mirror = new LinkedCluster(node.bootstrap())) {
+      kafka.startWithRaft(
+          "PLAINTEXT",
+          Map.of(
+              "authorizer.class.name",
+              AUTHORIZER,
+              "allow.everyone.if.no.acl.found",
+              "true",
+              "share.coordinator.state.topic.replication.factor",
+              "1",
+              "share.coordinator.state.topic.num.partitions",
+              "1"));
+      String ageLimit = "message.timestamp.before.max.ms";
+      source.create("__open", 1, Map.of(ageLimit, "600000"));
+      source.create("hidden", 1, Map.of());
+      source
+          .admin
+          .alterShareGroupOffsets("queue", Map.of(new TopicPartition("__open", 0), 0L))
+          .all()
+          .get();
+      createAcl(source, "hidden", "User:other");
+      String create = "create old --topics .* --from " + kafka.bootstrap();
+      assertThat(mirror.link(0, create + " --dry-run")).contains("have no ACL: __open");
+      mirror.link(0, create);
+
+      assertThat(mirror.link(1, "promote old"))
+          .contains("have no ACL: __open", "'topic:hidden'", "share group queue");
+      source.produce("__open", "still writable");
+      createAcl(source, "__open", "User:*");
+      mirror.link(0, "promote old --accept topic:hidden --accept group:queue --accept acls");
+      mirror.produce("__open", "returns");
+
+      String reverse = "reverse old --topics __open";
+      assertThat(mirror.link(1, reverse)).contains("allows all users to write", ageLimit);
+      assertThatThrownBy(() -> source.produce("__open", "forgotten"))
+          .hasCauseInstanceOf(TopicAuthorizationException.class);
+      source.configure("__open", ageLimit, "" + Long.MAX_VALUE);
+      mirror.link(0, reverse + " --accept producers");
+      mirror.configure("__open", "max.message.bytes", "4000000");
+      try (var producer = mirror.producer(Map.of("max.request.size", "4000000"))) {
+        producer.send(new ProducerRecord<>("__open", "x".repeat(2_000_000))).get();
+      }
+      Await.until(
+          () -> mirror.link(0, "status").contains("raise the topic's max.message.bytes"),
+          "the return stalls");
+      source.configure("__open", "max.message.bytes", "4000000");
+      mirror.link(0, reverse + " --finish --accept setting:__open:" + ageLimit);
+      assertThat(source.records("__open")).hasSize(3);
+    }
+  }
+
+  private static void createAcl(LinkedCluster cluster, String topic, String principal)
+      throws Exception {
+    AclBinding acl =
+        new Acl(
+                ResourceType.TOPIC,
+                topic,
+                PatternType.LITERAL,
+                principal,
+                "*",
+                AclOperation.ALL,
+                AclPermissionType.ALLOW)
+            .toBinding();
+    cluster.admin.createAcls(List.of(acl)).all().get();
+    Await.until(
+        () -> !cluster.admin.describeAcls(acl.toFilter()).values().get().isEmpty(), "the new ACL");
+  }
+
+  @Test
   void aMirrorWithTieredStorage() throws Exception {
     try (KafkaCluster kafka = new KafkaCluster(directory.resolve("kafka"), "broker", 1);
         TestNode node =
@@ -135,6 +210,12 @@ class KafkaSourcesIT {
       mirror.link(0, "reverse old");
       mirror.link(0, "reverse old --finish");
       assertThat(source.read("orders")).hasSize(5).isEqualTo(mirror.read("orders"));
+
+      assertThat(mirror.link(1, "resume old")).contains("tiered:orders");
+      mirror.link(0, "resume old --accept tiered:orders");
+      mirror.awaitSameEnds(source, "orders");
+      Await.await("the log start offset")
+          .untilAsserted(() -> assertThat(mirror.read("orders")).isEqualTo(source.read("orders")));
     }
   }
 
@@ -173,7 +254,7 @@ class KafkaSourcesIT {
       kafka.startWithRaft(
           "SASL_SSL",
           settings,
-          Stream.of("admin", "shop", "reader")
+          Stream.of("admin", "shop", "reader", "link")
               .map(user ->
                   "--add-scram=SCRAM-SHA-512=[name=%s,password=%s-secret]".formatted(user, user))
               .toArray(String[]::new));
@@ -190,7 +271,9 @@ class KafkaSourcesIT {
                 ResourceType.GROUP,
                 ResourceType.TRANSACTIONAL_ID,
                 ResourceType.CLUSTER)
-            .forEach(type -> acls.add(allow("shop", AclOperation.ALL, type)));
+            .forEach(type ->
+                Stream.of("shop", "link")
+                    .forEach(user -> acls.add(allow(user, AclOperation.ALL, type))));
         acls.addAll(
             List.of(
                 allow("reader", AclOperation.READ, ResourceType.TOPIC),
@@ -210,12 +293,16 @@ class KafkaSourcesIT {
         admin.admin.createAcls(acls.stream().map(Acl::toBinding).toList()).all().get();
         admin.create("stock", 1, Map.of());
 
-        mirror.assertRoundTrip(shop, "orders", sourceConfig("shop"), "");
+        for (String user : List.of("admin", "shop", "reader", "link")) {
+          node.setPassword(user, user);
+        }
+        mirror.assertRoundTrip(shop, "orders", sourceConfig("link"), "");
         assertThat(node.image().security().acls()).containsExactlyInAnyOrderElementsOf(acls);
         assertThat(node.image().security().quotas().values())
             .singleElement()
             .isEqualTo(Map.of("producer_byte_rate", 1e7));
 
+        Commands.run(0, "users", "delete", "shop", "-b", mirror.bootstrap);
         String create = "create stock --topics stock --from " + kafka.bootstrap() + " ";
         assertThat(mirror.link(2, create + sourceConfig("unknown")))
             .contains("cannot authenticate")
@@ -226,8 +313,9 @@ class KafkaSourcesIT {
         shop.produce("stock", "a");
         mirror.awaitSameEnds(shop, "stock");
         assertThat(mirror.link(0, "status -O json") + node.image()).doesNotContain("secret");
-        assertThat(mirror.link(1, "promote stock")).contains("lacks ALTER");
-        mirror.link(0, create + sourceConfig("shop") + " --replace");
+        assertThat(mirror.link(1, "promote stock")).contains("lacks ALTER", "'user:shop'");
+        node.setPassword("shop", "shop");
+        mirror.link(0, create + sourceConfig("link") + " --replace");
 
         interruptPromotion(node, admin);
         assertThat(mirror.link(0, "resume stock")).contains("mirroring");
@@ -248,7 +336,7 @@ class KafkaSourcesIT {
     source.create("live", 1, Map.of());
     mirror.link(
         0,
-        "create live --topics live --from %s %s".formatted(source.bootstrap, sourceConfig("shop")));
+        "create live --topics live --from %s %s".formatted(source.bootstrap, sourceConfig("link")));
     AtomicInteger committed = new AtomicInteger();
     try (var producer = source.transactional("live")) {
       FutureTask<Void> traffic =

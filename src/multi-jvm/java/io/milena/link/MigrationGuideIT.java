@@ -42,6 +42,7 @@ class MigrationGuideIT {
               "promote:promoted",
               "reverse:returning",
               "--finish:returned",
+              "resume:mirroring",
               "delete:deleted the topic shop.orders")) {
         String[] commandAndOutput = step.split(":");
         String arguments =

@@ -17,4 +17,11 @@ public final class Commands {
     assertThat(ended).as("%s", out).isEqualTo(exitCode);
     return out.toString();
   }
+
+  /**
+   * Runs a command with one writer for its standard output and error, and returns its exit code.
+   */
+  public static int run(StringWriter out, String... arguments) {
+    return Main.run(out, out, arguments);
+  }
 }

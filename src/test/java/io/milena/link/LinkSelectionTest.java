@@ -27,6 +27,7 @@ class LinkSelectionTest {
   @ValueSource(
       strings = {
         "config.providers=secret",
+        "sasl.kerberos.kinit.cmd=secret",
         "ssl.engine.factory.class=secret",
         "sasl.oauthbearer.token.endpoint.url=file:/secret",
         "sasl.jaas.config=com.sun.security.auth.module.JndiLoginModule required password='secret';",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.Link;
+import io.milena.metadata.image.Mirror.State;
 import io.milena.metadata.image.security.Acl;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
@@ -62,7 +63,13 @@ class LinkTest {
     node =
         TestNode.start(
             directory.resolve("mirror"),
-            Map.of("milena.http", "127.0.0.1:0", "log.retention.check.interval.ms", "1000"));
+            Map.of(
+                "milena.http",
+                "127.0.0.1:0",
+                "log.retention.check.interval.ms",
+                "1000",
+                "internal.topic.protection.enable",
+                "false"));
     source = new LinkedCluster(sourceNode.bootstrap());
     mirror = new LinkedCluster(node.bootstrap());
     source.create("ids", 1, Map.of());
@@ -318,6 +325,13 @@ class LinkTest {
     assertThat(http("/schemas/ids/42", null)).contains("long");
     assertThat(http("/subjects/new/versions", "{\"schema\":\"\\\"int\\\"\"}"))
         .contains("read-only mirror");
+    String second = "create second --topics second --from " + source.bootstrap;
+    source.create("second", 1, Map.of());
+    mirror.link(0, second + " --dry-run");
+    assertThat(mirror.link(0, "create follow --topics follow.* --from " + source.bootstrap))
+        .containsPattern("_schemas +1 +mirroring");
+    assertThat(mirror.link(1, "promote follow --producers-stopped"))
+        .contains("--accept 'group:moved'");
     source.admin.deleteTopics(List.of("_schemas")).all().get();
   }
 
@@ -370,6 +384,7 @@ class LinkTest {
     mirror.link(0, "promote split --producers-stopped");
     mirror.produce("split", "here", "too");
     source.produce("split", "there");
+    awaitStop("split", "at or after offset 3");
     assertThat(mirror.link(1, "verify split")).contains("split-0 differs at offset 3");
     assertThat(mirror.link(1, "reverse split")).contains("other records than this cluster");
     assertThat(source.read("split")).hasSize(4);
@@ -384,7 +399,9 @@ class LinkTest {
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("undecided", "open")).get();
       mirror.awaitSameEnds(source, "undecided");
-      mirror.link(0, "failover undecided");
+      assertThat(mirror.link(1, "failover undecided --accept source"))
+          .contains("is complete up to 3 here");
+      mirror.link(0, "failover undecided --accept source --accept records:undecided");
       producer.commitTransaction();
     }
     mirror.awaitSameEnds(source, "undecided");
@@ -438,5 +455,45 @@ class LinkTest {
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
         .isGreaterThan(Duration.ofSeconds(5));
     assertThat(mirror.link(0, "verify large")).containsPattern(" 20 +0 +0 +identical");
+  }
+
+  @Test
+  @Tag("extended")
+  void aGroupThatReadsOnlyOtherTopicsMayKeepRunning() throws Exception {
+    link("former");
+    source.create("present", 1, Map.of());
+    source.produce("present", "a");
+    source.commit("running", "former", 2);
+    try (var consumer = sourceNode.consumer(Map.of("group.id", "running"))) {
+      consumer.subscribe(List.of("present"));
+      Await.until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty(), "the first records");
+      assertThat(
+              mirror.link(1, "promote former --producers-stopped --topics former|present -O json"))
+          .contains("the topic present has no mirror");
+      mirror.link(0, "promote former --producers-stopped");
+    }
+    assertThat(mirror.offsets("running").values())
+        .extracting(OffsetAndMetadata::offset)
+        .containsExactly(2L);
+  }
+
+  @Test
+  @Tag("extended")
+  void aPromotionThatFailsUndoesItsBlockAndCanLeaveATopicOut() throws Exception {
+    source.create("some-paused", 1, Map.of());
+    link("some");
+    mirror.link(0, "pause some --topics some-paused");
+    LinkedTopic interrupted = LinkedTopic.of(node.image(), "some").getFirst();
+    node.submit(
+        new MetadataCommand.ChangeMirrors(
+            List.of(interrupted.changeTo(interrupted.mirror().in(State.PROMOTING))), -1));
+
+    String promote = "promote some --producers-stopped";
+    assertThat(mirror.link(1, promote))
+        .containsPattern("some +1 +mirroring")
+        .doesNotContain("accepts no writes");
+    assertThat(mirror.link(0, promote + " --accept topic:some-paused"))
+        .containsPattern("some +1 +promoted")
+        .containsPattern("some-paused +1 +paused");
   }
 }

@@ -7,6 +7,7 @@ import io.milena.cli.Commands;
 import io.milena.link.client.SourceClient;
 import io.milena.metadata.image.Link;
 import io.milena.node.Await;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,6 +19,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -27,6 +31,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
@@ -59,10 +64,47 @@ public final class LinkedCluster implements AutoCloseable {
 
   /** Runs {@code bin/milena link} with arguments that are separated by spaces. */
   public String link(int exitCode, String arguments) {
+    Result result = tryLink(arguments);
+    assertThat(result.exitCode()).as("%s", result.output()).isEqualTo(exitCode);
+    return result.output();
+  }
+
+  /** The outcome of a command, with its combined standard output and error. */
+  record Result(int exitCode, String output) {}
+
+  Result tryLink(String arguments) {
     List<String> all =
         new ArrayList<>(List.of(("link " + arguments + " -b " + bootstrap).split(" +")));
     security.forEach((name, value) -> all.addAll(List.of("-X", name + "=" + value)));
-    return Commands.run(exitCode, all.toArray(String[]::new));
+    StringWriter out = new StringWriter();
+    return new Result(Commands.run(out, all.toArray(String[]::new)), out.toString());
+  }
+
+  void configure(String topic, String name, String value) throws Exception {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    admin
+        .incrementalAlterConfigs(
+            Map.of(
+                resource,
+                List.of(new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET))))
+        .all()
+        .get();
+    Await.until(
+        () ->
+            value.equals(
+                admin
+                    .describeConfigs(List.of(resource))
+                    .all()
+                    .get()
+                    .get(resource)
+                    .get(name)
+                    .value()),
+        "the new setting");
+  }
+
+  void grow(String topic, int partitions) throws Exception {
+    admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions))).all().get();
+    Await.until(() -> ends(topic).size() == partitions, "the new partitions");
   }
 
   public void create(String topic, int partitions, Map<String, String> settings) throws Exception {
@@ -245,6 +287,8 @@ public final class LinkedCluster implements AutoCloseable {
     source.commit(topic, topic, 4);
     String rewound = topic + "-rewound";
     source.commit(rewound, topic, 4);
+    String deleted = topic + "-deleted";
+    source.commit(deleted, topic, 4);
     assertThat(link(0, "promote " + topic + " " + promoteOptions)).contains("promoted");
     assertThat(read(topic)).hasSize(4).isEqualTo(source.read(topic));
     assertThat(offsets(topic)).isEqualTo(source.offsets(topic));
@@ -260,13 +304,24 @@ public final class LinkedCluster implements AutoCloseable {
     transact(topic);
     produce(topic, "d");
     commit(topic, topic, 13);
+    admin.deleteConsumerGroups(List.of(deleted)).all().get();
+    deleteRecords(topic, 3);
+    if (promoteOptions.isEmpty()) {
+      assertThatThrownBy(() -> source.produce(topic, "forgotten"))
+          .hasCauseInstanceOf(TopicAuthorizationException.class);
+    }
     assertThat(link(0, "reverse --finish " + topic)).contains("returned");
-    assertThat(source.read(topic)).hasSize(8).isEqualTo(read(topic));
+    assertThat(source.read(topic)).hasSize(7).isEqualTo(read(topic));
+    assertThat(source.offsets(deleted)).isEmpty();
     assertThat(source.offsets(topic)).isEqualTo(offsets(topic));
     assertThat(source.offsets(rewound)).isEqualTo(offsets(rewound));
-    assertThat(link(0, "verify " + topic)).containsPattern(" 16 +0 +0 +identical");
+    assertThat(link(0, "verify " + topic)).containsPattern(" 15 +0 +0 +identical");
     assertThatThrownBy(() -> produce(topic, "late")).hasMessageContaining("has moved back");
     source.produce(topic, "e");
+
+    assertThat(link(0, "resume " + topic)).contains("mirroring");
+    awaitSameEnds(source, topic);
+    assertThat(read(topic)).hasSize(8).isEqualTo(source.read(topic));
     link(0, "delete --delete-mirrors " + topic);
   }
 
@@ -280,19 +335,7 @@ public final class LinkedCluster implements AutoCloseable {
     source.create(topic, 1, Map.of());
     link(0, "create %s --topics %s --from %s".formatted(topic, topic, source.bootstrap));
     source.transactional(topic).close();
-    var state = source.admin.describeTransactions(List.of(topic)).description(topic).get();
-    var add =
-        AddPartitionsToTxnRequest.Builder.forClient(
-            topic,
-            state.producerId(),
-            (short) state.producerEpoch(),
-            List.of(new TopicPartition(topic, 0)));
-    try (var client =
-        new SourceClient(
-            new Link("test", "", Map.of("bootstrap.servers", source.bootstrap), "", 1, 0))) {
-      client.layout(List.of());
-      client.call(state.coordinatorId(), add.data, 3, AddPartitionsToTxnResponseData.class);
-    }
+    source.beginEmptyTransaction(topic);
     String promote = "promote --producers-stopped " + topic;
     Await.until(
         () -> link(4, promote + " --wait 1s").contains("transactional ID " + topic),
@@ -301,5 +344,24 @@ public final class LinkedCluster implements AutoCloseable {
     source.transactional(topic).close(); // This aborts the transaction.
     link(0, promote);
     assertThat(ends(topic)).isEqualTo(source.ends(topic));
+  }
+
+  /**
+   * Adds partition 0 to a transaction of the initialized transactional ID with the name of the
+   * topic.
+   */
+  void beginEmptyTransaction(String topic) throws Exception {
+    var state = admin.describeTransactions(List.of(topic)).description(topic).get();
+    var add =
+        AddPartitionsToTxnRequest.Builder.forClient(
+            topic,
+            state.producerId(),
+            (short) state.producerEpoch(),
+            List.of(new TopicPartition(topic, 0)));
+    try (var client =
+        new SourceClient(new Link("test", "", Map.of("bootstrap.servers", bootstrap), "", 1, 0))) {
+      client.layout(List.of());
+      client.call(state.coordinatorId(), add.data, 3, AddPartitionsToTxnResponseData.class);
+    }
   }
 }

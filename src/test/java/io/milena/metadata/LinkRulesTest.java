@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.Link;
+import io.milena.metadata.image.LinkRecord;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
@@ -50,11 +51,16 @@ class LinkRulesTest {
             .promoted(9, List.of(1L, 2L))
             .in(State.PROMOTED, "reason"),
         -1);
+    Uuid id = cluster.image().topic("t").id();
+    cluster.submit(
+        new MetadataCommand.RecordCopiedOffsets(
+            List.of(new LinkRecord.OffsetsCopied(id, "g", List.of(1L, 0xFFFFFFFFL)))));
     MetadataImage restored =
         MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(cluster.image()));
     assertThat(restored.topics().links()).isEqualTo(cluster.image().topics().links());
     assertThat(MetadataReplay.everything(restored).configs())
         .contains(MetadataReplay.topicResource("t"));
+    assertThat(restored.topics().links().copiedOffsets(id)).containsOnlyKeys("g");
     assertThat(restored.toString()).doesNotContain("secret");
   }
 
@@ -109,5 +115,19 @@ class LinkRulesTest {
     var mirrors = List.of(cluster.image().topic("t").id(), cluster.image().topic("_schemas").id());
     cluster.submit(new MetadataCommand.DeleteLink("old", mirrors));
     assertThat(cluster.image().topicsByName()).isEmpty();
+  }
+
+  @Test
+  void theSchemasOfAPromotedTopicOutliveTheLink() {
+    cluster.submit(
+        new MetadataCommand.CreateMirror(MetadataFixture.topic("_schemas", 1, 2), MIRROR));
+    change(MIRROR.promoted(0, List.of()), -1);
+
+    var reply =
+        cluster.submit(
+            new MetadataCommand.DeleteLink("old", List.of(cluster.image().topic("_schemas").id())));
+
+    assertThat(reply.message()).contains("link promote --topics _schemas");
+    assertThat(cluster.image().topicsByName()).containsOnlyKeys("t", "_schemas");
   }
 }

@@ -3,6 +3,7 @@ package io.milena.link.api;
 import io.milena.network.handler.PrivateApi.AccessLevel;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.rpc.Rpc;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param definition the link for ASSESS, CREATE, REPLACE and BECOME_MIRROR
  * @param promoted for BECOME_MIRROR, the status of the link in the other cluster
  * @param cursor where VERIFY continues
+ * @param accepted the items of the differences that the operator accepts
  */
 public record LinkRequest(
     Action action,
@@ -22,7 +24,11 @@ public record LinkRequest(
     String topics,
     @Nullable Definition definition,
     @Nullable LinkStatus promoted,
-    @Nullable Cursor cursor) {
+    @Nullable Cursor cursor,
+    List<String> accepted) {
+
+  /** The value of {@code topics} that selects everything that the link's own pattern matches. */
+  public static final String ALL_TOPICS = ".*";
 
   /** The API for clients. */
   public static final Rpc<LinkRequest, LinkResponse> RPC =
@@ -64,6 +70,11 @@ public record LinkRequest(
 
   /** Creates a request without further arguments. */
   public static LinkRequest of(Action action, String link, String topics) {
-    return new LinkRequest(action, link, topics, null, null, null);
+    return new LinkRequest(action, link, topics, null, null, null, List.of());
+  }
+
+  /** Returns a copy that accepts some differences. */
+  public LinkRequest accepting(List<String> items) {
+    return new LinkRequest(action, link, topics, definition, promoted, cursor, items);
   }
 }

@@ -1,5 +1,6 @@
 package io.milena.link.api;
 
+import io.milena.link.Difference;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -9,13 +10,25 @@ import org.jspecify.annotations.Nullable;
  * @param waitingFor why the operation is incomplete, so that the request must be repeated, or null
  * @param notes what the operator should know about the operation
  * @param links the status of the selected topics afterwards
+ * @param differences if there are any, the operation was rejected because of them
  */
 public record LinkResponse(
     @Nullable String waitingFor,
     List<String> notes,
     List<LinkStatus> links,
     @Nullable Assessment assessment,
-    @Nullable Verified verified) {
+    @Nullable Verified verified,
+    List<Difference> differences) {
+
+  /** Creates a response without differences. */
+  public LinkResponse(
+      @Nullable String waitingFor,
+      List<String> notes,
+      List<LinkStatus> links,
+      @Nullable Assessment assessment,
+      @Nullable Verified verified) {
+    this(waitingFor, notes, links, assessment, verified, List.of());
+  }
 
   /**
    * The result of comparing a part of a topic.

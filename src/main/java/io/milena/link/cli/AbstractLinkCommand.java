@@ -51,6 +51,19 @@ abstract class AbstractLinkCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
+  /** Returns the present status of the topics of a request, or nothing if that is not available. */
+  final List<LinkStatus> statusAfterFailure(LinkRequest request) {
+    try {
+      return sendOnce(
+              connection.privateClient(),
+              connection.addresses(),
+              LinkRequest.of(LinkRequest.Action.STATUS, request.link(), request.topics()))
+          .links();
+    } catch (CliException unavailable) {
+      return List.of();
+    }
+  }
+
   final LinkResponse send(LinkRequest request) throws InterruptedException {
     return send(connection.privateClient(), connection.addresses(), request);
   }
@@ -68,7 +81,7 @@ abstract class AbstractLinkCommand implements Callable<Integer> {
       if (System.nanoTime() - startNanos >= wait.toNanos()) {
         throw new CliException(
             ExitCode.UNREACHABLE,
-            "the operation is incomplete, because %s. Repeat the command to continue. Until then, a topic that is promoting or finishing accepts no writes; 'bin/milena link resume' cancels that"
+            "the operation is incomplete, because %s. Repeat the command to continue"
                 .formatted(reason));
       }
       if (printed.add(reason)) {

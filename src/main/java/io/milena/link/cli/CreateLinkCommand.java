@@ -55,7 +55,13 @@ final class CreateLinkCommand extends AbstractLinkCommand {
     Action change = replaces ? Action.REPLACE : Action.CREATE;
     LinkRequest request =
         new LinkRequest(
-            isDryRun ? Action.ASSESS : change, link, topics, source.definition(), null, null);
+            isDryRun ? Action.ASSESS : change,
+            link,
+            topics,
+            source.definition(),
+            null,
+            null,
+            List.of());
     if (!isDryRun) {
       return run(request);
     }

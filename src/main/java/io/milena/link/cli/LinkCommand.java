@@ -46,7 +46,8 @@ public final class LinkCommand {
       description = {
         "Show the state and the lag of each topic.",
         "LAG counts offsets, and SECONDS is the time since the copy was last complete. The exit"
-            + " code is 1 if the copy of a topic has stopped."
+            + " code is 1 if the copy of a topic has stopped, or only the source has records of a"
+            + " promoted one."
       },
       footer = {"  bin/milena link status"})
   static final class Status extends AbstractLinkCommand {
@@ -89,17 +90,16 @@ public final class LinkCommand {
   @Command(
       name = "resume",
       description = {
-        "Continue paused or stopped mirrors.",
+        "Continue paused or stopped mirrors, and mirror returned topics again.",
         "This also cancels an incomplete 'promote' or 'reverse --finish', so that writes are"
             + " accepted again."
       },
       footer = {"  bin/milena link resume old"})
-  static final class Resume extends AbstractLinkCommand {
-    @Mixin private LinkSelection selection = new LinkSelection();
+  static final class Resume extends AbstractMoveCommand {
 
     @Override
     public Integer call() throws InterruptedException {
-      return run(selection.request(Action.RESUME));
+      return move(selection.request(Action.RESUME));
     }
   }
 
@@ -112,8 +112,7 @@ public final class LinkCommand {
             + " is interrupted."
       },
       footer = {"  bin/milena link promote old --topics shop.orders"})
-  static final class Promote extends AbstractLinkCommand {
-    @Mixin private LinkSelection selection = new LinkSelection();
+  static final class Promote extends AbstractMoveCommand {
 
     @Option(
         names = "--producers-stopped",
@@ -122,7 +121,7 @@ public final class LinkCommand {
 
     @Override
     public Integer call() throws InterruptedException {
-      return run(
+      return move(
           selection.request(
               areProducersStopped ? Action.PROMOTE_WITHOUT_BLOCKING : Action.PROMOTE));
     }
@@ -131,17 +130,16 @@ public final class LinkCommand {
   @Command(
       name = "failover",
       description = {
-        "Make mirrors writable without contacting the source.",
+        "Make mirrors writable as they are, even if the source is lost.",
         "Records that have not been copied are missing, and open transactions are aborted. The"
             + " command reports both."
       },
-      footer = {"  bin/milena link failover dr"})
-  static final class Failover extends AbstractLinkCommand {
-    @Mixin private LinkSelection selection = new LinkSelection();
+      footer = {"  bin/milena link failover dr --accept source"})
+  static final class Failover extends AbstractMoveCommand {
 
     @Override
     public Integer call() throws InterruptedException {
-      return run(selection.request(Action.FAIL_OVER));
+      return move(selection.request(Action.FAIL_OVER));
     }
   }
 
@@ -158,8 +156,7 @@ public final class LinkCommand {
         "  bin/milena link reverse old --finish",
         "  bin/milena link reverse dr -b primary:9092 --from standby:9092"
       })
-  static final class Reverse extends AbstractLinkCommand {
-    @Mixin private LinkSelection selection = new LinkSelection();
+  static final class Reverse extends AbstractMoveCommand {
 
     @Option(
         names = "--finish",
@@ -172,7 +169,7 @@ public final class LinkCommand {
     @Override
     public Integer call() throws InterruptedException {
       if (source == null) {
-        return run(selection.request(finishes ? Action.FINISH_RETURN : Action.RETURN));
+        return move(selection.request(finishes ? Action.FINISH_RETURN : Action.RETURN));
       }
       if (finishes) {
         throw CliException.usage(
@@ -185,14 +182,15 @@ public final class LinkCommand {
               Connection.privateClient(definition.clientSettings()),
               Connection.parseAll(source.from),
               selection.request(Action.STATUS));
-      return run(
+      return move(
           new LinkRequest(
               Action.BECOME_MIRROR,
               selection.link,
               selection.topics,
               definition,
               other.links().getFirst(),
-              null));
+              null,
+              List.of()));
     }
   }
 
@@ -200,7 +198,8 @@ public final class LinkCommand {
       name = "delete",
       description = {
         "Delete a link and its credentials.",
-        "Promoted topics remain, and the source is not changed."
+        "Promoted topics remain, and the source is not changed. If there are any, promote _schemas"
+            + " first."
       },
       footer = {"  bin/milena link delete old --delete-mirrors"})
   static final class Delete extends AbstractLinkCommand {

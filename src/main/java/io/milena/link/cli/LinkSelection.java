@@ -15,7 +15,7 @@ final class LinkSelection {
       names = "--topics",
       paramLabel = "REGEX",
       description = "Only the topics whose whole name matches. Default: all topics of the link.")
-  String topics = ".*";
+  String topics = LinkRequest.ALL_TOPICS;
 
   LinkRequest request(Action action) {
     return LinkRequest.of(action, link, topics);

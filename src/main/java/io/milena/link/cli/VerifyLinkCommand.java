@@ -67,7 +67,13 @@ final class VerifyLinkCommand extends AbstractLinkCommand {
       LinkResponse.Verified part =
           requireNonNull(
               send(new LinkRequest(
-                      Action.VERIFY, selection.link, selection.topics, null, null, total.next()))
+                      Action.VERIFY,
+                      selection.link,
+                      selection.topics,
+                      null,
+                      null,
+                      total.next(),
+                      List.of()))
                   .verified());
       differences.addAll(part.differences());
       total =

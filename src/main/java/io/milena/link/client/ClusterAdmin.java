@@ -1,6 +1,5 @@
 package io.milena.link.client;
 
-import io.milena.link.LinkAcls;
 import io.milena.metadata.image.security.Acl;
 import io.milena.metadata.image.security.QuotaEntity;
 import java.util.ArrayList;
@@ -11,8 +10,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -20,9 +22,13 @@ import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -35,17 +41,24 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.CreateAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsRequest;
 import org.apache.kafka.common.requests.DescribeAclsRequest;
 import org.apache.kafka.common.requests.DescribeAclsResponse;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Reads the settings, ACLs, quotas and users of a cluster, and changes its ACLs. The ACLs of this
  * node's own cluster are not available in this way, because nodes bypass the authorizer.
  */
 public record ClusterAdmin(Brokers cluster) {
+
+  private static final int DELETION_TIMEOUT_MS = 10_000;
 
   /** Returns the result for each resource by name, which may be an error. */
   public Map<String, DescribeConfigsResponseData.DescribeConfigsResult> settings(
@@ -102,26 +115,98 @@ public record ClusterAdmin(Brokers cluster) {
     }
   }
 
-  /**
-   * Removes the ACLs with which a promotion has blocked writes to some topics, if there are any.
-   */
-  public void unblock(List<String> topics) {
-    Set<Acl> acls;
+  /** Returns the ACLs that the caller may list. A caller that may list none has not created any. */
+  public Set<Acl> visibleAcls() {
     try {
-      acls = acls().orElse(Set.of());
+      return acls().orElse(Set.of());
     } catch (ClusterAuthorizationException denied) {
-      return; // A caller that may not even list ACLs has not created any.
+      return Set.of();
     }
+  }
+
+  /** Returns the operations on the cluster that the caller may perform (KIP-430). */
+  public Set<AclOperation> clusterOperations() {
+    var request = new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true);
+    var response = cluster.call(anyBroker(), request, 0, DescribeClusterResponseData.class);
+    Brokers.check(response.errorCode(), "describe the cluster");
+    return operations(response.clusterAuthorizedOperations());
+  }
+
+  /** Returns the operations that the caller may perform on each of some existing topics. */
+  public Map<String, Set<AclOperation>> topicOperations(List<String> topics) {
+    return describe(anyBroker(), topics)
+        .collect(
+            Collectors.toMap(
+                MetadataResponseTopic::name,
+                topic -> operations(topic.topicAuthorizedOperations())));
+  }
+
+  /** Returns those of some topics that the caller may not describe, whether or not they exist. */
+  public Set<String> deniedTopics(List<String> topics) {
+    return describe(anyBroker(), topics)
+        .filter(topic -> topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code())
+        .map(MetadataResponseTopic::name)
+        .collect(Collectors.toSet());
+  }
+
+  private Stream<MetadataResponseTopic> describe(int broker, List<String> topics) {
+    var request =
+        new MetadataRequestData()
+            .setAllowAutoTopicCreation(false)
+            .setIncludeTopicAuthorizedOperations(true)
+            .setTopics(MetadataRequest.convertToMetadataRequestTopic(topics));
+    return cluster.call(broker, request, 10, 11, MetadataResponseData.class).topics().stream();
+  }
+
+  private static Set<AclOperation> operations(int bits) {
+    return Utils.from32BitField(bits).stream()
+        .map(AclOperation::fromCode)
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns whether {@code allow.everyone.if.no.acl.found} may be true. Kafka hides its value. */
+  public boolean mayAllowEveryone() {
+    return settings(ConfigResource.Type.BROKER, List.of(Integer.toString(anyBroker())))
+        .values()
+        .stream()
+        .anyMatch(result ->
+            result.errorCode() != Errors.NONE.code()
+                || result.configs().stream()
+                    .anyMatch(each ->
+                        each.name().equals("allow.everyone.if.no.acl.found")
+                            && !"false".equals(each.value())));
+  }
+
+  /** Deletes the records of a partition below an offset. */
+  public void deleteRecords(int leader, TopicPartition partition, long offset) {
+    var topic = new DeleteRecordsRequestData.DeleteRecordsTopic().setName(partition.topic());
+    topic
+        .partitions()
+        .add(
+            new DeleteRecordsRequestData.DeleteRecordsPartition()
+                .setPartitionIndex(partition.partition())
+                .setOffset(offset));
+    var request =
+        new DeleteRecordsRequestData().setTopics(List.of(topic)).setTimeoutMs(DELETION_TIMEOUT_MS);
+    for (var result : cluster.call(leader, request, 2, DeleteRecordsResponseData.class).topics()) {
+      result
+          .partitions()
+          .forEach(each ->
+              Brokers.check(
+                  each.errorCode(),
+                  "delete the records of %s below offset %d".formatted(partition, offset)));
+    }
+  }
+
+  public void deleteAcls(List<Acl> acls) {
     DeleteAclsRequestData request = new DeleteAclsRequestData();
-    LinkAcls.blocks(acls, topics)
-        .forEach(acl ->
-            request.filters().add(DeleteAclsRequest.deleteAclsFilter(acl.toBinding().toFilter())));
+    acls.forEach(acl ->
+        request.filters().add(DeleteAclsRequest.deleteAclsFilter(acl.toBinding().toFilter())));
     if (!request.filters().isEmpty()) {
       cluster
           .call(anyBroker(), request, 2, DeleteAclsResponseData.class)
           .filterResults()
-          .forEach(
-              result -> Brokers.check(result.errorCode(), "delete the ACLs that block writes"));
+          .forEach(result -> Brokers.check(result.errorCode(), "delete the link's ACLs"));
     }
   }
 

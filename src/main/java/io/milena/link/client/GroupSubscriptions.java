@@ -91,6 +91,10 @@ final class GroupSubscriptions {
             .topology();
     return topology == null || topology.subtopologies() == null
         ? Stream.empty()
-        : topology.subtopologies().stream().flatMap(each -> each.sourceTopics().stream());
+        : topology.subtopologies().stream()
+            .flatMap(each ->
+                Stream.concat(
+                    each.sourceTopics().stream(),
+                    each.repartitionSourceTopics().stream().map(topic -> topic.name())));
   }
 }

@@ -1,9 +1,11 @@
 package io.milena.link.client;
 
 import io.milena.common.RecordLimits;
+import io.milena.link.LinkSettings;
 import io.milena.link.NotReadyException;
 import io.milena.metadata.image.Link;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,7 +19,9 @@ import org.apache.kafka.clients.NetworkClientUtils;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -46,6 +50,7 @@ public final class SourceClient implements Brokers, AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MS = 10_000;
   private static final int REQUEST_TIMEOUT_MS = 30_000;
+  private static final int LOGIN_INTERVAL_MS_MIN = 60_000;
   private static final int RESPONSE_BYTES_MAX =
       (int) Math.min(128 << 20, RecordLimits.HEAP_BYTES / 4);
 
@@ -57,6 +62,8 @@ public final class SourceClient implements Brokers, AutoCloseable {
   private final Contacts contacts = new Contacts();
 
   private List<Integer> live = List.of();
+  private final long createdMs = Time.SYSTEM.hiResClockMs();
+  private boolean hasFailed;
 
   /** Creates a client whose responses stay valid. It connects on first use. */
   public SourceClient(Link link) {
@@ -82,7 +89,7 @@ public final class SourceClient implements Brokers, AutoCloseable {
     try {
       channels =
           ClientUtils.createChannelBuilder(
-              new AdminClientConfig(link.clientSettings()), Time.SYSTEM, context);
+              new AdminClientConfig(withOwnLogin(link.clientSettings())), Time.SYSTEM, context);
     } catch (KafkaException invalid) {
       Throwable cause = invalid.getCause() instanceof KafkaException inner ? inner : invalid;
       throw new InvalidConfigurationException(
@@ -122,6 +129,29 @@ public final class SourceClient implements Brokers, AutoCloseable {
             MetadataRecoveryStrategy.NONE,
             BootstrapConfiguration.DISABLED,
             false);
+  }
+
+  /** Kafka shares a Kerberos login among the clients that have the same JAAS configuration. */
+  private static Map<String, String> withOwnLogin(Map<String, String> settings) {
+    Map<String, String> own = new HashMap<>(settings);
+    if (LinkSettings.usesKerberos(settings)) {
+      own.computeIfPresent(
+          "sasl.jaas.config",
+          (_, login) ->
+              "%s linkClient=\"%s\";"
+                  .formatted(login.substring(0, login.lastIndexOf(';')), Uuid.randomUuid()));
+    }
+    return own;
+  }
+
+  /**
+   * Returns whether to replace this client, because its Kerberos ticket may have expired. Kafka
+   * stops renewing a ticket if the KDC is unavailable at that time.
+   */
+  public boolean needsNewLogin() {
+    return hasFailed
+        && LinkSettings.usesKerberos(link.clientSettings())
+        && Time.SYSTEM.hiResClockMs() - createdMs > LOGIN_INTERVAL_MS_MIN;
   }
 
   /**
@@ -205,13 +235,17 @@ public final class SourceClient implements Brokers, AutoCloseable {
           .responseBody()
           .data();
     } catch (IOException failure) {
+      hasFailed = true;
       throw new NotReadyException(
           "the source does not respond at %s:%d: check that it is running, and its security.protocol"
               .formatted(broker.host(), broker.port()),
           failure);
     } catch (AuthenticationException rejected) {
+      hasFailed = true;
       throw new InvalidConfigurationException(
           "cannot authenticate with the source: " + rejected.getMessage(), rejected);
+    } catch (DisconnectException aborted) {
+      throw new NotReadyException("the source did not respond in time", aborted);
     } catch (UnsupportedVersionException old) {
       throw new UnsupportedVersionException(
           "the source must be Kafka 2.8 or later: " + old.getMessage(), old);

@@ -1,18 +1,25 @@
 package io.milena.link.client;
 
+import io.milena.link.LinkedTopic;
 import io.milena.link.NotReadyException;
+import io.milena.metadata.image.Link;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.Mirror;
+import io.milena.metadata.image.TopicImage;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** The brokers, topics and leaders of the source at one time. This class is immutable. */
 public final class SourceLayout {
@@ -69,7 +76,8 @@ public final class SourceLayout {
   public Leader leader(TopicPartition partition) {
     MetadataResponsePartition found = partitions.get(partition);
     if (found == null) {
-      throw new NotReadyException(partition + " does not exist in the source");
+      throw new NotReadyException(
+          partition + " does not exist in the source: add the partition there");
     }
     Node broker = brokers.get(found.leaderId());
     if (broker == null) {
@@ -78,9 +86,34 @@ public final class SourceLayout {
     return new Leader(broker, found.leaderEpoch());
   }
 
-  /** Throws a {@link NotReadyException} if any partition has no leader. */
-  public void requireLeaders() {
-    partitions.keySet().forEach(this::leader);
+  /** Returns the partitions of a topic in order, or none if it does not exist or is hidden. */
+  public List<TopicPartition> partitions(String name) {
+    MetadataResponseTopic topic = response.topics().find(name);
+    return IntStream.range(0, topic == null ? 0 : topic.partitions().size())
+        .mapToObj(index -> new TopicPartition(name, index))
+        .toList();
+  }
+
+  /** Returns the partitions that some topics have in the source. */
+  public List<TopicPartition> partitions(List<LinkedTopic> topics) {
+    return topics.stream().flatMap(topic -> partitions(topic.name()).stream()).toList();
+  }
+
+  /** Returns whether the source still has the topic that was copied. */
+  public boolean has(LinkedTopic topic) {
+    MetadataResponseTopic found = response.topics().find(topic.name());
+    return found != null && !found.partitions().isEmpty() && !topic.isRecreated(found.topicId());
+  }
+
+  /** Returns the state of the copy that any link has made of a topic of this source, or null. */
+  public @Nullable Mirror copyIn(MetadataImage image, String name) {
+    TopicImage topic = image.topic(name);
+    Mirror mirror = image.topics().mirror(name);
+    if (topic == null || mirror == null || !has(new LinkedTopic(topic, mirror))) {
+      return null;
+    }
+    Link link = image.topics().links().byName().get(mirror.link());
+    return link == null || link.sourceClusterId().equals(clusterId()) ? mirror : null;
   }
 
   /** Groups partitions by the ID of their leader. */

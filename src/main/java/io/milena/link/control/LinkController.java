@@ -7,7 +7,6 @@ import io.milena.link.api.LinkRequest;
 import io.milena.link.api.LinkRequest.Action;
 import io.milena.link.api.LinkResponse;
 import io.milena.link.api.LinkStatus;
-import io.milena.link.client.ClusterAdmin;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.client.SourceClient;
 import io.milena.metadata.command.MetadataCommand;
@@ -19,8 +18,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.errors.BrokerNotAvailableException;
@@ -33,13 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes the requests of the command line. Its methods block, and are thread-safe. */
 public final class LinkController {
-
-  /**
-   * An incomplete operation returns after this time, so that the operator sees what it waits for.
-   */
-  private static final long ATTEMPTS_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final LocalBrokers local;
   private final Function<Link, LinkSynchronizer> synchronizers;
@@ -61,9 +51,12 @@ public final class LinkController {
         return new LinkResponse(null, List.of(), status(request), null, null);
       }
       try (LinkOperation operation =
-          new LinkOperation(local, linkOf(request), request.topics(), synchronizers, notes)) {
+          new LinkOperation(local, linkOf(request), request, synchronizers, notes)) {
         return execute(request, operation);
       }
+    } catch (DifferencesException rejected) {
+      return new LinkResponse(
+          null, List.copyOf(notes), List.of(), null, null, rejected.differences);
     } catch (RetriableException incomplete) {
       return new LinkResponse(
           String.valueOf(incomplete.getMessage()), List.copyOf(notes), List.of(), null, null);
@@ -107,27 +100,22 @@ public final class LinkController {
       }
       case CREATE, REPLACE -> {
         local.submit(new MetadataCommand.PutLink(operation.link));
-        retry(() -> operation.synchronizer().copyTopics(operation.source(), operation.notes));
+        operation.retry(
+            () -> operation.synchronizer().copyTopics(operation.source(), operation.notes));
       }
       case PAUSE -> pause(operation);
       case RESUME -> resume(operation);
       case PROMOTE, PROMOTE_WITHOUT_BLOCKING ->
-          retry(new Promotion(operation, request.action() == Action.PROMOTE)::attempt);
-      case FAIL_OVER -> retry(() -> DisasterRecovery.failOver(operation));
-      case RETURN -> retry(() -> ReturnToSource.start(operation));
-      case FINISH_RETURN -> retry(() -> ReturnToSource.finish(operation));
-      case BECOME_MIRROR -> {
-        LinkStatus promoted = required(request.promoted());
-        DisasterRecovery.validateReversal(local.image(), promoted);
-        local.submit(new MetadataCommand.PutLink(operation.link));
-        retry(() -> DisasterRecovery.becomeMirror(operation, promoted));
-        // This names the topics that exist in both clusters without being linked.
-        retry(() -> operation.synchronizer().copyTopics(operation.source(), operation.notes));
-      }
+          new Promotion(operation, request.action() == Action.PROMOTE).run();
+      case FAIL_OVER -> Failover.run(operation);
+      case RETURN -> new ReturnToSource(operation).start();
+      case FINISH_RETURN -> new ReturnToSource(operation).finish();
+      case BECOME_MIRROR ->
+          operation.retry(() -> new Remirroring(operation).failBack(required(request.promoted())));
     }
     // A node with older metadata would reject the first writes, and producers do not retry that.
     long index = local.image().appliedIndex();
-    retry(() -> {
+    operation.retry(() -> {
       if (!new ReplicaReports(local, List.of(), false).haveApplied(index)) {
         throw new NotReadyException("a node has not applied the change yet");
       }
@@ -156,12 +144,24 @@ public final class LinkController {
             LinkedTopic.in(topics, State.MIRRORING, State.PAUSED, State.STOPPED, State.PROMOTING),
             State.MIRRORING);
     operation.source().layout(List.of());
-    new ClusterAdmin(operation.source()).unblock(LinkedTopic.names(mirrors));
+    new SourceBlock(operation).open(LinkedTopic.names(mirrors));
+    List<LinkedTopic> returned = LinkedTopic.in(topics, State.RETURNED, State.TRUNCATING);
+    if (!returned.isEmpty()) {
+      new SourceBlock(operation).open(LinkedTopic.names(returned));
+      operation.retry(new Remirroring(operation)::resumeReturned);
+    }
     operation.synchronizer().copyTopics(operation.source(), operation.notes);
+    // A new mirror may replace a promoted topic that was deleted here.
+    new SourceBlock(operation)
+        .open(LinkedTopic.names(LinkedTopic.in(operation.topics(), State.MIRRORING)));
   }
 
   private List<LinkStatus> status(LinkRequest request) {
-    Predicate<String> selection = LinkSettings.matcher(request.topics());
+    Predicate<String> selection =
+        LinkSettings.matcher(
+            request.action() == Action.CREATE || request.action() == Action.REPLACE
+                ? LinkRequest.ALL_TOPICS
+                : request.topics());
     List<LinkStatus> statuses = new ArrayList<>();
     for (Link link :
         request.link().isEmpty()
@@ -236,22 +236,6 @@ public final class LinkController {
           "the link '%s' does not exist: 'bin/milena link status' lists the links".formatted(name));
     }
     return link;
-  }
-
-  private void retry(Runnable attempt) {
-    long startNanos = local.node().clock().monotonicNanos();
-    while (true) {
-      try {
-        attempt.run();
-        return;
-      } catch (RetriableException incomplete) {
-        long elapsedNanos = local.node().clock().monotonicNanos() - startNanos;
-        if (elapsedNanos > ATTEMPTS_NANOS) {
-          throw incomplete;
-        }
-        LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, elapsedNanos / 10));
-      }
-    }
   }
 
   private static <T> T required(@Nullable T argument) {

@@ -3,11 +3,14 @@ package io.milena.link.control;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.link.CommittedRecords;
+import io.milena.link.Comparison;
+import io.milena.link.GroupPositions;
+import io.milena.link.LinkAcls;
 import io.milena.link.LinkSettings;
 import io.milena.link.api.Assessment;
 import io.milena.link.client.Brokers;
 import io.milena.link.client.ClusterAdmin;
-import io.milena.link.client.GroupPositions;
+import io.milena.link.client.GroupAdmin;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.client.LogBound;
 import io.milena.link.client.SourceClient;
@@ -23,6 +26,7 @@ import io.milena.security.Explanation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +72,11 @@ final class LinkDryRun {
     source = operation.source();
     admin = new ClusterAdmin(source);
     layout = source.layout(null);
-    names = layout.topics().stream().filter(LinkSettings.selection(link)).toList();
+    names =
+        layout.topics().stream()
+            .filter(LinkSettings.selection(link))
+            .filter(name -> !SourceTopics.areCopiedSchemas(local, layout, name))
+            .toList();
   }
 
   Assessment run() {
@@ -111,6 +119,13 @@ final class LinkDryRun {
       differences.add(
           "a promotion cannot block writes to this source, so you must stop the producers first");
     }
+    acls.map(all -> LinkAcls.withoutAcls(new HashSet<>(all), names))
+        .filter(open -> !open.isEmpty() && admin.mayAllowEveryone())
+        .ifPresent(open ->
+            differences.add(
+                LinkAcls.describeLockout(open)
+                    + ". Add ACLs for their clients and the link, or promote with"
+                    + " --producers-stopped"));
     admin.transactionWarning().ifPresent(differences::add);
     List<String> groups = new ArrayList<>();
     SourceTopics.noting(blockers, "", () -> groups.addAll(groups()));
@@ -143,7 +158,7 @@ final class LinkDryRun {
         groups,
         acls.orElse(List.of()).stream().map(Explanation::describe).sorted().toList(),
         quotas.entrySet().stream()
-            .map(quota -> describe(quota.getKey()) + " " + quota.getValue())
+            .map(quota -> Comparison.describe(quota.getKey()) + " " + quota.getValue())
             .sorted()
             .toList(),
         users,
@@ -235,10 +250,12 @@ final class LinkDryRun {
     List<String> unselected =
         layout.topics().stream().filter(topic -> !selected.contains(topic)).toList();
     List<String> groups = new ArrayList<>();
-    for (GroupPositions group : GroupPositions.read(source, _ -> true, false).values()) {
+    for (GroupPositions group : new GroupAdmin(source).read(_ -> true, Set.of()).values()) {
       Set<String> read =
           group.offsets().keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
-      if (group.protocolType().equals("share")) {
+      if (group.status() == GroupPositions.Status.DENIED) {
+        blockers.add("the link lacks DESCRIBE on the group " + group.id());
+      } else if (group.status() == GroupPositions.Status.SHARE) {
         differences.add("the state of the share group %s is not copied".formatted(group.id()));
       } else if (!Collections.disjoint(read, selected)) {
         groups.add(group.id());
@@ -292,12 +309,5 @@ final class LinkDryRun {
     if (!ignored.isEmpty()) {
       differences.add("Milena would ignore these broker settings: " + String.join(", ", ignored));
     }
-  }
-
-  private static String describe(QuotaEntity entity) {
-    return entity.names().entrySet().stream()
-        .map(part -> part.getKey() + "=" + part.getValue().orElse("(default)"))
-        .sorted()
-        .collect(Collectors.joining(","));
   }
 }

@@ -1,14 +1,17 @@
 package io.milena.link.control;
 
-import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.link.CommittedRecords;
+import io.milena.link.Difference;
 import io.milena.link.LinkSettings;
 import io.milena.link.LinkedTopic;
+import io.milena.link.Move;
 import io.milena.link.NotReadyException;
 import io.milena.link.ReturnPlan;
+import io.milena.link.api.LinkRequest;
+import io.milena.link.client.Brokers;
 import io.milena.link.client.LocalBrokers;
+import io.milena.link.client.LogBound;
 import io.milena.link.client.SourceClient;
-import io.milena.link.client.SourceLayout;
 import io.milena.link.control.LinkReplicasApi.Report;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.Link;
@@ -18,16 +21,21 @@ import io.milena.storage.batch.LogConfig;
 import io.milena.storage.producer.ActiveProducer;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -43,22 +51,35 @@ final class LinkOperation implements AutoCloseable {
 
   private static final long NEARLY_COMPLETE_MS = 5_000;
 
+  /**
+   * An incomplete operation returns after this time, so that the operator sees what it waits for.
+   */
+  private static final long ATTEMPTS_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int DIFFERENCES_MAX = 1_000;
+
   final LocalBrokers local;
   final Link link;
   final Set<String> notes;
   private final Predicate<String> selection;
+  private final Predicate<String> scope;
+  private final List<String> accepted;
   private final Function<Link, LinkSynchronizer> synchronizers;
   private @Nullable SourceClient source;
 
   LinkOperation(
       LocalBrokers local,
       Link link,
-      String topics,
+      LinkRequest request,
       Function<Link, LinkSynchronizer> synchronizers,
       Set<String> notes) {
     this.local = local;
     this.link = link;
-    this.selection = LinkSettings.matcher(topics);
+    this.selection = LinkSettings.matcher(request.topics());
+    this.scope =
+        request.topics().equals(LinkRequest.ALL_TOPICS) ? LinkSettings.selection(link) : selection;
+    this.accepted = request.accepted();
     this.synchronizers = synchronizers;
     this.notes = notes;
   }
@@ -85,6 +106,25 @@ final class LinkOperation implements AutoCloseable {
         .toList();
   }
 
+  /** Returns those of the selected topics that have some names. */
+  List<LinkedTopic> topics(List<String> names) {
+    Set<String> wanted = new HashSet<>(names);
+    return topics().stream().filter(topic -> wanted.contains(topic.name())).toList();
+  }
+
+  /**
+   * Returns whether the operator expects the request to move a topic, even if the link lacks it.
+   */
+  boolean covers(String topic) {
+    return scope.test(topic) && !LinkSettings.isBrokerTopic(topic);
+  }
+
+  void requireTopics() {
+    if (topics().isEmpty()) {
+      throw new ResourceNotFoundException("the link has no topic that matches --topics");
+    }
+  }
+
   /**
    * Returns the selected topics that an operation still has to change.
    *
@@ -92,10 +132,8 @@ final class LinkOperation implements AutoCloseable {
    * @param done the states that need no change. Any other state fails the request.
    */
   List<LinkedTopic> select(Set<State> pending, State... done) {
+    requireTopics();
     List<LinkedTopic> topics = topics();
-    if (topics.isEmpty()) {
-      throw new ResourceNotFoundException("the link has no topic that matches --topics");
-    }
     for (LinkedTopic topic : topics) {
       if (!pending.contains(topic.state()) && !List.of(done).contains(topic.state())) {
         String reason = topic.mirror().reason();
@@ -112,23 +150,72 @@ final class LinkOperation implements AutoCloseable {
   }
 
   /**
-   * Reads the source's metadata, and verifies that it has the same topics and can list all groups.
+   * Waits for temporary differences, and fails for others, unless the operator has accepted them.
    */
-  SourceLayout layout(List<LinkedTopic> topics) {
-    SourceLayout layout =
-        source()
-            .layout(
-                Stream.concat(
-                        LinkedTopic.names(topics).stream(), Stream.of(GroupCoordinator.topicName()))
-                    .toList());
-    for (LinkedTopic topic : topics) {
-      if (topic.isRecreated(layout.topic(topic.name()).topicId())) {
-        throw new InvalidRequestException(
-            "the topic %s was deleted and created again in the source".formatted(topic.name()));
+  void requireAccepted(List<Difference> differences) {
+    List<Difference> open =
+        differences.stream()
+            .filter(each -> !each.isAcceptedBy(accepted))
+            .limit(DIFFERENCES_MAX)
+            .toList();
+    if (!open.stream().allMatch(Difference::isTemporary)) {
+      throw new DifferencesException(open);
+    }
+    if (!open.isEmpty()) {
+      Difference first = open.getFirst();
+      throw new NotReadyException(
+          "%s: %s (--accept '%s')".formatted(first.problem(), first.remedy(), first.item()));
+    }
+    differences.stream()
+        .limit(DIFFERENCES_MAX)
+        .forEach(each -> notes.add("accepted %s: %s".formatted(each.item(), each.problem())));
+  }
+
+  /** Compares both clusters after the last copy, and returns whether the same partitions move. */
+  boolean compareAgain(Move move, List<LinkedTopic> topics) {
+    Inspection inspection = new Inspection(this, move);
+    List<LinkedTopic> moving = inspection.compare(topics(), true);
+    if (!partitions(moving).equals(partitions(topics))) {
+      return false;
+    }
+    requireAccepted(inspection.comparison.differences());
+    return true;
+  }
+
+  /** Repeats an attempt for a few seconds while it fails with a retriable exception. */
+  void retry(Runnable attempt) {
+    long startNanos = local.node().clock().monotonicNanos();
+    while (true) {
+      try {
+        attempt.run();
+        return;
+      } catch (RetriableException incomplete) {
+        long elapsedNanos = local.node().clock().monotonicNanos() - startNanos;
+        if (elapsedNanos > ATTEMPTS_NANOS) {
+          throw incomplete;
+        }
+        LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, elapsedNanos / 10));
       }
     }
-    layout.requireLeaders();
-    return layout;
+  }
+
+  /** Like {@link #retry}, but accepts writes again if the attempt fails permanently. */
+  void retryOrUndo(Runnable attempt, Runnable undo) {
+    try {
+      retry(attempt);
+    } catch (RetriableException incomplete) {
+      throw incomplete;
+    } catch (RuntimeException failure) {
+      try {
+        undo.run();
+      } catch (KafkaException stuck) {
+        throw new InvalidRequestException(
+            "%s. Writes may still be blocked (%s): run 'link resume'"
+                .formatted(failure.getMessage(), stuck.getMessage()),
+            stuck);
+      }
+      throw failure;
+    }
   }
 
   /** Makes topics writable. The reports must include the producers. */
@@ -182,31 +269,45 @@ final class LinkOperation implements AutoCloseable {
   }
 
   /**
-   * Describes the records that a mirror has deleted, although the source has them and its retention
-   * would keep them. A shorter retention that was briefly set in this cluster has that effect.
+   * Returns whether one cluster has records that the other has deleted, although its retention
+   * would keep them.
    */
-  Optional<String> lostRecords(Report leader, int broker, long sourceStartOffset) {
-    if (leader.logStartOffset() <= sourceStartOffset) {
-      return Optional.empty();
+  boolean startsDiffer(Report leader, int broker, long sourceStartOffset) {
+    if (leader.logStartOffset() == sourceStartOffset) {
+      return false;
+    }
+    boolean isInSource = sourceStartOffset < leader.logStartOffset();
+    long lastOffset =
+        (isInSource
+                ? Math.min(
+                    leader.logStartOffset(), LogBound.END.read(source(), broker, leader.id()))
+                : Math.min(sourceStartOffset, leader.highWatermark()))
+            - 1;
+    if (lastOffset < Math.min(sourceStartOffset, leader.logStartOffset())) {
+      return false;
+    }
+    RecordBatch batch;
+    try {
+      Brokers cluster = isInSource ? source() : local;
+      batch =
+          CommittedRecords.recordsOf(
+                  cluster.fetch(
+                      isInSource ? broker : leader.nodeId(),
+                      leader.id(),
+                      lastOffset,
+                      1,
+                      IsolationLevel.READ_UNCOMMITTED))
+              .firstBatch();
+    } catch (OffsetOutOfRangeException deletedMeanwhile) {
+      return false;
     }
     LogConfig config = LogConfig.of(local.settings(leader.id().topic()));
-    long lastOffset = leader.logStartOffset() - 1;
-    var batch =
-        CommittedRecords.recordsOf(
-                source().fetch(broker, leader.id(), lastOffset, 1, IsolationLevel.READ_UNCOMMITTED))
-            .firstBatch();
     // The clusters have different segments, so either can apply the same retention first.
-    boolean mayHaveExpired =
-        batch == null
-            || batch.baseOffset() > lastOffset
-            || config.retentionBytes() >= 0
-            || (config.retentionMs() >= 0
-                && local.nowMs() - batch.maxTimestamp() > config.retentionMs());
-    return mayHaveExpired
-        ? Optional.empty()
-        : Optional.of(
-            "%s lacks the offsets %d to %d of the source: delete the mirror and run 'link resume' to copy it again, or keep it with 'link failover'"
-                .formatted(leader.id(), sourceStartOffset, lastOffset));
+    return batch != null
+        && batch.baseOffset() <= lastOffset
+        && config.retentionBytes() < 0
+        && (config.retentionMs() < 0
+            || local.nowMs() - batch.maxTimestamp() <= config.retentionMs());
   }
 
   /** Returns the exception for a partition whose copy is incomplete. */

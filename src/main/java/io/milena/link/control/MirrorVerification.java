@@ -141,10 +141,17 @@ final class MirrorVerification {
   }
 
   private long commonEnd(Report own, int broker) {
-    if (topic.mirror().switchOffsets().isEmpty()) {
-      operation
-          .lostRecords(own, broker, LogBound.START.read(operation.source(), broker, own.id()))
-          .ifPresent(differences::add);
+    long start = LogBound.START.read(operation.source(), broker, own.id());
+    // The start offset of a mirror is about to follow that of the source.
+    if ((start < own.logStartOffset() || topic.state().acceptsWrites())
+        && operation.startsDiffer(own, broker, start)) {
+      differences.add(
+          "%s lacks the offsets %d to %d in %s"
+              .formatted(
+                  own.id(),
+                  Math.min(start, own.logStartOffset()),
+                  Math.max(start, own.logStartOffset()) - 1,
+                  start < own.logStartOffset() ? "this cluster" : "the source"));
     }
     long theirs = LogBound.END.read(operation.source(), broker, own.id());
     long switchOffset = topic.mirror().switchOffset(own.partition());

@@ -1,140 +1,264 @@
 package io.milena.link.control;
 
-import io.milena.link.NotReadyException;
+import static java.util.Objects.requireNonNull;
+
+import io.milena.link.Difference;
+import io.milena.link.GroupCopy;
+import io.milena.link.GroupPositions;
+import io.milena.link.LinkSettings;
+import io.milena.link.LinkedTopic;
+import io.milena.link.Move;
+import io.milena.link.OffsetBarrier;
 import io.milena.link.client.Brokers;
-import io.milena.link.client.GroupPositions;
+import io.milena.link.client.GroupAdmin;
+import io.milena.link.client.LocalBrokers;
+import io.milena.link.client.LogBound;
+import io.milena.link.client.SourceClient;
+import io.milena.link.client.SourceLayout;
+import io.milena.link.control.LinkReplicasApi.Report;
+import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.image.Link;
+import io.milena.metadata.image.LinkRecord;
+import io.milena.metadata.image.LinksImage;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.Mirror;
+import io.milena.metadata.image.Mirror.State;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 
 /**
- * Copies committed offsets in either direction. It moves an offset backwards only if that offset is
- * unchanged since the last copy, so a group that has already moved keeps its progress.
+ * Copies committed offsets in either direction. Before it changes the destination, it stores the
+ * checksums of the offsets in the metadata, so that any node can later distinguish a copy from the
+ * commits of a client. A copy follows its original up, down and into deletion. Nothing else is
+ * changed.
  *
  * <p>Copies run one at a time, so that a periodic one cannot overwrite the last one of a move.
  */
 final class OffsetCopier {
 
-  private record Key(String group, TopicPartition partition) {}
+  private static final int RECORDS_PER_COMMAND = 200;
 
-  /** The offsets that were last written to the destination, or found there already. */
-  private final Map<Key, Long> copied = new HashMap<>();
+  private record Change(GroupCopy pair, Map<TopicPartition, OffsetAndMetadata> target) {}
+
+  private final LocalBrokers local;
+  private final Link link;
+  private final OffsetBarrier barrier = new OffsetBarrier();
+
+  OffsetCopier(LocalBrokers local, Link link) {
+    this.local = local;
+    this.link = link;
+  }
+
+  /** Returns the checksums that any of some images has, by group and topic. */
+  static Map<String, Map<String, List<Long>>> written(
+      List<LinkedTopic> topics, MetadataImage... images) {
+    Map<String, Map<String, List<Long>>> written = new HashMap<>();
+    for (MetadataImage image : images) {
+      for (LinkedTopic topic : topics) {
+        image
+            .topics()
+            .links()
+            .copiedOffsets(topic.topic().id())
+            .forEach((group, checksums) ->
+                written
+                    .computeIfAbsent(group, _ -> new HashMap<>())
+                    .computeIfAbsent(topic.name(), _ -> new ArrayList<>())
+                    .addAll(checksums));
+      }
+    }
+    return written;
+  }
+
+  /** Copies the offsets of the mirroring topics, as far as the {@link OffsetBarrier} allows. */
+  synchronized void copyFromSource(SourceClient source, Collection<String> notes) {
+    List<LinkedTopic> linked = LinkedTopic.of(local.image(), link.name());
+    List<LinkedTopic> topics =
+        LinkedTopic.in(linked, State.MIRRORING).stream()
+            .filter(source.layout(LinkedTopic.names(linked))::has)
+            .toList();
+    Map<String, GroupPositions> originals = read(source, topics);
+    SourceLayout layout = source.layout(null);
+    Map<TopicPartition, Long> ends = LogBound.END.read(source, layout.byLeader(outputs(layout)));
+    ReplicaReports reports =
+        new ReplicaReports(local, linked.stream().filter(layout::has).toList(), false);
+    barrier
+        .advance(originals, ends, reports.offsets(Report::lastStableOffset))
+        .ifPresent(partition ->
+            notes.add(
+                "group offsets do not advance until the copy of %s has caught up and its transactions have ended, because it may contain the groups' output"
+                    .formatted(partition)));
+    Map<TopicPartition, Long> starts = reports.offsets(Report::logStartOffset);
+    // A group without a released offset begins at the start, because auto.offset.reset may skip.
+    copy(
+            originals,
+            local,
+            topics.stream().filter(layout::has).toList(),
+            pair ->
+                pair.limitedTo(
+                    each -> Math.max(barrier.limit(pair, each), starts.getOrDefault(each, -1L))),
+            notes)
+        .forEach(failure -> notes.add(failure.problem()));
+  }
+
+  /** Returns the partitions of the source that have a mirror, or are about to get one. */
+  private List<TopicPartition> outputs(SourceLayout layout) {
+    MetadataImage image = local.image();
+    Predicate<String> selection = LinkSettings.selection(link);
+    return layout.topics().stream()
+        .filter(name -> {
+          Mirror mirror = image.topics().mirror(name);
+          return mirror == null
+              ? image.topic(name) == null && selection.test(name)
+              : mirror.link().equals(link.name())
+                  && (mirror.state().followsSource() || mirror.state() == State.TRUNCATING);
+        })
+        .flatMap(name -> layout.partitions(name).stream())
+        .toList();
+  }
+
+  /** Copies the offsets of the returning topics, up to the records that the source has. */
+  synchronized void copyToSource(SourceClient source, Collection<String> notes) {
+    List<LinkedTopic> returning =
+        LinkedTopic.in(LinkedTopic.of(local.image(), link.name()), State.RETURNING);
+    SourceLayout layout = source.layout(LinkedTopic.names(returning));
+    List<LinkedTopic> topics = returning.stream().filter(layout::has).toList();
+    Map<TopicPartition, Long> ends =
+        LogBound.LAST_STABLE.read(source, layout.byLeader(layout.partitions(topics)));
+    copy(
+            read(local, topics),
+            source,
+            topics,
+            pair -> pair.limitedTo(each -> ends.getOrDefault(each, -1L)),
+            notes)
+        .forEach(failure -> notes.add(failure.problem()));
+  }
+
+  /** Copies the offsets of topics whose records are complete, and returns the failures. */
+  synchronized List<Difference> copyLast(SourceClient source, Move move, List<LinkedTopic> topics) {
+    Map<String, GroupPositions> originals = read(move.isToSource() ? local : source, topics);
+    SourceLayout layout = source.layout(LinkedTopic.names(topics));
+    return copy(
+        originals,
+        move.isToSource() ? source : local,
+        topics.stream().filter(layout::has).toList(),
+        GroupCopy::original,
+        new ArrayList<>());
+  }
+
+  private Map<String, GroupPositions> read(Brokers cluster, List<LinkedTopic> topics) {
+    return new GroupAdmin(cluster)
+        .read(
+            Set.copyOf(LinkedTopic.names(topics))::contains,
+            written(topics, local.image()).keySet());
+  }
 
   /**
-   * Copies the offsets of all groups.
+   * Makes the copies follow their originals, and returns the failures.
    *
-   * @param ends the partitions with their end offsets in the destination, which no copy exceeds
-   * @param isLast whether the applications are about to move. If so, any offset that may still
-   *     change or that cannot be written causes an exception.
-   * @param notes receives the groups whose offsets differ afterwards
+   * @param topics topics that the source still had after the originals were read. The offsets of a
+   *     deleted or hidden topic disappear too, but its copy must keep them.
    */
-  synchronized void copy(
-      Brokers from,
+  private List<Difference> copy(
+      Map<String, GroupPositions> originals,
       Brokers to,
-      Map<TopicPartition, Long> ends,
-      boolean isLast,
+      List<LinkedTopic> topics,
+      Function<GroupCopy, Map<TopicPartition, OffsetAndMetadata>> targets,
       Collection<String> notes) {
-    if (ends.isEmpty()) {
-      return;
-    }
-    Set<String> topics =
-        ends.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
-    Map<String, GroupPositions> originals = GroupPositions.read(from, topics::contains, isLast);
-    Map<String, GroupPositions> copies = GroupPositions.read(to, topics::contains, false);
-    copied
-        .keySet()
-        .removeIf(key -> !originals.containsKey(key.group()) && !copies.containsKey(key.group()));
-    if (isLast) {
-      requireCompleteListing(from, originals.keySet(), topics);
-    }
-    for (GroupPositions original : originals.values()) {
-      if (isLast && original.mayCommit()) {
-        throw new NotReadyException(
-            "the group %s still has members in the cluster that it leaves: stop them"
-                .formatted(original.id()));
+    originals.values().stream()
+        .filter(group -> group.status() == GroupPositions.Status.DENIED)
+        .forEach(
+            group -> notes.add("the link may not read the offsets of the group " + group.id()));
+    Map<String, GroupPositions> copies = read(to, topics);
+    MetadataImage image = local.image();
+    Set<String> current =
+        topics.stream()
+            .filter(topic -> topic.mirror().equals(image.topics().mirror(topic.name())))
+            .map(LinkedTopic::name)
+            .collect(Collectors.toSet());
+    List<Change> changes = new ArrayList<>();
+    List<LinkRecord.OffsetsCopied> intents = new ArrayList<>();
+    for (GroupCopy pair : GroupCopy.of(originals, copies, written(topics, image))) {
+      if (!current.contains(pair.topic())) {
+        continue;
       }
-      try {
-        copyGroup(
-            original,
-            copies.getOrDefault(
-                original.id(), new GroupPositions(original.id(), "", false, false, Map.of())),
-            to,
-            ends,
-            notes);
-      } catch (KafkaException failure) {
-        if (isLast) {
-          throw failure;
-        }
-        notes.add(String.valueOf(failure.getMessage()));
+      Map<TopicPartition, OffsetAndMetadata> target = targets.apply(pair);
+      if (!pair.follows()) {
+        notes.add(
+            "the offsets of the group %s for %s are not copied, because a client has committed others in the destination"
+                .formatted(pair.group(), pair.topic()));
+        // If the operator keeps them, they replace the original when the direction changes.
+        intents.add(recordOf(image, pair, GroupCopy.checksums(List.of(pair.original()))));
+      } else if (target.equals(pair.copy())) {
+        intents.add(recordOf(image, pair, GroupCopy.checksums(List.of(target))));
+      } else if (pair.isWritable()) {
+        intents.add(recordOf(image, pair, pair.checksumsOnTheWayTo(target)));
+        changes.add(new Change(pair, target));
+      } else {
+        notes.add(
+            "the offsets of the group %s cannot be copied while it has members in the destination"
+                .formatted(pair.group()));
       }
     }
+    store(local, intents);
+    return write(new GroupAdmin(to), image, changes);
   }
 
-  /** A group is in no broker's list if its coordinator moves between the requests. */
-  private void requireCompleteListing(Brokers from, Set<String> listed, Set<String> topics) {
-    copied.keySet().stream()
-        .filter(key -> topics.contains(key.partition().topic()))
-        .map(Key::group)
-        .distinct()
-        .filter(group ->
-            !listed.contains(group) && GroupPositions.hasOffsets(from, group, topics::contains))
-        .findFirst()
-        .ifPresent(group -> {
-          throw new NotReadyException("the coordinator of the group " + group + " is moving");
-        });
-  }
-
-  /** Lets later copies replace these offsets of the destination with lower ones. */
-  synchronized void markCopied(String group, Map<TopicPartition, OffsetAndMetadata> offsets) {
-    offsets.forEach(
-        (partition, position) -> copied.put(new Key(group, partition), position.offset()));
-  }
-
-  private void copyGroup(
-      GroupPositions original,
-      GroupPositions copy,
-      Brokers to,
-      Map<TopicPartition, Long> ends,
-      Collection<String> notes) {
-    String group = original.id();
-    Map<TopicPartition, OffsetAndMetadata> changes = new HashMap<>();
-    original
-        .offsets()
-        .forEach((partition, position) -> {
-          Long end = ends.get(partition);
-          if (end == null) {
-            return;
-          }
-          OffsetAndMetadata next =
-              new OffsetAndMetadata(Math.min(position.offset(), end), position.metadata());
-          OffsetAndMetadata present = copy.offsets().get(partition);
-          if (next.equals(present)) {
-            copied.put(new Key(group, partition), next.offset());
-          } else if (present == null || present.offset() < next.offset()) {
-            changes.put(partition, next);
-          } else if (present.offset() > position.offset()
-              && present.offset() != copied.getOrDefault(new Key(group, partition), -1L)) {
-            notes.add(
-                "the group %s keeps its own offsets of %s, which are ahead of those that would be copied"
-                    .formatted(group, partition.topic()));
-          } else if (position.offset() <= end && !copy.isActive()) {
-            changes.put(partition, next);
+  private List<Difference> write(GroupAdmin to, MetadataImage image, List<Change> changes) {
+    List<Difference> failures = new ArrayList<>();
+    List<LinkRecord.OffsetsCopied> done = new ArrayList<>();
+    changes.stream()
+        .collect(Collectors.groupingBy(change -> change.pair().group()))
+        .forEach((group, ofGroup) -> {
+          Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+          ofGroup.forEach(change -> offsets.putAll(change.target()));
+          try {
+            to.replace(
+                group,
+                ofGroup.stream().flatMap(change -> change.pair().copy().keySet().stream()).toList(),
+                offsets);
+            ofGroup.forEach(change ->
+                done.add(
+                    recordOf(image, change.pair(), GroupCopy.checksums(List.of(change.target())))));
+          } catch (KafkaException failure) {
+            failures.add(
+                new Difference(
+                    "group:" + group,
+                    String.valueOf(failure.getMessage()),
+                    "check that the link's user has READ and DELETE on the group, or accept that"
+                        + " its offsets are not copied",
+                    failure instanceof RetriableException));
           }
         });
-    if (changes.isEmpty()) {
-      return;
-    }
-    if (copy.isActive()) {
-      throw new NotReadyException(
-          "the offsets of the group %s cannot be copied while it has members in the cluster that it moves to"
-              .formatted(group));
-    }
-    GroupPositions.commit(to, group, changes);
-    markCopied(group, changes);
+    store(local, done);
+    return failures;
+  }
+
+  static LinkRecord.OffsetsCopied recordOf(
+      MetadataImage image, GroupCopy pair, List<Long> checksums) {
+    return new LinkRecord.OffsetsCopied(
+        requireNonNull(image.topic(pair.topic())).id(), pair.group(), checksums);
+  }
+
+  /** Commits the records that change the metadata. */
+  static void store(LocalBrokers local, List<LinkRecord.OffsetsCopied> records) {
+    LinksImage links = local.image().topics().links();
+    records.stream()
+        .filter(each ->
+            !each.checksums()
+                .equals(links.copiedOffsets(each.topicId()).getOrDefault(each.group(), List.of())))
+        .gather(Gatherers.windowFixed(RECORDS_PER_COMMAND))
+        .forEach(some -> local.submit(new MetadataCommand.RecordCopiedOffsets(some)));
   }
 }

@@ -1,7 +1,9 @@
 package io.milena.link.control;
 
+import io.milena.link.Comparison;
 import io.milena.link.LinkAcls;
 import io.milena.link.LinkedTopic;
+import io.milena.link.Move;
 import io.milena.link.NotReadyException;
 import io.milena.link.client.ClusterAdmin;
 import io.milena.link.client.LocalBrokers;
@@ -10,165 +12,142 @@ import io.milena.link.client.SourceClient;
 import io.milena.link.client.SourceLayout;
 import io.milena.link.control.LinkReplicasApi.Report;
 import io.milena.metadata.image.Mirror.State;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.ClusterAuthorizationException;
-import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
 
 /** Makes mirrors writable without losing a record or an offset commit of the source. */
 final class Promotion {
 
   private final LinkOperation operation;
   private final LocalBrokers local;
+  private final SourceClient source;
+  private final SourceBlock block;
   private final boolean blocksWrites;
 
-  /** The end offsets of the source at the first attempt. Earlier transactions must end first. */
-  private final Map<TopicPartition, Long> initialEnds = new HashMap<>();
-
-  /** The end offsets at which the topics were promoted. */
-  private Map<TopicPartition, Long> finalEnds = Map.of();
+  /** The result of the first comparison, or null if that must be made or repeated. */
+  private @Nullable Plan plan;
 
   private long blockedAtMs;
+  private boolean isPromoted;
+
+  /**
+   * The topics to promote.
+   *
+   * @param closed those of them whose writes are blocked in the source
+   * @param initialEnds the end offsets of the source. Earlier transactions must end before the
+   *     block.
+   */
+  private record Plan(
+      List<String> topics, List<String> closed, Map<TopicPartition, Long> initialEnds) {}
 
   Promotion(LinkOperation operation, boolean blocksWrites) {
     this.operation = operation;
     this.local = operation.local;
+    this.source = operation.source();
+    this.block = new SourceBlock(operation);
     this.blocksWrites = blocksWrites;
   }
 
-  void attempt() {
-    if (initialEnds.isEmpty() && !pending().isEmpty()) {
-      // A topic that was created a moment ago would otherwise be left behind.
-      operation.synchronizer().copyTopics(operation.source(), operation.notes);
-    }
+  void run() {
+    operation.retryOrUndo(this::attempt, () -> cancel(operation.topics()));
+  }
 
-    List<LinkedTopic> topics = pending();
-    if (!topics.isEmpty()) {
-      SourceLayout layout = operation.layout(topics);
+  /** A topic can also stop while it is promoting. */
+  private void cancel(List<LinkedTopic> topics) {
+    // The state changes first, so that a promotion cannot complete after the source is unblocked.
+    local.enter(LinkedTopic.in(topics, State.PROMOTING), State.MIRRORING);
+    block.open(LinkedTopic.names(LinkedTopic.in(topics, State.PROMOTING, State.STOPPED)));
+  }
+
+  private void attempt() {
+    Plan current = plan == null ? compare() : plan;
+    plan = current;
+    if (!isPromoted && !current.topics().isEmpty()) {
+      List<LinkedTopic> topics = operation.topics(current.topics());
+      SourceLayout layout = source.layout(current.topics());
+      if (topics.size() < current.topics().size()
+          || !topics.stream()
+              .allMatch(topic ->
+                  layout.has(topic)
+                      && (blockedAtMs == 0
+                          ? topic.state().fetches()
+                          : topic.state() == State.PROMOTING))) {
+        throw startOver("a topic has changed during the promotion");
+      }
       if (blockedAtMs == 0) {
-        prepare(topics, layout);
-        block(local.enter(pending(), State.PROMOTING));
+        requireReady(topics, layout, current);
+        topics = local.enter(topics, State.PROMOTING);
+        long startMs = local.nowMs();
+        block.close(current.closed());
+        blockedAtMs = startMs;
       }
-      try {
-        complete(pending(), layout);
-      } catch (TopicAuthorizationException denied) {
-        throw new InvalidRequestException(
-            "%s. The source may still block writes, and its ACL for that ends the effect of allow.everyone.if.no.acl.found: grant the link's user READ and repeat the command, or cancel it with 'link resume'"
-                .formatted(denied.getMessage()),
-            denied);
-      }
+      block.requireClosed(current.closed());
+      complete(topics, layout);
     }
-    if (!finalEnds.isEmpty()) {
-      checkSourceUnchanged();
-    }
-  }
-
-  private List<LinkedTopic> pending() {
-    return operation.select(
-        Set.of(State.MIRRORING, State.PROMOTING), State.PROMOTED, State.RETURNING);
-  }
-
-  /** Does everything that may fail or take long while the source still accepts writes. */
-  private void prepare(List<LinkedTopic> topics, SourceLayout layout) {
-    SourceClient source = operation.source();
-    List<String> names = LinkedTopic.names(topics);
-    if (initialEnds.isEmpty()) {
-      SourceTopics described =
-          new SourceTopics(local, operation.link, source, layout, names, operation.notes);
-      if (blocksWrites && described.acls().isEmpty()) {
-        throw cannotBlock("it has no authorizer, or the link lacks ALTER on it");
-      }
-      if (blocksWrites) {
-        warnOfEarlierPromotion(LinkedTopic.in(topics, State.MIRRORING));
-      }
-      new ClusterAdmin(source).transactionWarning().ifPresent(operation.notes::add);
-      // Unlike in the periodic copy, a failure of one of these topics is an error.
-      names.forEach(described::copyTopic);
-      initialEnds.putAll(
-          LogBound.END.read(source, layout.byLeader(LinkOperation.partitions(topics))));
-    }
-    operation.requireNearlyComplete(topics);
-    ReplicaReports reports = new ReplicaReports(local, topics, false);
-    LogBound.START
-        .read(source, layout.byLeader(LinkOperation.partitions(topics)))
-        .forEach((partition, start) ->
-            operation
-                .lostRecords(
-                    reports.leader(partition), layout.leader(partition).broker().id(), start)
-                .ifPresent(loss -> {
-                  throw new InvalidRequestException(loss);
-                }));
-    Map<TopicPartition, Long> stable =
-        LogBound.LAST_STABLE.read(source, layout.byLeader(LinkOperation.partitions(topics)));
-    stable.forEach((partition, offset) -> {
-      if (offset < initialEnds.getOrDefault(partition, 0L)) {
-        throw new NotReadyException(
-            "a transaction is open in %s of the source from offset %d on"
-                .formatted(partition, offset));
-      }
-    });
+    SourceWatch.check(local, source, operation.topics(current.topics()), Long.MAX_VALUE);
+    block.warnIfIneffective(current.closed());
+    Comparison afterwards = new Comparison(Move.PROMOTE);
     operation
-        .synchronizer()
-        .offsets
-        .copy(source, local, reports.highWatermarks(), true, new ArrayList<>());
+        .topics(current.topics())
+        .forEach(topic -> afterwards.state(topic.name(), topic.mirror()));
+    operation.requireAccepted(afterwards.differences());
   }
 
-  private void warnOfEarlierPromotion(List<LinkedTopic> topics) {
-    LinkAcls.blocks(
-            new ClusterAdmin(operation.source()).acls().orElse(Set.of()), LinkedTopic.names(topics))
+  private NotReadyException startOver(String reason) {
+    plan = null;
+    blockedAtMs = 0;
+    return new NotReadyException(reason);
+  }
+
+  private Plan compare() {
+    if (LinkedTopic.of(local.image(), operation.link.name()).stream()
+        .anyMatch(topic -> topic.state().fetches())) {
+      // This is the periodic copy. Without it, each change of the last seconds would be a
+      // difference.
+      operation.synchronizer().copyTopics(source, operation.notes);
+    }
+    SourceWatch.check(local, source, operation.topics(), Long.MAX_VALUE);
+    Inspection inspection = new Inspection(operation, Move.PROMOTE);
+    List<LinkedTopic> linked = operation.topics();
+    List<LinkedTopic> topics = inspection.compare(linked, false);
+    List<String> names = LinkedTopic.names(topics);
+    List<String> closed =
+        blocksWrites && !names.isEmpty()
+            ? block.planClosing(names, inspection.comparison)
+            : List.of();
+    operation.requireAccepted(inspection.comparison.differences());
+    operation.requireTopics();
+    cancel(linked.stream().filter(topic -> !names.contains(topic.name())).toList());
+    ClusterAdmin admin = new ClusterAdmin(source);
+    admin.transactionWarning().ifPresent(operation.notes::add);
+    LinkAcls.blocks(admin.visibleAcls(), LinkedTopic.names(LinkedTopic.in(topics, State.MIRRORING)))
         .forEach(acl ->
             operation.notes.add(
                 "an earlier promotion has blocked %s in the source, so another cluster may accept its writes too"
                     .formatted(acl.name())));
+    return new Plan(
+        names,
+        closed,
+        LogBound.END.read(source, source.layout(names).byLeader(LinkOperation.partitions(topics))));
   }
 
-  private void block(List<LinkedTopic> topics) {
-    long startMs = local.nowMs();
-    if (blocksWrites) {
-      ClusterAdmin admin = new ClusterAdmin(operation.source());
-      try {
-        admin.createAcls(
-            LinkAcls.missingBlocks(admin.acls().orElse(Set.of()), LinkedTopic.names(topics)));
-      } catch (ClusterAuthorizationException denied) {
-        local.enter(topics, State.MIRRORING);
-        throw cannotBlock("the link lacks ALTER on it");
-      }
-    }
-    blockedAtMs = startMs;
-  }
-
-  private static InvalidRequestException cannotBlock(String reason) {
-    return new InvalidRequestException(
-        "writes to the source cluster cannot be blocked, because %s: stop the producers, and confirm that with --producers-stopped"
-            .formatted(reason));
+  /** Waits for everything that may take long while the source still accepts writes. */
+  private void requireReady(List<LinkedTopic> topics, SourceLayout layout, Plan current) {
+    operation.requireNearlyComplete(topics);
+    LogBound.LAST_STABLE
+        .read(source, layout.byLeader(LinkOperation.partitions(topics)))
+        .forEach((partition, offset) -> {
+          if (offset < current.initialEnds().getOrDefault(partition, 0L)) {
+            throw new NotReadyException(
+                "a transaction is open in %s of the source from offset %d on"
+                    .formatted(partition, offset));
+          }
+        });
   }
 
   private void complete(List<LinkedTopic> topics, SourceLayout layout) {
-    SourceClient source = operation.source();
-    for (LinkedTopic topic : topics) {
-      if (topic.state() != State.PROMOTING
-          || layout.topic(topic.name()).partitions().size() != topic.partitions().size()) {
-        blockedAtMs = 0;
-        initialEnds.clear();
-        throw new NotReadyException(
-            "the topic %s has changed during the promotion".formatted(topic.name()));
-      }
-    }
-    Map<Integer, List<TopicPartition>> byLeader = layout.byLeader(LinkOperation.partitions(topics));
-    for (int broker : source.ids()) {
-      if (blocksWrites
-          && !LinkAcls.missingBlocks(
-                  new ClusterAdmin(source).acls(broker).orElse(Set.of()), LinkedTopic.names(topics))
-              .isEmpty()) {
-        throw new NotReadyException(
-            "broker %d of the source does not block writes yet".formatted(broker));
-      }
-    }
     // A transaction without records leaves no trace in the log, but its marker would take an offset
     // that the return needs. ACLs do not block markers.
     new ClusterAdmin(source)
@@ -177,6 +156,7 @@ final class Promotion {
           throw new NotReadyException(
               "a transaction is open in the source, with the transactional ID " + id);
         });
+    Map<Integer, List<TopicPartition>> byLeader = layout.byLeader(LinkOperation.partitions(topics));
     Map<TopicPartition, Long> starts = LogBound.START.read(source, byLeader);
     Map<TopicPartition, Long> ends = LogBound.END.read(source, byLeader);
     ReplicaReports reports = new ReplicaReports(local, topics, true);
@@ -190,29 +170,22 @@ final class Promotion {
       }
       LinkOperation.requireStable(leader);
     });
-    operation.synchronizer().offsets.copy(source, local, ends, true, operation.notes);
-    if (!ends.equals(LogBound.END.read(source, byLeader))) {
+    operation.requireAccepted(
+        operation.synchronizer().offsets.copyLast(source, Move.PROMOTE, topics));
+    try {
+      if (!operation.compareAgain(Move.PROMOTE, topics)) {
+        throw startOver("a topic has changed during the promotion");
+      }
+    } catch (DifferencesException recent) {
+      throw startOver(recent.differences.getFirst().problem()); // The next copy may resolve it.
+    }
+    if (!starts.equals(LogBound.START.read(source, byLeader))
+        || !ends.equals(LogBound.END.read(source, byLeader))) {
       throw new NotReadyException(
-          "a producer still writes to the source; ACLs do not block super users");
+          "a client still changes the records in the source; ACLs do not block super users");
     }
     operation.promote(topics, reports);
-    finalEnds = ends;
+    isPromoted = true;
     operation.notes.add("the switch took %d ms".formatted(local.nowMs() - blockedAtMs));
-  }
-
-  private void checkSourceUnchanged() {
-    SourceLayout layout =
-        operation
-            .source()
-            .layout(finalEnds.keySet().stream().map(TopicPartition::topic).distinct().toList());
-    LogBound.END
-        .read(operation.source(), layout.byLeader(finalEnds.keySet()))
-        .forEach((partition, end) -> {
-          if (!end.equals(finalEnds.get(partition))) {
-            throw new InvalidRequestException(
-                "the topics were promoted, but a producer has written to %s of the source since: stop it, and produce its records from offset %d on again"
-                    .formatted(partition, finalEnds.get(partition)));
-          }
-        });
   }
 }

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 
@@ -65,11 +66,11 @@ public final class ReplicaReports {
         .orElseThrow(() -> new NotReadyException(partition + " has no leader in this cluster"));
   }
 
-  /** Returns the high watermark of each partition whose leader has responded. */
-  Map<TopicPartition, Long> highWatermarks() {
+  /** Returns an offset of each partition whose leader has responded. */
+  Map<TopicPartition, Long> offsets(Function<Report, Long> offset) {
     return reports.keySet().stream()
         .flatMap(partition -> findLeader(partition).stream())
-        .collect(Collectors.toMap(Report::id, Report::highWatermark));
+        .collect(Collectors.toMap(Report::id, offset));
   }
 
   private Optional<Report> findLeader(TopicPartition partition) {

@@ -1,86 +1,180 @@
 package io.milena.link.control;
 
+import io.milena.link.Difference;
+import io.milena.link.LinkAcls;
 import io.milena.link.LinkedTopic;
+import io.milena.link.Move;
+import io.milena.link.NotReadyException;
 import io.milena.link.client.ClusterAdmin;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.client.LogBound;
 import io.milena.link.client.SourceClient;
+import io.milena.link.client.SourceLayout;
 import io.milena.link.control.LinkReplicasApi.Report;
 import io.milena.metadata.image.Mirror.State;
 import io.milena.storage.batch.LogConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.errors.RetriableException;
 
 /** Starts and finishes writing the records of promoted topics back to the source. */
 final class ReturnToSource {
 
-  private ReturnToSource() {}
+  private final LinkOperation operation;
+  private final LocalBrokers local;
+  private final SourceClient source;
+  private final SourceBlock block;
 
-  /** Starts the return, and waits until every leader has found its position in the source. */
-  static void start(LinkOperation operation) {
-    List<LinkedTopic> topics = operation.select(Set.of(State.PROMOTED), State.RETURNING);
-    for (LinkedTopic topic : topics) {
-      if (!topic.mirror().reason().isEmpty()) {
-        throw new InvalidRequestException(
-            "the topic %s cannot return: %s".formatted(topic.name(), topic.mirror().reason()));
-      }
-      if (LogConfig.of(operation.local.settings(topic.name())).timestampType()
-          == TimestampType.LOG_APPEND_TIME) {
-        operation.notes.add(
-            topic.name() + " uses LogAppendTime, so the source assigns new timestamps");
-      }
-    }
-    if (!topics.isEmpty()) {
-      var _ = operation.layout(topics).byLeader(LinkOperation.partitions(topics));
-      // An ACL that denies writes to all users applies to the link too.
-      new ClusterAdmin(operation.source()).unblock(LinkedTopic.names(topics));
-      operation.local.enter(topics, State.RETURNING);
-    }
-    ReplicaReports reports = new ReplicaReports(operation.local, operation.topics(), false);
-    for (TopicPartition partition : LinkOperation.partitions(operation.topics())) {
-      if (reports.leader(partition).lagOffsets() < 0) {
-        throw LinkOperation.lagging(reports.leader(partition));
-      }
+  /** The topics that have passed the comparison, or none if that must be made or repeated. */
+  private List<String> compared = List.of();
+
+  ReturnToSource(LinkOperation operation) {
+    this.operation = operation;
+    local = operation.local;
+    source = operation.source();
+    block = new SourceBlock(operation);
+    operation.requireTopics();
+    if (operation.topics().stream().allMatch(topic -> topic.state().followsSource())) {
+      throw new InvalidRequestException(
+          "none of these topics is promoted, so there is nothing to return");
     }
   }
 
-  /** Rejects further writes, and waits until the source has all records and group offsets. */
-  static void finish(LinkOperation operation) {
-    LocalBrokers local = operation.local;
-    List<LinkedTopic> topics =
-        operation.select(Set.of(State.RETURNING, State.FINISHING), State.RETURNED);
-    if (topics.isEmpty()) {
-      return;
-    }
-    SourceClient source = operation.source();
-    Map<TopicPartition, Long> ends =
-        LogBound.LAST_STABLE.read(
-            source, operation.layout(topics).byLeader(LinkOperation.partitions(topics)));
-    OffsetCopier offsets = operation.synchronizer().offsets;
-    operation.requireNearlyComplete(topics);
-    if (!LinkedTopic.in(topics, State.RETURNING).isEmpty()) {
-      offsets.copy(local, source, ends, true, new ArrayList<>());
-      topics = local.enter(topics, State.FINISHING);
-    }
-    ReplicaReports reports = new ReplicaReports(local, topics, false);
-    ends.forEach((partition, end) -> {
-      Report leader = reports.leader(partition);
-      LinkOperation.requireStable(leader);
-      if (end > leader.logEndOffset()) {
-        throw new InvalidRequestException(
-            "another producer has written to %s of the source; 'bin/milena link resume' accepts writes here again"
-                .formatted(partition));
+  /** Starts the return, and waits until every leader has found its position in the source. */
+  void start() {
+    operation.retry(() -> {
+      if (needsComparison()) {
+        SourceWatch.check(local, source, operation.topics(), Long.MAX_VALUE);
+        Inspection inspection = new Inspection(operation, Move.RETURN);
+        List<LinkedTopic> topics = inspection.compare(operation.topics(), false);
+        var admissions = block.planAdmission(LinkedTopic.names(topics), inspection.comparison);
+        operation.requireAccepted(inspection.comparison.differences());
+        block.admit(admissions.values());
+        compared =
+            LinkedTopic.names(
+                local.enter(
+                    topics.stream().filter(topic -> admissions.containsKey(topic.name())).toList(),
+                    State.RETURNING));
       }
-      if (end < leader.logEndOffset() || leader.copiedOffset() != end) {
-        throw LinkOperation.lagging(leader);
+      List<LinkedTopic> returning = operation.topics(compared);
+      ReplicaReports reports = new ReplicaReports(local, returning, false);
+      for (TopicPartition partition : LinkOperation.partitions(returning)) {
+        Report leader = reports.leader(partition);
+        if (leader.lagOffsets() < 0 || !leader.problem().isEmpty()) {
+          throw LinkOperation.lagging(leader);
+        }
       }
+      operation.synchronizer().offsets.copyToSource(source, operation.notes);
+      copyDeletions(local, source, returning, reports)
+          .forEach(failure -> operation.notes.add(failure.problem()));
     });
-    offsets.copy(local, source, ends, true, operation.notes);
+  }
+
+  private boolean needsComparison() {
+    return compared.isEmpty()
+        || !operation.topics(compared).stream().allMatch(topic -> topic.state().returns());
+  }
+
+  /** Rejects further writes, waits until the source has everything, and opens it to producers. */
+  void finish() {
+    operation.retryOrUndo(
+        () -> {
+          if (needsComparison()) {
+            compareBeforeFinishing();
+          }
+          if (!compared.isEmpty()) {
+            complete(operation.topics(compared));
+          }
+          block.open(LinkedTopic.names(LinkedTopic.in(operation.topics(), State.RETURNED)));
+        },
+        () -> cancel(operation.topics()));
+  }
+
+  private void cancel(List<LinkedTopic> topics) {
+    local.enter(LinkedTopic.in(topics, State.FINISHING), State.RETURNING);
+  }
+
+  private void compareBeforeFinishing() {
+    Inspection inspection = new Inspection(operation, Move.FINISH);
+    List<LinkedTopic> linked = operation.topics();
+    List<String> names = LinkedTopic.names(inspection.compare(linked, false));
+    operation.requireAccepted(inspection.comparison.differences());
+    ClusterAdmin admin = new ClusterAdmin(source);
+    if (!LinkAcls.blocks(admin.visibleAcls(), names).isEmpty()
+        && !admin.clusterOperations().contains(AclOperation.ALTER)) {
+      throw new InvalidRequestException(
+          "the link could not open the source to producers: grant its user ALTER on that cluster");
+    }
+    cancel(linked.stream().filter(topic -> !names.contains(topic.name())).toList());
+    compared = names;
+  }
+
+  private void complete(List<LinkedTopic> returning) {
+    operation.requireNearlyComplete(returning);
+    List<LinkedTopic> topics = local.enter(returning, State.FINISHING);
+    ReplicaReports reports = new ReplicaReports(local, topics, false);
+    LogBound.LAST_STABLE
+        .read(source, source.layout(compared).byLeader(LinkOperation.partitions(topics)))
+        .forEach((partition, end) -> {
+          Report leader = reports.leader(partition);
+          LinkOperation.requireStable(leader);
+          // If another producer has written to the source, the leader stops the return.
+          if (end != leader.logEndOffset() || leader.copiedOffset() != end) {
+            throw LinkOperation.lagging(leader);
+          }
+        });
+    operation.requireAccepted(copyDeletions(local, source, topics, reports));
+    operation.requireAccepted(
+        operation.synchronizer().offsets.copyLast(source, Move.FINISH, topics));
+    if (!operation.compareAgain(Move.FINISH, topics)) {
+      compared = List.of();
+      throw new NotReadyException("a topic has changed during the return");
+    }
     local.enter(topics, State.RETURNED);
+  }
+
+  /**
+   * Advances the log start offsets of the source to those of this cluster, and returns the
+   * failures.
+   */
+  static List<Difference> copyDeletions(
+      LocalBrokers local, SourceClient source, List<LinkedTopic> topics, ReplicaReports reports) {
+    SourceLayout layout = source.layout(LinkedTopic.names(topics));
+    Map<Integer, List<TopicPartition>> byLeader =
+        layout.byLeader(
+            layout.partitions(
+                topics.stream()
+                    .filter(topic ->
+                        layout.has(topic) && LogConfig.of(local.settings(topic.name())).delete())
+                    .toList()));
+    // Beyond the copied offset, the source may have the records of another producer.
+    Map<TopicPartition, Long> targets =
+        reports.offsets(leader -> Math.min(leader.logStartOffset(), leader.copiedOffset()));
+    List<Difference> failures = new ArrayList<>();
+    LogBound.START
+        .read(source, byLeader)
+        .forEach((partition, start) -> {
+          long target = targets.getOrDefault(partition, -1L);
+          try {
+            if (target > start) {
+              new ClusterAdmin(source)
+                  .deleteRecords(layout.leader(partition).broker().id(), partition, target);
+            }
+          } catch (KafkaException failure) {
+            failures.add(
+                new Difference(
+                    "records:" + partition.topic(),
+                    String.valueOf(failure.getMessage()),
+                    "check the topic's cleanup.policy and that the link's user has DELETE on it, or"
+                        + " accept that these records are readable again",
+                    failure instanceof RetriableException));
+          }
+        });
+    return failures;
   }
 }

@@ -15,6 +15,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.config.CordonedDirs;
+import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.Link;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
@@ -81,6 +82,13 @@ final class SourceTopics {
     } catch (KafkaException failure) {
       failures.add(prefix + failure.getMessage());
     }
+  }
+
+  /**
+   * Returns whether a topic is that of the schemas, and any link has copied it from this source.
+   */
+  static boolean areCopiedSchemas(LocalBrokers local, SourceLayout layout, String name) {
+    return name.equals(SchemaValidation.TOPIC) && layout.copyIn(local.image(), name) != null;
   }
 
   /** Returns the mirror of a topic, with the overrides that this cluster does not have yet. */

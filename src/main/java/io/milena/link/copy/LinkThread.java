@@ -86,11 +86,19 @@ public abstract class LinkThread {
       Thread.currentThread().interrupt();
     } finally {
       onStopped();
-      Utils.closeQuietly(source, "the connections of a link");
+      disconnect();
     }
   }
 
+  private void disconnect() {
+    Utils.closeQuietly(source, "the connections of a link");
+    source = null;
+  }
+
   private long tryStep() {
+    if (Optional.ofNullable(source).filter(SourceClient::needsNewLogin).isPresent()) {
+      disconnect();
+    }
     try {
       return step();
     } catch (KafkaException failure) {
@@ -104,8 +112,7 @@ public abstract class LinkThread {
         local.node().failures().failedOnce("A thread of " + link, failure);
       }
       onProblem(failure.toString());
-      Utils.closeQuietly(source, "the connections of a link"); // A request may be in flight.
-      source = null;
+      disconnect(); // A request may be in flight.
       return 10 * RETRY_MS;
     }
   }

@@ -33,6 +33,7 @@ import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -270,7 +271,7 @@ final class ReturnWriter extends BrokerTransfer {
             round,
             new TopicPartition(topic.name(), result.index()),
             planned -> {
-              Brokers.check(result.errorCode(), "write records to the source");
+              checkWrite(result.errorCode(), "records");
               long expected = planned.plan().writes().getFirst().offset();
               if (result.baseOffset() > expected) {
                 throw stopTopic(
@@ -318,7 +319,7 @@ final class ReturnWriter extends BrokerTransfer {
           check(
               round,
               new TopicPartition(topic.name(), result.partitionIndex()),
-              _ -> Brokers.check(result.errorCode(), "write transaction markers to the source"));
+              _ -> checkWrite(result.errorCode(), "transaction markers"));
         }
       }
     }
@@ -334,5 +335,20 @@ final class ReturnWriter extends BrokerTransfer {
     if (planned != null && !attempt(planned.partition(), () -> check.accept(planned))) {
       round.remove(id);
     }
+  }
+
+  private static void checkWrite(short errorCode, String content) {
+    String condition =
+        switch (Errors.forCode(errorCode)) {
+          case INVALID_TIMESTAMP -> " until you raise the topic's message.timestamp.*.max.ms there";
+          case MESSAGE_TOO_LARGE -> " until you raise the topic's max.message.bytes there";
+          case RECORD_LIST_TOO_LARGE -> " until you raise the topic's segment.bytes there";
+          case INVALID_RECORD -> " until the topic has the same cleanup.policy there";
+          case TOPIC_AUTHORIZATION_FAILED ->
+              " until the link's user has WRITE; then repeat 'link reverse'";
+          case CLUSTER_AUTHORIZATION_FAILED -> " until the link's user has CLUSTER_ACTION";
+          default -> "";
+        };
+    Brokers.check(errorCode, "write " + content + " to the source" + condition);
   }
 }

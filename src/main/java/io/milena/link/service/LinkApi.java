@@ -2,6 +2,7 @@ package io.milena.link.service;
 
 import io.milena.broker.AuditLog;
 import io.milena.broker.group.GroupStatus;
+import io.milena.link.LinkSettings;
 import io.milena.link.LinkedTopic;
 import io.milena.link.api.LinkRequest;
 import io.milena.link.api.LinkRequest.Action;
@@ -10,6 +11,7 @@ import io.milena.link.api.LinkStatus;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.control.LinkController;
 import io.milena.link.control.LinkSynchronizer;
+import io.milena.metadata.image.Mirror;
 import io.milena.network.handler.Caller;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApi;
@@ -94,11 +96,14 @@ final class LinkApi extends RpcHandler<LinkRequest, LinkResponse> {
     if (!Set.of(Action.STATUS, Action.VERIFY, Action.ASSESS).contains(request.action())) {
       AuditLog.changed(
           caller,
-          "requested %s for the topics %s of the link %s"
+          "requested %s for the topics %s of the link %s%s"
               .formatted(
                   request.action(),
                   GroupStatus.truncate(request.topics()),
-                  GroupStatus.truncate(request.link()))
+                  GroupStatus.truncate(request.link()),
+                  request.accepted().isEmpty()
+                      ? ""
+                      : ", accepting " + GroupStatus.truncate(String.join(" ", request.accepted())))
               .replaceAll("\\p{Cntrl}", "?"));
     }
     if (request.action() == Action.DELETE_WITH_MIRRORS) {
@@ -113,6 +118,13 @@ final class LinkApi extends RpcHandler<LinkRequest, LinkResponse> {
       return LinkedTopic.of(local.image(), request.link()).stream()
           .filter(topic -> !topic.state().acceptsWrites())
           .map(LinkedTopic::name)
+          .toList();
+    }
+    if (request.action() == Action.RESUME) {
+      return LinkedTopic.names(
+              LinkedTopic.in(LinkedTopic.of(local.image(), request.link()), Mirror.State.RETURNED))
+          .stream()
+          .filter(LinkSettings.matcher(request.topics()))
           .toList();
     }
     return promoted == null

@@ -3,6 +3,7 @@ package io.milena.metadata.command;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.Completeness;
 import io.milena.metadata.image.Link;
+import io.milena.metadata.image.LinkRecord;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeMode;
@@ -407,6 +408,10 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
 
   /** The expected and the next mirror state of one topic. */
   record MirrorChange(Uuid topicId, Optional<Mirror> expected, Mirror next) {}
+
+  /** Records which group offsets a link has copied. Topics that belong to no link are skipped. */
+  record RecordCopiedOffsets(List<LinkRecord.OffsetsCopied> copies)
+      implements MetadataCommand<MetadataReply.Done> {}
 
   /** Raises the leader epoch of a replica set to at least an epoch of a link's source. */
   record RaiseLeaderEpoch(int setId, int sourceEpoch)

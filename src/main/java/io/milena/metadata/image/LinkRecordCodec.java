@@ -5,6 +5,7 @@ import io.milena.common.BytesWriter;
 import io.milena.common.UnreadableBytesException;
 import io.milena.metadata.image.Mirror.State;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -16,6 +17,7 @@ final class LinkRecordCodec {
   private static final int LINK_SET = 1;
   private static final int LINK_REMOVED = 2;
   private static final int MIRROR_SET = 3;
+  private static final int OFFSETS_COPIED = 4;
 
   private LinkRecordCodec() {}
 
@@ -51,6 +53,12 @@ final class LinkRecordCodec {
         out.list(mirror.switchOffsets(), out::number);
         out.list(mirror.foreignProducerIds(), out::number);
       }
+      case LinkRecord.OffsetsCopied(Uuid topicId, String group, List<Long> checksums) -> {
+        out.u8(OFFSETS_COPIED);
+        out.uuid(topicId);
+        out.string(group);
+        out.list(checksums, out::number);
+      }
     }
   }
 
@@ -79,6 +87,8 @@ final class LinkRecordCodec {
                   in.int32(),
                   in.list(in::number),
                   in.list(in::number)));
+      case OFFSETS_COPIED ->
+          new LinkRecord.OffsetsCopied(in.uuid(), in.string(), in.list(in::number));
       default -> throw new UnreadableBytesException("unknown link record type " + type);
     };
   }

@@ -6,28 +6,54 @@ import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
+import org.pcollections.TreePMap;
 
 /**
  * The cluster links and their topics.
  *
  * @param mirrors the mirror states by topic ID
+ * @param offsets the checksums of {@link LinkRecord.OffsetsCopied} by topic ID and group
  */
-public record LinksImage(PMap<String, Link> byName, PMap<Uuid, Mirror> mirrors) {
+public record LinksImage(
+    PMap<String, Link> byName,
+    PMap<Uuid, Mirror> mirrors,
+    PMap<Uuid, PMap<String, List<Long>>> offsets) {
 
   /** The image without any links. */
-  public static final LinksImage EMPTY = new LinksImage(HashTreePMap.empty(), HashTreePMap.empty());
+  public static final LinksImage EMPTY =
+      new LinksImage(HashTreePMap.empty(), HashTreePMap.empty(), HashTreePMap.empty());
+
+  /** Returns the checksums of the copied offsets of a topic, ordered by group. */
+  public PMap<String, List<Long>> copiedOffsets(Uuid topicId) {
+    return offsets.getOrDefault(topicId, TreePMap.<String, List<Long>>empty());
+  }
 
   LinksImage with(LinkRecord record) {
     return switch (record) {
-      case LinkRecord.LinkSet(Link link) -> new LinksImage(byName.plus(link.name(), link), mirrors);
-      case LinkRecord.LinkRemoved(String name) -> new LinksImage(byName.minus(name), mirrors);
+      case LinkRecord.LinkSet(Link link) ->
+          new LinksImage(byName.plus(link.name(), link), mirrors, offsets);
+      case LinkRecord.LinkRemoved(String name) ->
+          new LinksImage(byName.minus(name), mirrors, offsets);
       case LinkRecord.MirrorSet(Uuid topicId, Mirror mirror) ->
-          new LinksImage(byName, mirrors.plus(topicId, mirror));
+          new LinksImage(
+              byName,
+              mirrors.plus(topicId, mirror),
+              mirror.link().isEmpty() ? offsets.minus(topicId) : offsets);
+      case LinkRecord.OffsetsCopied(Uuid topicId, String group, List<Long> checksums) -> {
+        PMap<String, List<Long>> groups =
+            checksums.isEmpty()
+                ? copiedOffsets(topicId).minus(group)
+                : copiedOffsets(topicId).plus(group, checksums);
+        yield new LinksImage(
+            byName,
+            mirrors,
+            groups.isEmpty() ? offsets.minus(topicId) : offsets.plus(topicId, groups));
+      }
     };
   }
 
   LinksImage withoutTopic(Uuid topicId) {
-    return new LinksImage(byName, mirrors.minus(topicId));
+    return new LinksImage(byName, mirrors.minus(topicId), offsets.minus(topicId));
   }
 
   /** Returns the records that rebuild this image from an empty one, in a deterministic order. */
@@ -36,6 +62,10 @@ public record LinksImage(PMap<String, Link> byName, PMap<Uuid, Mirror> mirrors) 
     new TreeMap<>(byName).values().forEach(link -> records.add(new LinkRecord.LinkSet(link)));
     new TreeMap<>(mirrors)
         .forEach((id, mirror) -> records.add(new LinkRecord.MirrorSet(id, mirror)));
+    new TreeMap<>(offsets)
+        .forEach((id, groups) ->
+            groups.forEach((group, checksums) ->
+                records.add(new LinkRecord.OffsetsCopied(id, group, checksums))));
     return records;
   }
 }

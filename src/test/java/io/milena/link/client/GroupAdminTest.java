@@ -1,13 +1,10 @@
-package io.milena.link.control;
+package io.milena.link.client;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.link.NotReadyException;
-import io.milena.link.client.Brokers;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.apache.kafka.common.TopicPartition;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
@@ -18,8 +15,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-class OffsetCopierTest {
-  private static final Map<TopicPartition, Long> ENDS = Map.of(new TopicPartition("t", 0), 9L);
+class GroupAdminTest {
 
   /** A cluster with one group, whose offset is -1 if the group was deleted. */
   private record Cluster(boolean listsGroup, long offset) implements Brokers {
@@ -46,15 +42,17 @@ class OffsetCopierTest {
   }
 
   @Test
-  void theLastCopySkipsAnUnlistedGroupOnlyIfItWasDeleted() {
-    OffsetCopier copier = new OffsetCopier();
-    Cluster mirror = new Cluster(true, 3);
-    copier.copy(new Cluster(true, 3), mirror, ENDS, false, new ArrayList<>());
-
-    assertThatThrownBy(
-            () -> copier.copy(new Cluster(false, 5), mirror, ENDS, true, new ArrayList<>()))
-        .isInstanceOf(NotReadyException.class)
-        .hasMessageContaining("group g is moving");
-    copier.copy(new Cluster(false, -1), mirror, ENDS, true, new ArrayList<>());
+  void aKnownGroupIsReadWhileItsCoordinatorIsMoving() {
+    for (boolean isListed : List.of(true, false)) {
+      assertThat(
+              new GroupAdmin(new Cluster(isListed, 5))
+                  .read(_ -> true, Set.of("g"))
+                  .get("g")
+                  .offsets())
+          .containsValue(new OffsetAndMetadata(5));
+    }
+    assertThat(
+            new GroupAdmin(new Cluster(false, -1)).read(_ -> true, Set.of("g")).get("g").offsets())
+        .isEmpty();
   }
 }
