@@ -85,7 +85,7 @@ class DisasterRecoveryIT {
               primary.link(
                   0,
                   reverse + " --accept records:* --accept group:billing --accept topic:uncopied"))
-          .contains("orders-0: offsets 2 to 3", "stock-0 is compacted");
+          .contains("orders-0: offsets 1 to 3", "stock-0 is compacted");
       assertThat(primary.offsets("billing").values())
           .extracting(OffsetAndMetadata::offset)
           .containsExactly(2L);

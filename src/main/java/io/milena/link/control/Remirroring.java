@@ -33,9 +33,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 
 /**
  * Turns topics that this cluster has written into mirrors: a former source after a failover, or
@@ -248,9 +250,12 @@ final class Remirroring {
                 .orElseThrow();
         long shared = Math.min(end, topic.mirror().switchOffset(partition.partition()));
         if (end > shared && topic.state() != State.RETURNED) {
+          if (shared >= starts.getOrDefault(partition, 0L)) {
+            shared = firstAbortedOffset(layout, partition, shared);
+          }
           comparison.add(
               "records:" + topic.name(),
-              "%s: offsets %d to %d are not in the other cluster"
+              "%s: offsets %d to %d are missing or aborted in the other cluster"
                   .formatted(partition, shared, end - 1),
               "accept to move them to a quarantined log, which 'bin/milena cluster' lists");
         }
@@ -287,6 +292,29 @@ final class Remirroring {
     operation.requireAccepted(comparison.differences());
     requireNoMembers(topics);
     return plan;
+  }
+
+  /**
+   * Returns where the transactions that a failover has aborted begin, or else its offset. They may
+   * have been committed here, so their records must be quarantined too.
+   */
+  private long firstAbortedOffset(
+      SourceLayout layout, TopicPartition partition, long switchOffset) {
+    var aborted =
+        operation
+            .source()
+            .fetch(
+                layout.leader(partition).broker().id(),
+                partition,
+                switchOffset,
+                1,
+                IsolationLevel.READ_COMMITTED)
+            .abortedTransactions();
+    return aborted == null
+        ? switchOffset
+        : aborted.stream()
+            .mapToLong(AbortedTransaction::firstOffset)
+            .reduce(switchOffset, Math::min);
   }
 
   private Optional<String> whyCopiedAgain(
