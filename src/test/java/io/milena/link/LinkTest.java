@@ -21,6 +21,7 @@ import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -495,5 +496,28 @@ class LinkTest {
     assertThat(mirror.link(0, promote + " --accept topic:some-paused"))
         .containsPattern("some +1 +promoted")
         .containsPattern("some-paused +1 +paused");
+  }
+
+  @Test
+  @Tag("extended")
+  @SuppressWarnings("removal") // A group without members has no other source of its metadata.
+  void aPromotionWaitsForTheFirstOffsetOfAGroupInAnOpenTransaction() throws Exception {
+    link("pending");
+    String promote = "promote pending --producers-stopped";
+    try (var producer = source.transactional("pending")) {
+      producer.beginTransaction();
+      producer.sendOffsetsToTransaction(
+          Map.of(new TopicPartition("pending", 0), new OffsetAndMetadata(2)),
+          new ConsumerGroupMetadata("pending"));
+      Await.until(
+          () ->
+              mirror.link(4, promote + " --wait 1s").contains("an open transaction has an offset"),
+          "the promotion waits");
+      producer.commitTransaction();
+    }
+    mirror.link(0, promote);
+    assertThat(mirror.offsets("pending").values())
+        .extracting(OffsetAndMetadata::offset)
+        .containsExactly(2L);
   }
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.link.GroupPositions;
 import io.milena.link.GroupPositions.Status;
+import io.milena.link.NotReadyException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
@@ -37,6 +39,7 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteReque
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.protocol.Errors;
@@ -47,6 +50,7 @@ import org.apache.kafka.common.utils.Utils;
 public record GroupAdmin(Brokers cluster) {
 
   private static final int GROUPS_PER_REQUEST = 200;
+  private static final int PARTITIONS_PER_REQUEST = 10_000;
 
   /**
    * Reads all groups that the caller may list, with their offsets of some topics.
@@ -96,6 +100,48 @@ public record GroupAdmin(Brokers cluster) {
         });
   }
 
+  /**
+   * Fails with a retriable exception if an open transaction has an offset of some topics. A request
+   * for all offsets of a group does not reveal that for a partition without a committed one.
+   */
+  public void requireNoPendingOffsets(List<TopicPartition> partitions) {
+    if (partitions.isEmpty()
+        || new ClusterAdmin(cluster)
+            .unfinishedTransaction(List.of(Topic.GROUP_METADATA_TOPIC_NAME))
+            .isEmpty()) {
+      return;
+    }
+    Map<String, OffsetFetchRequestTopics> topics = new HashMap<>();
+    partitions.forEach(each ->
+        topics
+            .computeIfAbsent(each.topic(), name -> new OffsetFetchRequestTopics().setName(name))
+            .partitionIndexes()
+            .add(each.partition()));
+    for (int broker : cluster.ids()) {
+      list(broker).stream()
+          .filter(each -> status(each) != Status.SHARE)
+          .map(each ->
+              new OffsetFetchRequestGroup()
+                  .setGroupId(each.groupId())
+                  .setTopics(List.copyOf(topics.values())))
+          .gather(
+              Gatherers.windowFixed(
+                  Math.clamp(PARTITIONS_PER_REQUEST / partitions.size(), 1, GROUPS_PER_REQUEST)))
+          .map(groups -> new OffsetFetchRequestData().setRequireStable(true).setGroups(groups))
+          .flatMap(request ->
+              cluster.call(broker, request, 8, OffsetFetchResponseData.class).groups().stream())
+          .filter(fetched -> fetched.errorCode() != Errors.GROUP_AUTHORIZATION_FAILED.code())
+          .forEach(fetched -> collect(fetched, _ -> true, new HashMap<>()));
+    }
+  }
+
+  private List<ListedGroup> list(int broker) {
+    var listing =
+        cluster.call(broker, new ListGroupsRequestData(), 4, ListGroupsResponseData.class);
+    Brokers.check(listing.errorCode(), "list the groups");
+    return listing.groups();
+  }
+
   private static Status status(ListedGroup group) {
     if (group.protocolType().equals("share")) {
       return Status.SHARE;
@@ -110,11 +156,9 @@ public record GroupAdmin(Brokers cluster) {
       BiFunction<Integer, ListedGroup, GroupPositions> describe) {
     Map<String, GroupPositions> groups = new TreeMap<>();
     for (int broker : cluster.ids()) {
-      ListGroupsResponseData listing =
-          cluster.call(broker, new ListGroupsRequestData(), 4, ListGroupsResponseData.class);
-      Brokers.check(listing.errorCode(), "list the groups");
-      listing.groups().forEach(each -> groups.put(each.groupId(), describe.apply(broker, each)));
-      listing.groups().stream()
+      List<ListedGroup> listed = list(broker);
+      listed.forEach(each -> groups.put(each.groupId(), describe.apply(broker, each)));
+      listed.stream()
           .filter(each -> status(each) != Status.SHARE)
           .map(ListedGroup::groupId)
           .gather(Gatherers.windowFixed(GROUPS_PER_REQUEST))
@@ -196,7 +240,14 @@ public record GroupAdmin(Brokers cluster) {
       groups.put(id, new GroupPositions(id, Status.DENIED, Map.of()));
       return;
     }
-    Map<TopicPartition, OffsetAndMetadata> offsets = requireNonNull(groups.get(id)).offsets();
+    collect(fetched, topics, requireNonNull(groups.get(id)).offsets());
+  }
+
+  private static void collect(
+      OffsetFetchResponseGroup fetched,
+      Predicate<String> topics,
+      Map<TopicPartition, OffsetAndMetadata> offsets) {
+    String id = fetched.groupId();
     String operation = "read the offsets of the group " + id;
     Brokers.check(fetched.errorCode(), operation);
     for (var topic : fetched.topics()) {
@@ -204,6 +255,11 @@ public record GroupAdmin(Brokers cluster) {
         continue;
       }
       for (var partition : topic.partitions()) {
+        if (partition.errorCode() == Errors.UNSTABLE_OFFSET_COMMIT.code()) {
+          throw new NotReadyException(
+              "an open transaction has an offset of the group %s for %s. It ends at its transaction.timeout.ms, or when a producer with its transactional ID starts. 'bin/milena transactions list' shows that ID"
+                  .formatted(id, topic.name()));
+        }
         Brokers.check(partition.errorCode(), operation);
         if (partition.committedOffset() >= 0) {
           // The leader epoch is dropped, because the other cluster may not know it.

@@ -206,6 +206,10 @@ final class Inspection {
   private void groups(List<LinkedTopic> topics, boolean isCopied) {
     // The groups of a coordinator without a leader are in no listing.
     var _ = layout.byLeader(layout.partitions(GroupCoordinator.topicName()));
+    if (move.isSwitch()) {
+      new GroupAdmin(move.isToSource() ? local : source)
+          .requireNoPendingOffsets(LinkOperation.partitions(topics));
+    }
     MetadataImage before = local.image();
     Set<String> names = Set.copyOf(LinkedTopic.names(topics));
     Set<String> known = OffsetCopier.written(topics, before).keySet();
