@@ -149,6 +149,12 @@ public final class RestoreReport {
           "A transaction that spans such a partition may lack its records there, and groups may be"
               + " ahead of it. See docs/operations/tiered-storage.md#missing-objects.");
     }
+    if (Objects.requireNonNull(settings.restore()).atMs() == Long.MAX_VALUE) {
+      out.accept(
+          "A restore takes the point that is newest when its node starts. To get exactly this one,"
+              + " add --at "
+              + Instant.ofEpochMilli(plan.point().timeMs()));
+    }
     out.accept(dependency(settings.isDrill(), plan.keptUntilMs()));
     plan.omissions(settings.allTopics()).forEach(out);
     return problems.isEmpty();

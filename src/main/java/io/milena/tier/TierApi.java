@@ -201,17 +201,20 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
                     + Objects.requireNonNullElse(
                         leader.problem(), "the uploads are still in progress"));
           })
-          .thenCompose(point ->
-              point.gaps().isEmpty()
-                  ? CompletableFuture.completedStage(point.timeMs())
-                  : failWithCause(point));
+          .thenCompose(point -> {
+            List<String> gaps = new ArrayList<>(point.gaps());
+            gaps.addAll(TierMonitor.damage(node.metadata().image()));
+            return gaps.isEmpty()
+                ? CompletableFuture.completedStage(point.timeMs())
+                : failWithCause(point, gaps);
+          });
     }
 
     /**
      * Fails with the gaps of a point, and with the failures of the first one's replicas on any
      * node.
      */
-    private CompletionStage<Long> failWithCause(RestorePoint point) {
+    private CompletionStage<Long> failWithCause(RestorePoint point, List<String> gaps) {
       String task =
           point.lagging().isEmpty()
               ? ""
@@ -234,7 +237,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
           .thenApply(_ -> {
             throw Errors.KAFKA_STORAGE_ERROR.exception(
                 "the restore point has been written, but "
-                    + TierMonitor.summarize(point.gaps())
+                    + TierMonitor.summarize(gaps)
                     + causes.stream().map(CompletableFuture::join).collect(Collectors.joining()));
           });
     }

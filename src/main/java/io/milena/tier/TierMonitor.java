@@ -162,7 +162,8 @@ final class TierMonitor {
             node.nodeId(), pendingBytes, pendingMs, untilFullMs, reader.cachedBytes(), findings);
   }
 
-  private static List<String> damage(MetadataImage image) {
+  /** Returns a clause for each partition whose objects are known to be missing or corrupt. */
+  static List<String> damage(MetadataImage image) {
     List<String> damage = new ArrayList<>();
     image
         .tier()

@@ -329,8 +329,7 @@ class RestoreTest {
               assertThat(copy.command(1, "tier"))
                   .contains("offsets 0 to 0 of tiered-0", "nothing left to copy"));
       Utils.delete(bucket().toFile());
-
-      copy.backUp();
+      assertThat(copy.command(1, "tier --back-up")).contains("has been written, but", "tiered-0");
       assertThat(copy.consume("intact", 0)).isEqualTo(numbers(0, 20));
       assertThat(copy.consume("plain", 0)).isEqualTo(numbers(0, 20));
       assertThat(copy.command(1, "topics restore tiered --as again"))

@@ -43,11 +43,6 @@ public final class MemoryStore implements ObjectStore {
     return new MemoryStore(objects, newFaults);
   }
 
-  /** Returns an independent store with the same objects. */
-  public MemoryStore copy() {
-    return new MemoryStore(new TreeMap<>(objects), () -> StoreFault.NONE);
-  }
-
   public Set<String> keys() {
     return Set.copyOf(objects.keySet());
   }
