@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * that the others cost nothing. This class is thread-safe.
  *
  * <p>Invariant: a partition is <em>pending</em>, is being read, or has a listener on its replica
- * that makes it pending. A reader must therefore call {@link #watch} before it looks at a replica's
+ * that makes it pending. A reader must therefore call {@link #watch} before it reads a replica's
  * view.
  */
 final class FetchWatch {
