@@ -236,10 +236,13 @@ public final class Comparison {
               .formatted(move.isToSource() ? "reverse" : "resume");
       add(
           "schemas",
-          problem,
+          isCopy
+              ? problem
+              : "%s may lack schemas of %s, because its _schemas topic is not a copy"
+                  .formatted(destination, origin),
           isCopy
               ? copy + ", or accept to continue without them"
-              : "import them with the same IDs, and accept");
+              : "compare GET /schemas, import any missing ones with the same IDs, and accept");
     }
   }
 

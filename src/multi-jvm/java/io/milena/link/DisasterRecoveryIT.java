@@ -67,7 +67,11 @@ class DisasterRecoveryIT {
       primary.create("uncopied", 1, Map.of());
       nodes.kill();
 
-      assertThat(standby.link(0, "failover dr --accept source --accept records:*"))
+      standby.create("own", 1, Map.of());
+      String failover = "failover dr --accept source --accept records:*";
+      assertThat(standby.link(1, failover)).contains("'topic:own'");
+      standby.admin.deleteTopics(List.of("own")).all().get();
+      assertThat(standby.link(0, failover))
           .contains(
               "orders-0: records from offset 2 on may be missing",
               "complete up to",

@@ -9,6 +9,7 @@ import io.milena.link.NotReadyException;
 import io.milena.link.client.GroupAdmin;
 import io.milena.link.client.LocalBrokers;
 import io.milena.link.control.LinkReplicasApi.Report;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.Mirror.State;
 import io.milena.storage.producer.ActiveProducer;
 import java.time.Instant;
@@ -44,6 +45,7 @@ final class Failover {
                 + unavailable.getMessage(),
             "accept if the source is lost");
         compareWithLastContact(operation.local, topics, comparison);
+        addUnmirroredTopics(operation, comparison);
       }
     }
     operation.requireAccepted(comparison.differences());
@@ -62,6 +64,22 @@ final class Failover {
         "use 'link promote', or accept if they have stopped");
     var _ = inspection.compare(linked, false);
     return inspection.comparison.differences();
+  }
+
+  /**
+   * A topic of this cluster has kept any topic of the same name in the source from being copied.
+   */
+  private static void addUnmirroredTopics(LinkOperation operation, Comparison comparison) {
+    MetadataImage image = operation.local.image();
+    image.topicsByName().keySet().stream()
+        .filter(name -> operation.covers(name) && image.topics().mirror(name) == null)
+        .sorted()
+        .forEach(name ->
+            comparison.add(
+                "topic:" + name,
+                "the topic %s is not a mirror, so it lacks any records of that topic in the source"
+                    .formatted(name),
+                "reset the groups that wrote to it in the source, if there are any, and accept"));
   }
 
   private static void compareWithLastContact(
