@@ -12,9 +12,11 @@ import io.milena.tier.backup.RestorePlan;
 import io.milena.tier.format.Bucket;
 import io.milena.tier.store.ObjectStore;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -224,7 +226,7 @@ class RestoreTest {
     Map<String, Integer> ends = new TreeMap<>();
     try (TieredNode node = start("data", settings)) {
       for (String policy : List.of("delete", "compact")) {
-        for (String lost : List.of("head", "middle", "tail", "all")) {
+        for (String lost : List.of("head", "middle", "tail", "all", "bytes")) {
           String topic = policy + "-" + lost;
           node.create(
               topic,
@@ -250,6 +252,9 @@ class RestoreTest {
       Files.delete(segment(policy + "-head", 0));
       Files.delete(segment(policy + "-middle", 1));
       Files.delete(segment(policy + "-tail", -1));
+      try (var file = FileChannel.open(segment(policy + "-bytes", -1), StandardOpenOption.WRITE)) {
+        file.truncate(file.size() - 10);
+      }
       Utils.delete(segment(policy + "-all", 0).getParent().toFile());
     }
     Path objects;

@@ -253,7 +253,9 @@ final class LogOpener {
       if (handle.view().role() != ReplicaRole.OFFLINE) {
         LOG.warn(
             "The log of {} has lost records; check the disk. Offsets {} to {} are downloaded from"
-                + " the bucket, but any later ones that are missing are lost",
+                + " the bucket. If later ones are missing and followed an open transaction, the"
+                + " restore points have them until they expire: see 'bin/milena topics restore"
+                + " --help'",
             handle.partition(),
             repair.records().startOffset(),
             repair.records().endOffset() - 1);

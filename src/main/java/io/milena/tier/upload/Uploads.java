@@ -473,7 +473,9 @@ public final class Uploads {
       long localStart = (cut == null ? view : cut.view()).log().logStartOffset();
       if (before.tiered() && before.manifest() != null && localStart > before.endOffset()) {
         LOG.error(
-            "Offsets {} to {} of {} were lost before their upload, and consumers skip them",
+            "Offsets {} to {} of {} were lost before their upload, and consumers skip them. If they"
+                + " followed an open transaction, 'bin/milena topics restore --at' may still return"
+                + " them",
             before.endOffset(),
             localStart - 1,
             led.replica.partition());

@@ -6,7 +6,10 @@ import io.milena.replication.RemoteLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import io.milena.storage.segment.LogView;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,11 @@ public record BackupRepair(PartitionLog log, TierPointer.Seed records, boolean i
 
     long firstLost =
         Math.min(log.logEndOffset(), opened.report().firstMissingOffset().orElse(Long.MAX_VALUE));
+    for (CorruptRange range : opened.report().corruptRanges()) {
+      if (range.nextOffset() <= backup.endOffset() && endsItsFile(range)) {
+        firstLost = Math.min(firstLost, Math.max(log.logStartOffset(), range.firstOffset()));
+      }
+    }
     // The records below both the log start offset and the loss were deleted on purpose.
     long start = Math.max(backup.startOffset(), Math.min(log.logStartOffset(), firstLost));
     boolean hasSameHistory =
@@ -54,6 +62,17 @@ public record BackupRepair(PartitionLog log, TierPointer.Seed records, boolean i
         opened.log(),
         new TierPointer.Seed(isInPlace ? firstLost : start, backup.endOffset(), backup.manifest()),
         isInPlace);
+  }
+
+  /**
+   * Such a file may be truncated, in which case the lost batches cannot be overwritten in place.
+   */
+  private static boolean endsItsFile(CorruptRange range) {
+    try {
+      return Files.size(range.file()) <= range.position() + range.sizeBytes();
+    } catch (IOException unreadable) {
+      return true;
+    }
   }
 
   /**
