@@ -178,7 +178,7 @@ class ReplicaFetchTest {
           .apply(registered(4, 4, newer.ports().get("PLAINTEXT")), led(SET, List.of(4, 2), 4, 2));
       await(
           "refusal",
-          () -> logged.contains("replication versions 6 to 7, but the request has version 5"));
+          () -> logged.contains("replication versions 7 to 8, but the request has version 6"));
     } finally {
       newer.stop(0).join();
     }
