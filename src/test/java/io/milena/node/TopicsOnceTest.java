@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that each topic appears once in a response, regardless of its partitions' results and how
- * the request grouped them. Clients keep only the last entry for a topic.
+ * the request grouped them. Clients keep only the last entry for a topic. A full Fetch response is
+ * the exception, because it keeps the order of its request, as in Kafka.
  */
 @Timeout(60)
 class TopicsOnceTest {
@@ -78,7 +79,6 @@ class TopicsOnceTest {
           OFFSET_FETCH | 7 | "groupId":"g","requireStable":false | name | partitionIndexes | #
           LIST_OFFSETS | 9 | "replicaId":-1,"isolationLevel":0 | name | partitions | {"partitionIndex":#,"currentLeaderEpoch":-1,"timestamp":-1}
           DELETE_RECORDS | 2 | "timeoutMs":5000 | name | partitions | {"partitionIndex":#,"offset":0}
-          FETCH | 12 | "replicaId":-1,"maxWaitMs":0,"minBytes":0,"maxBytes":1000,"isolationLevel":0,"sessionId":0,"sessionEpoch":-1,"forgottenTopicsData":[],"rackId":"" | topic | partitions | {"partition":#,"currentLeaderEpoch":-1,"fetchOffset":0,"lastFetchedEpoch":-1,"logStartOffset":-1,"partitionMaxBytes":1000}
           DESCRIBE_PRODUCERS | 0 | - | name | partitionIndexes | #
           ALTER_PARTITION_REASSIGNMENTS | 0 | "timeoutMs":5000 | name | partitions | {"partitionIndex":#,"replicas":null}
           PRODUCE | 12 | "transactionalId":null,"acks":-1,"timeoutMs":5000 | name | partitionData | {"index":#,"records":null}
