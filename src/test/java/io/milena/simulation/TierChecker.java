@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -67,6 +68,9 @@ final class TierChecker {
 
   /** The one object that this run has damaged. */
   private String damagedKey = "";
+
+  /** Whether the damaged object had a second copy, as a restore point does once it is published. */
+  private boolean hadSecondCopy;
 
   long remoteBatches;
   long restores;
@@ -168,6 +172,7 @@ final class TierChecker {
         damagedKey = time.anyOf(ObjectDamage.keys(store));
         ObjectDamage damage = time.anyOf(List.of(ObjectDamage.values()));
         time.trace("the object {} is {}", damagedKey, damage);
+        hadSecondCopy = store.keys().contains(damagedKey.replace("/objects/", "/points/"));
         damage.apply(store, damagedKey, time.random);
       }
     } catch (IOException failure) {
@@ -196,7 +201,7 @@ final class TierChecker {
   /** Returns whether the newest restore point is recent, and has every record that a leader has. */
   private boolean hasCompletePointSince(long sinceMs) {
     TierState state = cluster.quorum.image().tier().state();
-    if (state.lastPointMs() < sinceMs) {
+    if (state.lastPointMs() < sinceMs || hasLostItsOnlyCopy(state.points().getLast())) {
       return false;
     }
     try {
@@ -222,6 +227,12 @@ final class TierChecker {
     }
   }
 
+  /** Returns whether a point was damaged while the attempt to write it was still incomplete. */
+  private boolean hasLostItsOnlyCopy(TierState.Point point) {
+    return !hadSecondCopy
+        && damagedKey.endsWith(HexFormat.of().toHexDigits(point.object().digest()));
+  }
+
   /** Returns a bucket that has cached nothing. */
   private Bucket bucket() {
     return new Bucket(store, () -> 0);
@@ -230,7 +241,10 @@ final class TierChecker {
   /** Restores a random restore point on an empty disk. */
   void restore() {
     seenKeys.addAll(store.keys());
-    List<TierState.Point> points = cluster.quorum.image().tier().state().points();
+    List<TierState.Point> points =
+        cluster.quorum.image().tier().state().points().stream()
+            .filter(point -> !hasLostItsOnlyCopy(point))
+            .toList();
     if (points.isEmpty() || cluster.checker.hasLoss()) {
       return;
     }
