@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * @param isSoleVoter whether the server commits entries alone, so that no other may have them
  * @param hasPeers whether the quorum has other members
  * @param isRecovering whether the server has lost state and has not caught up since
- * @param run the number of times that the server has rejoined other voters after a restart, or
+ * @param run a number that grows whenever the server rejoins other voters after a restart, or
  *     {@link #UNKNOWN_RUN}
  * @param seenRuns the highest run that each other voter has reported. A voter that reports a lower
  *     one was started on an old copy of its disk.

@@ -33,6 +33,9 @@ final class Rejoining {
 
   private static final int SKIPPED_EPOCHS_MAX = 1_024;
 
+  /** More restarts than a server can plausibly have within one epoch. */
+  private static final long RUNS_PER_EPOCH = 1L << 20;
+
   private final Server server;
   private final Elections elections;
   private final TreeMap<Integer, Long> seenRuns;
@@ -257,6 +260,11 @@ final class Rejoining {
     finished = Optional.of(current);
     absentVoterTicks = isComplete ? 0 : waitedTicks;
     waitedTicks = 0;
+    if (run == Marker.UNKNOWN_RUN) {
+      // A removed voter may remember a later run than the polled ones, and would report an old
+      // copy.
+      run = (current.highestEpoch() + 1L) * RUNS_PER_EPOCH;
+    }
     run = Math.max(run, runSeenByOthers) + 1;
     server.out.markerChanged();
     server.electionFloor = floorOf(current);

@@ -43,6 +43,12 @@ class RaftSimulationTest {
     assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
   }
 
+  /** A voter loses its marker, becomes the sole voter, restarts, and is polled by a removed one. */
+  @Test
+  void lostMarkerIsNotLaterTakenForAnOldCopy() {
+    simulate(2168959412921L, ShellFault.NONE);
+  }
+
   private static void assertInvariantsAndRecovery(List<Long> selected) {
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {
