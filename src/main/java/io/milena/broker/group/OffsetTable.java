@@ -25,7 +25,7 @@ final class OffsetTable {
   private record Pending(long producerId, CommittedOffset offset) {}
 
   /** A persistent map, so that each commit can be published without copying all other offsets. */
-  private PMap<String, PMap<Integer, CommittedOffset>> offsets = TreePMap.empty();
+  private PMap<String, PMap<Integer, CommittedOffset>> offsets = TreePMap.empty(String::compareTo);
 
   private long changes;
   private long heapBytes;
@@ -37,8 +37,13 @@ final class OffsetTable {
   private final Map<TopicPartition, List<Pending>> pending = new HashMap<>(0);
 
   @Nullable CommittedOffset find(String topic, int partition) {
-    PMap<Integer, CommittedOffset> ofTopic = offsets.get(topic);
-    return ofTopic == null ? null : ofTopic.get(partition);
+    return ofTopic(topic).get(partition);
+  }
+
+  /** Returns an immutable map of a topic's committed offsets by partition. */
+  PMap<Integer, CommittedOffset> ofTopic(String topic) {
+    PMap<Integer, CommittedOffset> found = offsets.get(topic);
+    return found == null ? IntTreePMap.empty() : found;
   }
 
   boolean isEmpty() {
@@ -103,8 +108,7 @@ final class OffsetTable {
    */
   private PMap<Integer, CommittedOffset> supersede(TopicPartition partition) {
     heapBytes -= heapBytesOfAll(pending.remove(partition));
-    PMap<Integer, CommittedOffset> ofTopic =
-        offsets.getOrDefault(partition.topic(), IntTreePMap.empty());
+    PMap<Integer, CommittedOffset> ofTopic = ofTopic(partition.topic());
     heapBytes -= heapBytes(ofTopic.get(partition.partition()));
     return ofTopic;
   }
