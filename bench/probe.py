@@ -19,7 +19,7 @@ class Probe:
     the discovery of a new leader nor any other request, and the results do not depend on the request timeout.
     """
 
-    def __init__(self, brokers, topic, partitions, assignments=None):
+    def __init__(self, brokers, topic, partitions, assignments=None, interval_s=INTERVAL_S):
         """`brokers` maps node IDs to endpoints. `assignments` lists the nodes of each partition, unless all nodes have it."""
         self._brokers, self._topic, self._partitions = brokers, topic, range(partitions)
         self._leaders = {node: {} for node in brokers}  # broker -> partition -> the leader in the broker's last response
@@ -27,7 +27,7 @@ class Probe:
         self._acknowledged = {partition: [] for partition in self._partitions}  # offsets and values
         self._values = itertools.count()
         self._lock, self._closed = threading.Lock(), threading.Event()
-        self._failure = None
+        self._interval_s, self._failure = interval_s, None
         for node in brokers:
             self._repeat(self._find_leaders, node)
             for operation, partition in self._successes:
@@ -73,7 +73,7 @@ class Probe:
     def _repeat(self, step, node, *arguments):
         def run():
             with contextlib.closing(wire.Connection(self._brokers[node], REQUEST_TIMEOUT_S)) as connection:
-                while not self._closed.wait(INTERVAL_S):
+                while not self._closed.wait(self._interval_s):
                     try:
                         step(connection, node, *arguments)
                     except (OSError, wire.WireError):

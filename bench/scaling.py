@@ -16,6 +16,8 @@ LOADED, PROBED, REPLICAS = 'loaded', 'probed', 3
 PARTITIONS_PER_NODE, RECORDS_PER_S_PER_NODE, RECORD_BYTES = 50, 50, 1024
 TIMEOUT_S, STABLE_S = 180, 2
 EXTRAPOLATED_NODES = 100
+# Twelve nodes with the full load saturate two cores. Each restart would then take a minute, and the gaps would measure the scheduler.
+FAULT_RECORDS_PER_S_PER_NODE, PROBE_INTERVAL_S = 5, 0.25
 
 
 def measure(side, passes, scale, with_faults):
@@ -36,7 +38,7 @@ def measure(side, passes, scale, with_faults):
             machine.await_idle(side.pids)
             yield {**loaded, **_cpu(side, 'idle', lambda: time.sleep(seconds)), **_resources(side)}
         if with_faults:
-            yield from _faults(side, stream._replace(records=streams.UNTIL_STOPPED))
+            yield from _faults(side, stream._replace(records=streams.UNTIL_STOPPED, rate=FAULT_RECORDS_PER_S_PER_NODE * nodes))
     finally:
         side.kill()  # a controlled shutdown would wait for the quorum, which is shutting down too
 
@@ -73,7 +75,7 @@ def _faults(side, stream):
     assignments = [[(index + replica) % nodes + 1 for replica in range(REPLICAS)] for index in range(nodes)]
     wire.create_topic(side.endpoint, PROBED, nodes, assignments=assignments)
     wire.await_writable(side.endpoint, PROBED, nodes, time.monotonic() + TIMEOUT_S)
-    with contextlib.closing(Probe({node: side.endpoint_of(node) for node in side.nodes}, PROBED, nodes, assignments)) as probe:
+    with contextlib.closing(Probe({node: side.endpoint_of(node) for node in side.nodes}, PROBED, nodes, assignments, PROBE_INTERVAL_S)) as probe:
         _await_stable(probe)
         for title, fault in ('failover', _fail_over), ('rolling restart', _restart_all):
             with streams.connect(side, LOADED, stream) as producer:
@@ -104,7 +106,8 @@ def _restart_all(side, _probe, metadata_leader):
 def _rejoin(side, node):
     side.restart(node)
     for topic, per_node in (LOADED, PARTITIONS_PER_NODE), (PROBED, 1):
-        wire.await_in_sync(side.endpoint_of(node), topic, per_node * len(side.nodes), time.monotonic() + TIMEOUT_S, REPLICAS, pause_s=0.1)
+        wire.await_in_sync(side.endpoint_of(node), topic, per_node * len(side.nodes), time.monotonic() + TIMEOUT_S, REPLICAS, pause_s=PROBE_INTERVAL_S)
+    machine.progress('bench: node %d has restarted and is in sync' % node)
 
 
 def _longest_gap(probe, operation, since):
