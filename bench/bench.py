@@ -75,6 +75,7 @@ def arguments():
     parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
     parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
     parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
+    parser.add_argument('--fill-gib', type=float, help='page cache to fill first; default half of the free memory, at most 8, with --quick 2')
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     options = parser.parse_args()
@@ -82,15 +83,16 @@ def arguments():
     if 'outages' in options.only:
         if not options.outages or any(re.search(options.only, name) for name in names(1, False) if not name.startswith('outages')) or options.secure or options.monitored or options.rtt:
             parser.error('--only must select some of the outages workloads in --list and no others, without --secure, --monitored and --rtt')
-        options.nodes, options.passes = outages.BROKERS, options.passes or 1
+        options.nodes, options.passes, options.fill_gib = outages.BROKERS, options.passes or 1, options.fill_gib or 0
     if scaling.NAME in options.only:
         if options.only != scaling.NAME or min(options.sizes) < scaling.REPLICAS or options.nodes > 1 or options.secure or options.previous or options.monitored:
             parser.error('use "--only scaling" with --sizes of at least 3, and without --nodes, --secure, --previous and --monitored')
-        options.sides, options.nodes, options.passes = 'milena', max(options.sizes), options.passes or 1
+        options.sides, options.nodes, options.passes, options.fill_gib = 'milena', max(options.sizes), options.passes or 1, options.fill_gib or 0
     with_default = lambda value, quick, full: value if value is not None else quick if options.quick else full
     options.scale = with_default(options.scale, QUICK_SCALE, 1.0)
     options.starts = with_default(options.starts, 1, 3)
     options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
+    options.fill_gib = with_default(options.fill_gib, 2.0, min(8.0, free_gib() / 2))
     options.passes_max = with_default(options.passes, report.WARM_PASS, PASSES_MAX)
     options.passes = options.passes or report.WARM_PASS
     options.sides = options.sides.split(',')
@@ -145,6 +147,14 @@ def arguments():
     return options
 
 
+def free_gib():
+    with open('/proc/meminfo') as memory:
+        for line in memory:
+            if line.startswith('MemAvailable:'):
+                return int(line.split()[1]) / (1 << 20)
+    return 4.0
+
+
 class Bench:
     """A benchmark run. It owns the server processes and the results file."""
 
@@ -153,7 +163,6 @@ class Bench:
         self.directory = os.path.abspath(options.dir)
         os.makedirs(self.directory, exist_ok=True)
         self.tools = Tools(self.directory)
-        self.page_cache = machine.PageCache(self.directory)
         peer_port = options.port + max(2, options.nodes)
         kinds = {'milena': Monitored if options.monitored else Milena, 'kafka': Kafka, 'unmonitored': Unmonitored,
                  'previous': functools.partial(PreviousRelease, options.previous)}
@@ -186,6 +195,9 @@ class Bench:
                      'nodes': self.options.nodes, 'secure': self.options.secure, 'previous': self.options.previous, 'monitored': self.options.monitored,
                      'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
         try:
+            if self.options.fill_gib > 0:
+                progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
+                machine.fill_page_cache(self.directory, self.options.fill_gib)
             if self.options.only == 'link':
                 self._link()
                 return 0
@@ -443,8 +455,8 @@ class Bench:
         self._keep_or_delete(side, workload, topic, read_later)
         return {'kind': 'workload', 'pass': number, 'side': side.name, 'workload': workload.name, **figures}
 
-    def _cost(self, side, run):
-        self.page_cache.fill()
+    @staticmethod
+    def _cost(side, run):
         machine.await_idle(side.pids)
         sampler = machine.Sampler(side.pids)
         sampler.start()

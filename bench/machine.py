@@ -4,7 +4,6 @@ import os
 import socket
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from pathlib import Path
@@ -167,23 +166,15 @@ def set_priority(pid, niceness):
             file.write(str(niceness))
 
 
-class PageCache:
-    """Keeps the page cache full, as it is on a broker in production.
-
-    A virtual machine can return its free memory to the host within seconds. The first access to such memory costs more than the rest of a
-    write, so a workload would measure the hypervisor, and its result would depend on how recently the previous one had deleted its files.
-    """
-    FREE_BYTES, CHUNK_BYTES = 256 << 20, 1 << 20
-
-    def __init__(self, directory):
-        self._file = tempfile.TemporaryFile(buffering=0, dir=directory)
-
-    def fill(self):
-        """Reads holes of a sparse file, which occupy memory but need no disk."""
-        missing = os.sysconf('SC_AVPHYS_PAGES') * os.sysconf('SC_PAGE_SIZE') - self.FREE_BYTES
-        if not self._file.tell():
-            progress('bench: filling the page cache ...')
-        self._file.truncate(self._file.tell() + max(0, missing))
-        chunk = bytearray(self.CHUNK_BYTES)
-        while self._file.readinto(chunk):
-            pass
+def fill_page_cache(directory, gib):
+    """Writes and deletes a file. The first write to memory that has been free for a long time can be slow (a virtual
+    machine may have to fetch it from its host), and whichever system ran first would pay that cost."""
+    path = os.path.join(directory, 'page-cache-fill')
+    block = os.urandom(1 << 20) * 16
+    try:
+        with open(path, 'wb', buffering=0) as file:
+            for _ in range(int(gib * 1024) // 16):
+                file.write(block)
+    finally:
+        if os.path.exists(path):
+            os.remove(path)
