@@ -1,5 +1,6 @@
 package io.milena.storage.batch;
 
+import org.jspecify.annotations.Nullable;
 import io.milena.common.RecordLimits;
 import io.milena.common.budget.WorkingMemory;
 import java.io.EOFException;
@@ -27,12 +28,12 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  */
 public final class BatchReader implements AutoCloseable {
 
-  private static final int SKIP_BYTES = 512;
+  private static final int SCRATCH_BYTES = 512;
 
   private final DefaultRecordBatch batch;
   private final InputStream in;
   private final WorkingMemory.Reservation buffers;
-  private final byte[] discarded = new byte[SKIP_BYTES];
+  private final ByteBuffer scratch = ByteBuffer.allocate(SCRATCH_BYTES);
   private int recordsLeft;
   private long offset;
   private long timestampMs;
@@ -181,7 +182,32 @@ public final class BatchReader implements AutoCloseable {
     }
   }
 
-  private Header[] readHeaders(int count) throws IOException {
+  /**
+ * Reads only the key. Unlike {@link #readKey}, this allocates nothing for a typical key, so a scan of a whole log causes no garbage collections that pause other requests.
+ *
+ * @param onOversized is called if the key exceeds the limit
+ * @return a buffer that is valid until the next call of this reader, or null if the key is absent or oversized
+ */
+public @Nullable ByteBuffer borrowKey(Runnable onOversized) {
+try {
+int size = readInt();
+if (size > RecordLimits.RECORD_BYTES_MAX) {
+onOversized.run();
+return null;
+}
+if (size < 0) {
+return null;
+}
+consume(size);
+ByteBuffer key = size <= SCRATCH_BYTES ? scratch : ByteBuffer.allocate(size);
+readFully(key.array(), size);
+return key.clear().limit(size);
+} catch (IOException failure) {
+throw malformed(failure);
+}
+}
+
+private Header[] readHeaders(int count) throws IOException {
     if (count < 0) {
       throw new IOException("the number of headers is negative");
     }
@@ -210,9 +236,7 @@ public final class BatchReader implements AutoCloseable {
   byte[] readBytes(int count) throws IOException {
     consume(count);
     byte[] bytes = new byte[count];
-    if (in.readNBytes(bytes, 0, count) < count) {
-      throw new EOFException();
-    }
+    readFully(bytes, count);
     return bytes;
   }
 
@@ -223,13 +247,16 @@ public final class BatchReader implements AutoCloseable {
       return;
     }
     // The stream of an uncompressed batch would allocate a buffer for each call of skip.
-    for (int left = count; left > 0; left -= discarded.length) {
-      int wanted = Math.min(left, discarded.length);
-      if (in.readNBytes(discarded, 0, wanted) < wanted) {
-        throw new EOFException();
-      }
-    }
-  }
+    for (int left = count; left > 0; left -= SCRATCH_BYTES) {
+readFully(scratch.array(), Math.min(left, SCRATCH_BYTES));
+}
+}
+
+private void readFully(byte[] target, int count) throws IOException {
+if (in.readNBytes(target, 0, count) < count) {
+throw new EOFException();
+}
+}
 
   /** Reads a varint, and ignores any bits beyond 32, as the validation of the batch did. */
   int readInt() throws IOException {

@@ -276,16 +276,15 @@ public final class LogCompactor {
         transactions.onControlBatch(batch);
       } else if (!transactions.onBatch(batch)) {
         try (BatchReader records = BatchReader.open(batch)) {
-          while (records.advanceTo(candidate.firstDirtyOffset())) {
-            LogRecord record = records.readKey();
-            hasOversizedKey |= record.isKeyMissing();
-            ByteBuffer key = record.isKeyMissing() ? null : record.key();
+          Runnable onOversized = () -> hasOversizedKey = true;
+while (records.advanceTo(candidate.firstDirtyOffset())) {
+ByteBuffer key = records.borrowKey(onOversized);
             if (key != null) {
-              if (!newest.put(key, record.offset())) {
+              if (!newest.put(key, records.offset())) {
                 return false;
               }
               // The map is complete up to here, even if the rest of the batch does not fit.
-              endOffset = record.offset() + 1;
+              endOffset = records.offset() + 1;
             }
           }
         } catch (RuntimeException e) {
