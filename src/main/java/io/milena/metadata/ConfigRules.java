@@ -9,6 +9,7 @@ import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.GroupConfigDefinitions;
+import io.milena.metadata.config.ListenerSetting;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
@@ -322,6 +323,7 @@ final class ConfigRules {
         case BROKER -> {
           ConfigDefinitions.validateNode(overrides);
           TierConfigs.validateDefaults(image, context.nodeConfig(), resource, overrides);
+          validateScope(resource, overrides);
           validateCordoned(image, resource, overrides);
         }
         case GROUP ->
@@ -356,17 +358,26 @@ final class ConfigRules {
     }
   }
 
+  /** Directories and certificates belong to one node, and only that node can check its files. */
+  private static void validateScope(ConfigResource resource, Map<String, String> overrides) {
+    for (String name : overrides.keySet()) {
+      boolean isOfTls =
+          ListenerSetting.parse(name).filter(it -> it.name().startsWith("ssl.")).isPresent();
+      if (resource.name().isEmpty() && (isOfTls || name.equals(CordonedDirs.CONFIG))) {
+        throw new ConfigException(
+            "Cannot update %s at default cluster level, broker id must be specified"
+                .formatted(name));
+      }
+    }
+  }
+
   private static void validateCordoned(
       MetadataImage image, ConfigResource resource, Map<String, String> overrides) {
     String value = overrides.get(CordonedDirs.CONFIG);
     if (value == null) {
       return;
     }
-    if (resource.name().isEmpty()) {
-      throw new ConfigException(
-          "Cannot update %s at default cluster level, broker id must be specified"
-              .formatted(CordonedDirs.CONFIG));
-    }
+
     CordonedDirs.parse(value).validate(image, Integer.parseInt(resource.name()));
   }
 

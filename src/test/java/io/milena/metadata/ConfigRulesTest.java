@@ -77,6 +77,10 @@ class ConfigRulesTest {
         Arguments.of(nodeResource("x"), set("log.retention.ms", "1"), "INVALID_REQUEST"),
         Arguments.of(nodeResource("0"), set("node.id", "1"), "INVALID_REQUEST"),
         Arguments.of(nodeResource(""), set("nonsense", "1"), "INVALID_REQUEST"),
+        Arguments.of(
+            nodeResource(""),
+            set("listener.name.a.ssl.keystore.location", "a.jks"),
+            "INVALID_REQUEST"),
         Arguments.of(group, set("consumer.session.timeout.ms", "1000"), "INVALID_CONFIG"),
         Arguments.of(group, set("retention.ms", "1000"), "INVALID_CONFIG"),
         Arguments.of(
