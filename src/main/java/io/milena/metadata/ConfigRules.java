@@ -217,7 +217,7 @@ final class ConfigRules {
       throw new Rejection(
           Errors.INVALID_REQUEST, "Node id must be written as " + nodeId + ", not " + name);
     }
-    if (!image.nodes().containsKey(nodeId)) {
+    if (!image.members().containsKey(nodeId)) {
       throw new Rejection(Errors.BROKER_ID_NOT_REGISTERED, "No node with id " + nodeId + " found.");
     }
   }

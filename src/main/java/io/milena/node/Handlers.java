@@ -30,6 +30,7 @@ import io.milena.broker.nodes.QuotaUtilizationApi;
 import io.milena.broker.nodes.ReplicaStallsApi;
 import io.milena.broker.nodes.TaskFailuresApi;
 import io.milena.broker.nodes.UnregisterBrokerHandler;
+import io.milena.broker.nodes.UnregisterControllerHandler;
 import io.milena.broker.nodes.UpdateFeaturesHandler;
 import io.milena.broker.records.ClosestReplica;
 import io.milena.broker.records.DeleteRecordsHandler;
@@ -62,6 +63,7 @@ import io.milena.common.Clock;
 import io.milena.feature.Feature;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.raft.RaftStatus;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.node.certificates.CertificateCheck;
@@ -71,8 +73,11 @@ import io.milena.node.monitoring.LogbackLevels;
 import io.milena.node.settings.NodeConfig;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.ApiMessageType.ListenerType;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Creates the handlers of all APIs that a node serves on its Kafka listeners. */
 final class Handlers {
@@ -181,6 +186,7 @@ final class Handlers {
     handlers.add(new AlterPartitionReassignmentsHandler(metadata));
     handlers.add(new ListPartitionReassignmentsHandler(metadata));
     handlers.add(new UnregisterBrokerHandler(metadata));
+    handlers.add(new UnregisterControllerHandler(metadata, this::leaderId));
     handlers.add(new UpdateFeaturesHandler(metadata));
     handlers.add(new DescribeQuorumHandler(metadata, services.member()::leaderStatus, clock));
     handlers.addAll(ChangeVoterHandlers.all(metadata));
@@ -192,7 +198,7 @@ final class Handlers {
             policies.forRequests(),
             configCheck,
             new LogLevelAlteration(identity.nodeId(), LogbackLevels.ofProcess())));
-    handlers.add(new DescribeClusterHandler(metadata, identity));
+    handlers.add(new DescribeClusterHandler(metadata, identity, this::leaderId));
     handlers.add(new DescribeTopicPartitionsHandler(metadata, identity));
     handlers.add(new DescribeLogDirsHandler(services.replicas(), services.directories()));
     handlers.add(new AlterReplicaLogDirsHandler(metadata, services.directories()));
@@ -214,10 +220,19 @@ final class Handlers {
     handlers.add(
         new ApiVersionsHandler(
             handlers,
-            subscriptions::advertises,
+            identity.isControllerOnly() ? Handlers::isOfControllers : subscriptions::advertises,
             () -> UpdateFeaturesHandler.featuresOf(metadata.image()),
             incarnation.clusterIdentity().clusterId().toString(),
             identity.nodeId()));
     return handlers;
+  }
+
+  /** A client that mistakes a controller for a broker then fails at once, as it does with Kafka. */
+  private static boolean isOfControllers(short apiKey) {
+    return ApiKeys.forId(apiKey).inScope(ListenerType.CONTROLLER);
+  }
+
+  private CompletionStage<Integer> leaderId() {
+    return services.member().status().thenApply(RaftStatus::leaderId);
   }
 }

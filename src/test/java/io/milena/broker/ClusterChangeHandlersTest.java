@@ -3,10 +3,14 @@ package io.milena.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.nodes.UnregisterBrokerHandler;
+import io.milena.broker.nodes.UnregisterControllerHandler;
 import io.milena.broker.nodes.UpdateFeaturesHandler;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
+import org.apache.kafka.common.message.UnregisterControllerRequestData;
+import org.apache.kafka.common.message.UnregisterControllerResponseData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKeyCollection;
@@ -14,7 +18,7 @@ import org.apache.kafka.common.message.UpdateFeaturesResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** UnregisterBroker and UpdateFeatures. */
+/** UnregisterBroker, UnregisterController and UpdateFeatures. */
 class ClusterChangeHandlersTest {
 
   private static final String ELR = "eligible.leader.replicas.version";
@@ -62,6 +66,26 @@ class ClusterChangeHandlersTest {
     UnregisterBrokerResponseData unknown =
         connection.send(unregister, 0, new UnregisterBrokerRequestData().setBrokerId(2));
     assertThat(unknown.errorCode()).isEqualTo(Errors.BROKER_ID_NOT_REGISTERED.code());
+  }
+
+  @Test
+  void unregistersOnlyAStoppedDedicatedController() {
+    metadata.startController(8);
+    metadata.fenceNode(2);
+    assertThat(unregisterController(2)).isEqualTo(Errors.INVALID_REQUEST);
+    assertThat(unregisterController(8)).isEqualTo(Errors.INVALID_REQUEST);
+    metadata.fenceNode(8);
+    assertThat(unregisterController(8)).isEqualTo(Errors.NONE);
+    assertThat(unregisterController(8)).isEqualTo(Errors.CONTROLLER_ID_NOT_REGISTERED);
+    assertThat(metadata.image().members()).containsOnlyKeys(1, 2);
+  }
+
+  private Errors unregisterController(int id) {
+    var handler =
+        new UnregisterControllerHandler(metadata, () -> CompletableFuture.completedStage(1));
+    UnregisterControllerResponseData response =
+        connection.send(handler, 0, new UnregisterControllerRequestData().setControllerId(id));
+    return Errors.forCode(response.errorCode());
   }
 
   @Test

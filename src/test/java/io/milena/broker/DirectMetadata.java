@@ -94,12 +94,19 @@ public final class DirectMetadata implements MetadataService {
     now(new MetadataCommand.UnfenceNode(id, nodeEpoch));
   }
 
+  public void startController(int id) {
+    startNode(
+        id,
+        List.of(new Endpoint(LISTENER, "controller" + id, 9093, LISTENER)),
+        Map.of("process.roles", "controller"));
+  }
+
   public void fenceNode(int id) {
     now(new MetadataCommand.FenceNode(id, nodeEpoch(id)));
   }
 
   public long nodeEpoch(int id) {
-    return Objects.requireNonNull(image.nodes().get(id)).nodeEpoch();
+    return Objects.requireNonNull(image.members().get(id)).nodeEpoch();
   }
 
   /** Creates a topic; returns its id. */

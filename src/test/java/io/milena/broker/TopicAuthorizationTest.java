@@ -1,6 +1,7 @@
 package io.milena.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.milena.broker.nodes.DescribeClusterHandler;
@@ -14,8 +15,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicCollection;
@@ -141,7 +144,8 @@ class TopicAuthorizationTest {
     assertThat(response.topics().find("open").topicAuthorizedOperations())
         .isEqualTo(1 << AclOperation.DESCRIBE.code() | 1 << AclOperation.READ.code());
 
-    DescribeClusterHandler cluster = new DescribeClusterHandler(metadata, identity);
+    DescribeClusterHandler cluster =
+        new DescribeClusterHandler(metadata, identity, CompletableFuture::new);
     DescribeClusterRequestData request =
         new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true);
     DescribeClusterResponseData ofStranger =
@@ -198,5 +202,18 @@ class TopicAuthorizationTest {
     assertThat(created.topicConfigErrorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     assertThat(created.numPartitions()).isEqualTo(-1);
     assertThat(created.configs()).isNullOrEmpty();
+  }
+
+  @Test
+  void describingTheControllersRequiresAlterOnTheCluster() {
+    var node = new NodeIdentity(8, Map.of("node.id", "8", "process.roles", "controller"));
+    var handler =
+        new DescribeClusterHandler(metadata, node, () -> CompletableFuture.completedStage(8));
+    var request = new DescribeClusterRequestData().setEndpointType((byte) 2);
+
+    assertThatThrownBy(() -> allowed("DESCRIBE kafka-cluster").send(handler, 2, request))
+        .isInstanceOf(ClusterAuthorizationException.class);
+    DescribeClusterResponseData response = allowed("ALTER kafka-cluster").send(handler, 2, request);
+    assertThat(response.errorCode()).isZero();
   }
 }

@@ -108,6 +108,7 @@ class EveryVersionTest {
           Map.entry(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, "0-1"),
           Map.entry(ApiKeys.LIST_PARTITION_REASSIGNMENTS, "0-0"),
           Map.entry(ApiKeys.UNREGISTER_BROKER, "0-0"),
+          Map.entry(ApiKeys.UNREGISTER_CONTROLLER, "0-0"),
           Map.entry(ApiKeys.UPDATE_FEATURES, "0-2"),
           Map.entry(ApiKeys.DESCRIBE_QUORUM, "0-2"),
           Map.entry(ApiKeys.ADD_RAFT_VOTER, "0-1"),

@@ -118,6 +118,7 @@ public record RequiredPermissions(
       ADD_RAFT_VOTER                |                                  | ALTER CLUSTER
       REMOVE_RAFT_VOTER             |                                  | ALTER CLUSTER
       UNREGISTER_BROKER             | broker_id=99                     | ALTER CLUSTER
+      UNREGISTER_CONTROLLER         | controller_id=99                 | ALTER CLUSTER
       UPDATE_FEATURES               |                                  | ALTER CLUSTER
       DESCRIBE_ACLS                 | resource_type_filter=2 pattern_type_filter=3 operation=3 permission_type=3 | DESCRIBE CLUSTER
       CREATE_ACLS                   | resource_type=2 resource_pattern_type=3 operation=3 permission_type=3 | ALTER CLUSTER

@@ -151,7 +151,7 @@ public final class DescribeQuorumHandler implements ApiHandler {
       partition.observers().forEach(observer -> observer.setReplicaDirectoryId(Uuid.ZERO_UUID));
       return response;
     }
-    for (int nodeId : raft.membership().members()) {
+    for (int nodeId : raft.membership().voters()) {
       NodeImage node = image.members().get(nodeId);
       if (node != null) {
         response.nodes().add(node(node));

@@ -6,6 +6,7 @@ import io.milena.broker.DirectMetadata;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.TestConnection;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -16,7 +17,8 @@ class DescribeClusterHandlerTest {
   private final DirectMetadata metadata = DirectMetadata.withNodes(2);
   private final TestConnection connection = TestConnection.onInsideListener();
   private final DescribeClusterHandler handler =
-      new DescribeClusterHandler(metadata, new NodeIdentity(1, Map.of("node.id", "1")));
+      new DescribeClusterHandler(
+          metadata, new NodeIdentity(1, Map.of("node.id", "1")), CompletableFuture::new);
 
   @Test
   void everyVersionNamesClusterControllerAndNodes() {
@@ -61,5 +63,22 @@ class DescribeClusterHandlerTest {
         connection.send(handler, 1, new DescribeClusterRequestData().setEndpointType((byte) 3));
     assertThat(unknown.errorCode()).isEqualTo(Errors.UNSUPPORTED_ENDPOINT_TYPE.code());
     assertThat(unknown.errorMessage()).isEqualTo("Unsupported endpoint type 3");
+  }
+
+  @Test
+  void aControllerListsTheControllers() {
+    metadata.startController(8);
+    metadata.startController(9);
+    var identity = new NodeIdentity(8, Map.of("node.id", "8", "process.roles", "controller"));
+    var controller =
+        new DescribeClusterHandler(metadata, identity, () -> CompletableFuture.completedStage(9));
+    var request = new DescribeClusterRequestData().setEndpointType((byte) 2);
+
+    DescribeClusterResponseData response = connection.send(controller, 2, request);
+    assertThat(response.brokers()).extracting(each -> each.brokerId()).containsOnly(8, 9);
+    assertThat(response.controllerId()).isEqualTo(9);
+
+    response = connection.send(controller, 2, new DescribeClusterRequestData());
+    assertThat(response.errorCode()).isEqualTo(Errors.MISMATCHED_ENDPOINT_TYPE.code());
   }
 }
