@@ -11,11 +11,15 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Validates and applies feature level updates (KIP-584), using Kafka's error codes. */
 final class FeatureRules {
+
+  private static final Set<String> IRREVERSIBLE =
+      Set.of(ClusterFeatures.FORMATS, ClusterFeatures.DYNAMIC_QUORUM);
 
   private FeatureRules() {}
 
@@ -71,7 +75,7 @@ final class FeatureRules {
     if (update.level() == present) {
       return false;
     }
-    if (update.level() < present && feature.name().equals(ClusterFeatures.FORMATS)) {
+    if (update.level() < present && IRREVERSIBLE.contains(feature.name())) {
       throw new Rejection(
           Errors.INVALID_UPDATE_VERSION,
           wanted

@@ -103,8 +103,8 @@ class ClusterChangeHandlersTest {
     assertThat(features())
         .isEqualTo(
             "transaction.version 0-2 2, group.version 0-1 1, eligible.leader.replicas.version 0-1"
-                + " 1, share.version 0-2 2, streams.version 0-1 1,"
-                + " kraft.version 1-1 1, milena.formats.version 10-10 10");
+                + " 1, share.version 0-2 2, streams.version 0-1 1, kraft.version 0-1 1,"
+                + " metadata.version 7-33 33, milena.formats.version 10-10 10");
   }
 
   @Test

@@ -63,13 +63,15 @@ class FeatureRulesTest {
         update(
             group,
             downgrade(ELR, 0),
-            upgrade("metadata.version", 20),
+            upgrade("unknown.version", 20),
             upgrade(ClusterFeatures.DYNAMIC_QUORUM, 2));
     assertThat(results)
         .extracting(ItemResult::error)
         .containsExactly(Errors.NONE, Errors.INVALID_UPDATE_VERSION, Errors.INVALID_UPDATE_VERSION);
     assertThat(results.get(1).message()).contains("does not support");
-    assertThat(results.get(2).message()).contains("1-1");
+    assertThat(results.get(2).message()).contains("0-1");
+    assertThat(update(group, downgrade(ClusterFeatures.DYNAMIC_QUORUM, 0)).getFirst().message())
+        .contains("cannot be downgraded");
     assertThat(group.lastRecords()).isEmpty();
   }
 

@@ -49,6 +49,15 @@ public final class ClusterFeatures {
   /** The feature that enables the streams group protocol (KIP-1071). */
   public static final String STREAMS_VERSION = "streams.version";
 
+  /**
+   * The feature from which tools derive Kafka's release, and which they set during an upgrade. Its
+   * level is only stored and reported, because {@link #FORMATS} versions the metadata.
+   */
+  public static final String METADATA_VERSION = "metadata.version";
+
+  private static final short KAFKA_3_3 = 7;
+  private static final short KAFKA_4_4 = 33;
+
   private static final List<Feature> SUPPORTED =
       List.of(
           new Feature(TRANSACTION_VERSION, (short) 0, TRANSACTION_VERSION_MAX, (short) 0),
@@ -56,7 +65,8 @@ public final class ClusterFeatures {
           new Feature(ELIGIBLE_LEADER_REPLICAS, (short) 0, (short) 1, (short) 1),
           new Feature(SHARE_VERSION, (short) 0, (short) 2, (short) 0),
           new Feature(STREAMS_VERSION, (short) 0, (short) 1, (short) 0),
-          new Feature(DYNAMIC_QUORUM, (short) 1, (short) 1, (short) 1),
+          new Feature(DYNAMIC_QUORUM, (short) 0, (short) 1, (short) 1),
+          new Feature(METADATA_VERSION, KAFKA_3_3, KAFKA_4_4, KAFKA_4_4),
           new Feature(
               FORMATS,
               MetadataRecordCodec.OLDEST,
