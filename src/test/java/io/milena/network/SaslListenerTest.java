@@ -25,11 +25,15 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.auth.callback.UnsupportedCallbackException;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -38,6 +42,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.authenticator.SaslClientCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -278,6 +283,33 @@ class SaslListenerTest {
         .hasMessageContaining("authentication failed for 'ana'")
         .hasMessageContaining("Invalid username or password");
     assertThat(served).hasValue(2);
+  }
+
+  @Test
+  void aPluginProvidesThePasswordOfAJoiningNode() throws Exception {
+    Map<String, String> settings = new HashMap<>(settings("username=\"ana\" password=\"SECRET\""));
+    settings.put("sasl.client.callback.handler.class", LowerCasePassword.class.getName());
+    PrivateClient node =
+        PrivateClient.ofNonMember(
+            PeerSecurity.NONE, SaslConfig.ofJoiningNode("SASL", settings, ServerPlugins.on("")));
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+    assertThat(roundTrip(node, address).remaining()).isOne();
+
+    settings.put("sasl.mechanism.inter.broker.protocol", "GSSAPI");
+    assertThatThrownBy(() -> SaslConfig.ofJoiningNode("SASL", settings, ServerPlugins.on("")))
+        .hasMessageContaining("applies only to PLAIN and SCRAM");
+  }
+
+  public static final class LowerCasePassword extends SaslClientCallbackHandler {
+    @Override
+    public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
+      super.handle(callbacks);
+      for (Callback callback : callbacks) {
+        if (callback instanceof PasswordCallback it) {
+          it.setPassword(new String(it.getPassword()).toLowerCase(Locale.ROOT).toCharArray());
+        }
+      }
+    }
   }
 
   private static PrivateClient joiningNode(String jaas) {

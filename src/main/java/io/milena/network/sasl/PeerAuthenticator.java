@@ -48,7 +48,7 @@ public final class PeerAuthenticator {
   private final String setting;
   private final @Nullable OAuthLogin oauth;
   private final @Nullable Kerberos kerberos;
-  private final boolean isToken;
+  private final CallbackHandler credentials;
 
   private record Kerberos(KerberosLogin login, String serviceName) {}
 
@@ -73,7 +73,18 @@ public final class PeerAuthenticator {
     this.setting = setting;
     this.oauth = null;
     this.kerberos = null;
-    this.isToken = isToken;
+    this.credentials = passwordHandler(user, password, isToken);
+  }
+
+  /** Creates an authenticator that uses PLAIN or SCRAM with the credentials from a plugin. */
+  PeerAuthenticator(String mechanism, PasswordPlugin plugin) {
+    this.mechanism = mechanism;
+    this.user = "the user";
+    this.password = "";
+    this.setting = PasswordPlugin.CONFIG;
+    this.oauth = null;
+    this.kerberos = null;
+    this.credentials = plugin;
   }
 
   /** Creates an authenticator that uses OAUTHBEARER. */
@@ -84,7 +95,7 @@ public final class PeerAuthenticator {
     this.setting = SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS;
     this.oauth = oauth;
     this.kerberos = null;
-    this.isToken = false;
+    this.credentials = _ -> {};
   }
 
   /**
@@ -99,7 +110,7 @@ public final class PeerAuthenticator {
     this.setting = "the JAAS configuration";
     this.oauth = null;
     this.kerberos = new Kerberos(login, login.serviceName(settings));
-    this.isToken = false;
+    this.credentials = _ -> {};
   }
 
   /**
@@ -188,16 +199,17 @@ public final class PeerAuthenticator {
     }
     if (!ScramMechanism.isScram(mechanism)) {
       return Sasl.createSaslClient(
-          new String[] {mechanism}, null, "kafka", "", Map.of(), callbackHandler());
+          new String[] {mechanism}, null, "kafka", "", Map.of(), credentials);
     }
     try {
-      return new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), callbackHandler());
+      return new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), credentials);
     } catch (NoSuchAlgorithmException impossible) {
       throw new IllegalStateException(impossible);
     }
   }
 
-  private CallbackHandler callbackHandler() {
+  private static CallbackHandler passwordHandler(
+      @Nullable String user, @Nullable String password, boolean isToken) {
     return callbacks -> {
       for (Callback callback : callbacks) {
         switch (callback) {

@@ -174,6 +174,9 @@ public final class SaslConfig {
                     .filter(SaslConfig::isByPassword)
                     .findFirst()
                     .orElse(OAUTHBEARER));
+    if (!config.of(mechanism).getOrDefault(PasswordPlugin.CONFIG, "").isBlank()) {
+      return config.withPasswordPlugin(mechanism);
+    }
     if (mechanism.equals(GSSAPI)) {
       return new PeerAuthenticator(config.kerberosLogin(), config.of(GSSAPI));
     }
@@ -217,6 +220,16 @@ public final class SaslConfig {
     } catch (IllegalArgumentException | SecurityException unreadable) {
       throw unreadable(SaslConfigs.SASL_JAAS_CONFIG);
     }
+  }
+
+  private PeerAuthenticator withPasswordPlugin(String mechanism) {
+    if (!isByPassword(mechanism)) {
+      throw new ConfigException(
+          "%s applies only to PLAIN and SCRAM, but nodes authenticate with %s. Remove the setting"
+              .formatted(PasswordPlugin.CONFIG, mechanism));
+    }
+    return new PeerAuthenticator(
+        mechanism, new PasswordPlugin(mechanism, of(mechanism), jaas(mechanism), plugins));
   }
 
   private static PeerAuthenticator peerAuthenticator(

@@ -42,6 +42,8 @@ public final class PluginSettings {
           KafkaPrincipalBuilder.class,
           "sasl.server.callback.handler.class",
           AuthenticateCallbackHandler.class,
+          "sasl.client.callback.handler.class",
+          AuthenticateCallbackHandler.class,
           "sasl.login.callback.handler.class",
           AuthenticateCallbackHandler.class,
           "sasl.oauthbearer.jwt.validator.class",
