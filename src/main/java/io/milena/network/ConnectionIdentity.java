@@ -182,6 +182,9 @@ final class ConnectionIdentity {
     if (sasl != null) {
       String reason = hasApiKey ? sasl.rejectionReason(frame.getShort(frame.position())) : null;
       if (reason != null) {
+        if (sasl.isDone()) {
+          loop.countExpiredSession(connection);
+        }
         connection.closeWithWarning(reason);
       }
       return reason == null;
@@ -336,6 +339,9 @@ final class ConnectionIdentity {
     KafkaPrincipal user = sasl.principal();
     if (failure != null) {
       loop.countFailedAuthentication(connection);
+      if (user != null) {
+        loop.countFailedReauthentication(connection);
+      }
       connection.closeWithWarning(failure);
     } else if (user != null) {
       principal = user;

@@ -20,6 +20,17 @@ public record LoopReport(
    * @param connections the number of open connections
    * @param failedAuthentications the number of failed TLS handshakes and SASL exchanges since
    *     startup
+   * @param failedReauthentications how many of these failures were re-authentications (KIP-368)
+   * @param expiredSessions the number of connections closed because their SASL session had expired
    */
-  public record Listener(int connections, long failedAuthentications) {}
+  public record Listener(
+      int connections,
+      long failedAuthentications,
+      long failedReauthentications,
+      long expiredSessions) {}
+
+  /** Returns the expired sessions of all listeners. */
+  public long expiredSessions() {
+    return listeners.values().stream().mapToLong(Listener::expiredSessions).sum();
+  }
 }

@@ -159,6 +159,9 @@ public final class NetworkLoop implements Executor {
   /** The number of failed authentications by listener name. */
   private final Map<String, Long> failedAuthentications = new HashMap<>();
 
+  private final Map<String, Long> failedReauthentications = new HashMap<>();
+  private final Map<String, Long> expiredSessions = new HashMap<>();
+
   /** Set by the first {@link #report}, so that a node without monitoring does not measure. */
   private boolean measuresIdleTime;
 
@@ -467,6 +470,14 @@ public final class NetworkLoop implements Executor {
     failedAuthentications.merge(connection.listener.listenerName(), 1L, Long::sum);
   }
 
+  void countFailedReauthentication(Connection connection) {
+    failedReauthentications.merge(connection.listener.listenerName(), 1L, Long::sum);
+  }
+
+  void countExpiredSession(Connection connection) {
+    expiredSessions.merge(connection.listener.listenerName(), 1L, Long::sum);
+  }
+
   /** Describes this loop and its share of the given listeners. Must be called on its thread. */
   LoopReport report(Set<String> listenerNames) {
     measuresIdleTime = true;
@@ -483,7 +494,10 @@ public final class NetworkLoop implements Executor {
       listeners.put(
           name,
           new LoopReport.Listener(
-              open.getOrDefault(name, 0), failedAuthentications.getOrDefault(name, 0L)));
+              open.getOrDefault(name, 0),
+              failedAuthentications.getOrDefault(name, 0L),
+              failedReauthentications.getOrDefault(name, 0L),
+              expiredSessions.getOrDefault(name, 0L)));
     }
     return new LoopReport(idleNanos, produces, fetches, Map.copyOf(listeners));
   }

@@ -60,11 +60,13 @@ class SaslListenerTest {
 
   private final AtomicInteger served = new AtomicInteger();
   private final LogCapture warnings = LogCapture.ofListeners();
+  private final ManualClock sessionClock = new ManualClock();
   private WireServer server;
 
   private static Map<String, String> settings(String more) {
     Map<String, String> settings = new HashMap<>();
     settings.put("sasl.enabled.mechanisms", "PLAIN");
+    settings.put("connections.max.reauth.ms", "60000");
     settings.put("sasl.server.max.receive.size", "10000");
     settings.put("connection.failed.authentication.delay.ms", "1");
     settings.put(
@@ -123,7 +125,7 @@ class SaslListenerTest {
             new ListenerSecurity(
                 null,
                 SaslConfig.authenticator(
-                    "SASL", settings(""), Credentials.NONE, ServerPlugins.on(""), Clock.system()),
+                    "SASL", settings(""), Credentials.NONE, ServerPlugins.on(""), sessionClock),
                 null,
                 false),
             PeerSecurity.NONE,
@@ -261,6 +263,33 @@ class SaslListenerTest {
               ApiKeys.HEARTBEAT, 4, 3, new HeartbeatRequestData().setGroupId("g".repeat(20_000))));
       client.receive(ApiKeys.HEARTBEAT, 4, 3, new HeartbeatResponseData());
     }
+  }
+
+  @Test
+  void countsExpiredSessionsAndFailedReauthentications() throws Exception {
+    try (WireClient expiring = server.connect();
+        WireClient failing = server.connect()) {
+      for (WireClient client : List.of(expiring, failing)) {
+        agree(client, 1);
+        client.send(authenticate(ANA));
+        client.receive(ApiKeys.SASL_AUTHENTICATE, 2, 2, new SaslAuthenticateResponseData());
+      }
+      sessionClock.advanceMs(60_001);
+      expiring.send(heartbeat());
+      assertThat(expiring.isClosedByServer()).isTrue();
+      agree(failing, 1);
+      failing.send(authenticate("\0ana\0wrong".getBytes(UTF_8)));
+      failing.receive(ApiKeys.SASL_AUTHENTICATE, 2, 2, new SaslAuthenticateResponseData());
+      assertThat(failing.isClosedByServer()).isTrue();
+    }
+    List<LoopReport> loops = server.server.loopReports().get();
+    assertThat(loops.stream().mapToLong(LoopReport::expiredSessions).sum()).isOne();
+    assertThat(
+            loops.stream()
+                .flatMap(loop -> loop.listeners().values().stream())
+                .mapToLong(LoopReport.Listener::failedReauthentications)
+                .sum())
+        .isOne();
   }
 
   @Test

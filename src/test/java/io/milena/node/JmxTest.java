@@ -97,6 +97,7 @@ class JmxTest {
       kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Metadata Mean 99thPercentile
       kafka.network:type=RequestChannel,name=RequestQueueSize Value
       kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent Value
+      kafka.network:type=SocketServer,name=ExpiredConnectionsKilledCount Value
       kafka.controller:type=KafkaController,name=ActiveControllerCount Value
       kafka.controller:type=KafkaController,name=OfflinePartitionsCount Value
       kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec Count

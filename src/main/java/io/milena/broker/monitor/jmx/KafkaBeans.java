@@ -58,7 +58,15 @@ final class KafkaBeans {
           .with(
               "failed-authentication-total",
               Double.class,
-              listener -> (double) listener.get().failedAuthentications());
+              listener -> (double) listener.get().failedAuthentications())
+          .with(
+              "failed-reauthentication-total",
+              Double.class,
+              listener -> (double) listener.get().failedReauthentications())
+          .with(
+              "expired-connections-killed-count",
+              Double.class,
+              listener -> (double) listener.get().expiredSessions());
 
   private static final Shape<Uuid> CLUSTER_ID =
       new Shape<Uuid>().with("Value", String.class, Uuid::toString);
@@ -183,6 +191,9 @@ final class KafkaBeans {
         now,
         () -> idleTime().bean());
     gauge("kafka.network:type=RequestChannel,name=RequestQueueSize", _ -> 0);
+    gauge(
+        "kafka.network:type=SocketServer,name=ExpiredConnectionsKilledCount",
+        of -> of.sumOfLoops(LoopReport::expiredSessions));
     gauge(PURGATORY + "Produce", of -> of.sumOfLoops(LoopReport::waitingProduces));
     gauge(PURGATORY + "Fetch", of -> of.sumOfLoops(LoopReport::waitingFetches));
     gauge(SESSIONS + "NumIncrementalFetchSessions", BrokerSnapshot::fetchSessions);
