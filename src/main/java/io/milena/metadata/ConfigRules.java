@@ -91,9 +91,7 @@ final class ConfigRules {
     Set<String> seen = new HashSet<>();
     for (ConfigChange change : changes.changes()) {
       if (!seen.add(change.name())) {
-        throw new Rejection(
-            Errors.INVALID_REQUEST,
-            "Config " + change.name() + " appears more than once for " + resource + ".");
+        throw new Rejection(Errors.INVALID_REQUEST, "Error due to duplicate config keys");
       }
       applyChange(draft.image(), resource, change, before, after, context);
     }
@@ -262,8 +260,7 @@ final class ConfigRules {
         .value()
         .orElseThrow(() ->
             new Rejection(
-                Errors.INVALID_REQUEST,
-                "Null value not supported for " + change.operation() + " of " + change.name()));
+                Errors.INVALID_REQUEST, "Null value not supported for : " + change.name()));
   }
 
   /**

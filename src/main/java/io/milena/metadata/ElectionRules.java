@@ -93,9 +93,9 @@ final class ElectionRules {
     if (!set.isr().contains(preferred) || !draft.image().canLead(preferred)) {
       return new Result(
           Errors.PREFERRED_LEADER_NOT_AVAILABLE,
-          "The preferred leader, node "
+          "The preferred leader was not available. Node "
               + preferred
-              + ", cannot be elected: the ISR is "
+              + " cannot be elected: the ISR is "
               + set.isr()
               + (draft.image().canLead(preferred) ? "." : ", and the node is not live."));
     }

@@ -203,14 +203,14 @@ final class TopicRules {
       }
       return topic;
     }
-    return existing(image, reference.name().orElseThrow());
+    String name = reference.name().orElseThrow();
+    return existing(image, name, "The topic '" + name + "' does not exist.");
   }
 
-  private static TopicImage existing(MetadataImage image, String name) {
+  private static TopicImage existing(MetadataImage image, String name, String ifAbsent) {
     TopicImage topic = image.topic(name);
     if (topic == null) {
-      throw new Rejection(
-          Errors.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + name + "' does not exist.");
+      throw new Rejection(Errors.UNKNOWN_TOPIC_OR_PARTITION, ifAbsent);
     }
     return topic;
   }
@@ -301,7 +301,8 @@ final class TopicRules {
     }
 
     void addPartitions(MorePartitions more) {
-      TopicImage topic = existing(draft.image(), more.topic());
+      TopicImage topic =
+          existing(draft.image(), more.topic(), Errors.UNKNOWN_TOPIC_OR_PARTITION.message());
       int count = topic.partitions().size();
       if (more.totalCount() == count) {
         throw new Rejection(
@@ -355,7 +356,7 @@ final class TopicRules {
       }
       if (name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME)) {
         throw new Rejection(
-            Errors.INVALID_REQUEST, "The name " + name + " is reserved for the metadata log.");
+            Errors.INVALID_REQUEST, "Creation of internal topic " + name + " is prohibited.");
       }
       if (draft.image().topic(name) != null) {
         throw new Rejection(Errors.TOPIC_ALREADY_EXISTS, "Topic '" + name + "' already exists.");
@@ -397,16 +398,12 @@ final class TopicRules {
       if (topic.replicationFactor() == 0 || topic.replicationFactor() < -1) {
         throw new Rejection(
             Errors.INVALID_REPLICATION_FACTOR,
-            "Replication factor must be larger than 0, or -1 to use the default value, but it is "
-                + topic.replicationFactor()
-                + ".");
+            "Replication factor must be larger than 0, or -1 to use the default value.");
       }
       if (topic.partitionCount() == 0 || topic.partitionCount() < -1) {
         throw new Rejection(
             Errors.INVALID_PARTITIONS,
-            "Number of partitions must be larger than 0, or -1 to use the default value, but it is "
-                + topic.partitionCount()
-                + ".");
+            "Number of partitions was set to an invalid non-positive value.");
       }
       int partitions =
           topic.partitionCount() == -1 ? nodeNumber("num.partitions") : topic.partitionCount();
@@ -455,8 +452,10 @@ final class TopicRules {
                 + replicationFactor
                 + " cannot be reached because only "
                 + placement.nodeCount()
-                + " broker(s) are registered or some brokers have all their log directories"
-                + " cordoned.");
+                + " broker(s) are registered"
+                + (placement.nodeCount() < draft.image().nodes().size()
+                    ? " or some brokers have all their log directories cordoned."
+                    : "."));
       }
       if (placement.liveCount() == 0) {
         throw new Rejection(
@@ -490,10 +489,7 @@ final class TopicRules {
     private void checkLimit(int partitions) {
       if (partitions > NEW_PARTITIONS_MAX - newPartitions) {
         throw new Rejection(
-            Errors.POLICY_VIOLATION,
-            "Excessively large number of partitions per request: at most "
-                + NEW_PARTITIONS_MAX
-                + " can be created at once.");
+            Errors.POLICY_VIOLATION, "Excessively large number of partitions per request.");
       }
     }
 

@@ -169,7 +169,7 @@ class TopicHandlersTest {
     "bad name,           1, 1, INVALID_TOPIC_EXCEPTION,    'bad name'",
     "__cluster_metadata, 1, 1, INVALID_REQUEST,            __cluster_metadata",
     "t,                  0, 1, INVALID_PARTITIONS,         partitions",
-    "t,                 -2, 1, INVALID_PARTITIONS,         -2",
+    "t,                 -2, 1, INVALID_PARTITIONS,         non-positive",
     "t,                  1, 0, INVALID_REPLICATION_FACTOR, factor",
     "t,                  1, 3, INVALID_REPLICATION_FACTOR, only 2",
     "t,            1000000, 1, POLICY_VIOLATION,           partitions",
@@ -427,10 +427,10 @@ class TopicHandlersTest {
         List.of(
             new Case(more("two", 2), Errors.INVALID_PARTITIONS, "already has 2"),
             new Case(more("two", 1), Errors.INVALID_PARTITIONS, "two currently has 2"),
-            new Case(more("no", 2), Errors.UNKNOWN_TOPIC_OR_PARTITION, "'no'"),
+            new Case(more("no", 2), Errors.UNKNOWN_TOPIC_OR_PARTITION, "does not host"),
             new Case(byHand(more("two", 3), 9), Errors.INVALID_REPLICA_ASSIGNMENT, "broker 9"),
             new Case(byHand(more("two", 4), 1), Errors.INVALID_REPLICA_ASSIGNMENT, "add 2"),
-            new Case(byHand(more("two", 3)), Errors.INVALID_REPLICA_ASSIGNMENT, "topic two"))) {
+            new Case(byHand(more("two", 3)), Errors.INVALID_REPLICA_ASSIGNMENT, "only 0"))) {
       CreatePartitionsResponseData response =
           connection.send(morePartitions, 3, adding(each.asked()));
       CreatePartitionsTopicResult result = response.results().getFirst();

@@ -69,7 +69,7 @@ class ElectionRulesTest {
     group.unfence(0);
     ItemResult<TopicPartition> behind = elect(group, false, SAFE).getFirst();
     assertThat(behind.error()).isEqualTo(Errors.PREFERRED_LEADER_NOT_AVAILABLE);
-    assertThat(behind.message()).contains("node 0");
+    assertThat(behind.message()).contains("Node 0");
     assertThat(group.lastRecords()).isEmpty();
 
     group.catchUp(group.setOf("safe", 0), 0);

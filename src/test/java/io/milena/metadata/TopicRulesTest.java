@@ -62,13 +62,14 @@ class TopicRulesTest {
         Arguments.of(topic("..", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "'..'"),
         Arguments.of(topic("a b", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "a b"),
         Arguments.of(topic("x".repeat(250), 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "249"),
-        Arguments.of(topic("__cluster_metadata", 1, 1), Errors.INVALID_REQUEST, "reserved"),
+        Arguments.of(topic("__cluster_metadata", 1, 1), Errors.INVALID_REQUEST, "prohibited"),
         Arguments.of(topic("there", 1, 1), Errors.TOPIC_ALREADY_EXISTS, "there"),
         Arguments.of(topic("with_dot", 1, 1), Errors.INVALID_TOPIC_EXCEPTION, "with.dot"),
-        Arguments.of(topic("t", 0, 1), Errors.INVALID_PARTITIONS, "0"),
-        Arguments.of(topic("t", -2, 1), Errors.INVALID_PARTITIONS, "-2"),
-        Arguments.of(topic("t", 10_001, 1), Errors.POLICY_VIOLATION, "10000"),
-        Arguments.of(topic("t", Integer.MAX_VALUE, 1), Errors.POLICY_VIOLATION, "10000"),
+        Arguments.of(topic("t", 0, 1), Errors.INVALID_PARTITIONS, "non-positive"),
+        Arguments.of(topic("t", -2, 1), Errors.INVALID_PARTITIONS, "non-positive"),
+        Arguments.of(topic("t", 10_001, 1), Errors.POLICY_VIOLATION, "Excessively large"),
+        Arguments.of(
+            topic("t", Integer.MAX_VALUE, 1), Errors.POLICY_VIOLATION, "Excessively large"),
         Arguments.of(topic("t", 1, 0), Errors.INVALID_REPLICATION_FACTOR, "0"),
         Arguments.of(topic("t", 1, 4), Errors.INVALID_REPLICATION_FACTOR, "factor of 4"),
         Arguments.of(
@@ -364,11 +365,16 @@ class TopicRulesTest {
   static Stream<Arguments> refusedPartitions() {
     return Stream.of(
         Arguments.of(
-            new MorePartitions("none", 3, List.of()), Errors.UNKNOWN_TOPIC_OR_PARTITION, "none"),
+            new MorePartitions("none", 3, List.of()),
+            Errors.UNKNOWN_TOPIC_OR_PARTITION,
+            "does not host"),
         Arguments.of(new MorePartitions("t", 2, List.of()), Errors.INVALID_PARTITIONS, "already"),
         Arguments.of(new MorePartitions("t", 1, List.of()), Errors.INVALID_PARTITIONS, "increase"),
         Arguments.of(new MorePartitions("t", 0, List.of()), Errors.INVALID_PARTITIONS, "increase"),
-        Arguments.of(new MorePartitions("t", 20_000, List.of()), Errors.POLICY_VIOLATION, "10000"),
+        Arguments.of(
+            new MorePartitions("t", 20_000, List.of()),
+            Errors.POLICY_VIOLATION,
+            "Excessively large"),
         Arguments.of(
             new MorePartitions("t", 4, List.of(List.of(0, 1))),
             Errors.INVALID_REPLICA_ASSIGNMENT,

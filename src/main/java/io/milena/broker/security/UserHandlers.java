@@ -77,12 +77,14 @@ public final class UserHandlers {
     if (occurrences > 1) {
       return result
           .setErrorCode(Errors.DUPLICATE_RESOURCE.code())
-          .setErrorMessage("The request names user '" + user + "' more than once");
+          .setErrorMessage(
+              "Cannot describe SCRAM credentials for the same user twice in a single request: "
+                  + user);
     }
     if (credentials == null) {
       return result
           .setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
-          .setErrorMessage("User '" + user + "' has no SCRAM credentials");
+          .setErrorMessage("Attempt to describe a user credential that does not exist: " + user);
     }
     List<CredentialInfo> infos = new ArrayList<>();
     new TreeMap<>(credentials)

@@ -131,13 +131,7 @@ public final class CreatePartitionsHandler implements ApiHandler {
       if (manualAssignments != null && manualAssignments.isEmpty()) {
         // Null requests automatic assignment. An empty list is a manual assignment that omits every
         // partition.
-        rejected.add(
-            new ItemResult<>(
-                topic.name(),
-                Errors.INVALID_REPLICA_ASSIGNMENT,
-                "The list of manual assignments for topic "
-                    + topic.name()
-                    + " is empty: specify one for each new partition, or omit the list."));
+        rejected.add(withoutAssignments(topic.name(), topic.count()));
         continue;
       }
       List<List<Integer>> assignments = new ArrayList<>();
@@ -186,5 +180,16 @@ public final class CreatePartitionsHandler implements ApiHandler {
       }
     }
     return response;
+  }
+
+  private ItemResult<String> withoutAssignments(String name, int totalCount) {
+    TopicImage topic = metadata.image().topic(name);
+    int added = totalCount - (topic == null ? 0 : topic.partitions().size());
+    return new ItemResult<>(
+        name,
+        Errors.INVALID_REPLICA_ASSIGNMENT,
+        "Attempted to add "
+            + added
+            + " additional partition(s), but only 0 assignment(s) were specified.");
   }
 }

@@ -234,12 +234,12 @@ public final class ConfigDefinitions {
       }
       if (!isDynamicNodeConfig(name)) {
         throw new ConfigException(
-            "Cannot update "
+            "Cannot update these configs dynamically: Set("
                 + name
-                + " dynamically: "
+                + "). "
                 + dynamicSynonym(name)
-                    .map(synonym -> "set " + synonym + " instead, which needs no restart")
-                    .orElse("change it in the configuration file and restart the node"));
+                    .map(synonym -> "Set " + synonym + " instead, which needs no restart")
+                    .orElse("Change it in the configuration file and restart the node"));
       }
     });
   }

@@ -117,6 +117,12 @@ final class RecordFaults {
     if (faultCount == 0) {
       return null;
     }
+    if (invalidTimestamp) { // Clients add the message of each record to this one.
+      return new AppendOutcome.Rejected(
+          Errors.INVALID_TIMESTAMP,
+          "One or more records have been rejected due to invalid timestamp",
+          List.copyOf(faults));
+    }
     StringBuilder message = new StringBuilder();
     message.append(faultCount).append(" of the records were rejected, starting with ");
     for (int i = 0; i < Math.min(faults.size(), FAULTS_IN_MESSAGE_MAX); i++) {
@@ -125,8 +131,6 @@ final class RecordFaults {
       message.append("record ").append(fault.batchIndex()).append(": ").append(fault.message());
     }
     return new AppendOutcome.Rejected(
-        invalidTimestamp ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD,
-        message.toString(),
-        List.copyOf(faults));
+        Errors.INVALID_RECORD, message.toString(), List.copyOf(faults));
   }
 }

@@ -164,7 +164,7 @@ class UnsupportedNodeConfigsTest {
       })
   void pluginsCannotBeConfiguredAtRunTime(String name) {
     assertThatThrownBy(() -> ConfigDefinitions.validateNode(Map.of(name, "x")))
-        .hasMessageContaining("Cannot update " + name);
+        .hasMessageContaining("dynamically: Set(" + name);
   }
 
   @Test
