@@ -1,5 +1,6 @@
 # Adapts the sources in core/ to the names and types of Kafka 4.0.
 /^import .*\.(Plugin|MetadataCache|BrokerLifecycleManager);/d
+/^import org.apache.kafka.server.quota/d
 s/org.apache.kafka.metadata.KRaftMetadataCache/kafka.server.metadata.KRaftMetadataCache/
 s/org.apache.kafka.storage.internals.log/kafka.log/
 s/Plugin<Authorizer>/Authorizer/

@@ -8,17 +8,21 @@ import static kafka.server.Fakes.optional;
 import io.milena.conformance.CurrentTest;
 import io.milena.conformance.CurrentTest.Phase;
 import io.milena.conformance.NodeHandle;
+import io.milena.conformance.Settings;
 import java.io.File;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.function.Function;
 import kafka.cluster.Partition;
 import kafka.network.SocketServer;
+import kafka.raft.KafkaRaftManager;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.authenticator.CredentialCache;
 import org.apache.kafka.common.security.scram.ScramCredential;
@@ -27,9 +31,11 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.image.loader.MetadataLoader;
 import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.BrokerLifecycleManager;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.quota.QuotaFactory;
 import org.apache.kafka.storage.internals.log.LogManager;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.mockito.invocation.InvocationOnMock;
@@ -44,6 +50,7 @@ public class BrokerServer implements KafkaBroker {
   private final KRaftMetadataCache cache;
   private volatile KafkaConfig config;
   private volatile NodeHandle node;
+  private volatile Metrics metrics;
   private volatile boolean isShutdown = true;
 
   public BrokerServer(SharedServer shared) throws IOException {
@@ -55,12 +62,28 @@ public class BrokerServer implements KafkaBroker {
     cluster.addBroker(config);
     Answer<Long> applied = _ -> isShutdown ? Long.MAX_VALUE : node.appliedIndex();
     shared.loader_$eq(fake(MetadataLoader.class, Map.of("lastAppliedOffset", applied)));
+    Answer<?> client = call -> fakeResult(call, Map.of("leaderAndEpoch", _ -> quorumLeader()));
+    shared.raftManager_$eq(fake(KafkaRaftManager.class, Map.of("client", client)));
+  }
+
+  /** The tests only wait until there is a leader. */
+  private LeaderAndEpoch quorumLeader() {
+    int leader = node.quorumLeader();
+    return new LeaderAndEpoch(leader < 0 ? OptionalInt.empty() : OptionalInt.of(leader), 0);
+  }
+
+  @Override
+  public QuotaFactory.QuotaManagers quotaManagers() {
+    return FakeQuotas.of(() -> node);
   }
 
   @Override
   public void startup() throws Exception {
     node = cluster.start(shared.brokerConfig());
     isShutdown = false;
+    if (Settings.readsSessionMetrics()) {
+      metrics = NodeMetrics.ofSessions(node);
+    }
     Map<String, Object> actual = new HashMap<>(config.originals());
     actual.put("log.dirs", String.join(",", cluster.logDirs(id)));
     actual.put("unstable.api.versions.enable", "false"); // The tests choose versions by this.
@@ -89,7 +112,14 @@ public class BrokerServer implements KafkaBroker {
 
   @Override
   public KafkaConfig config() {
-    return config;
+    if (isShutdown || !Settings.awaitsDynamicSettings()) {
+      return config;
+    }
+    Map<String, Object> current = new HashMap<>(config.originals());
+    for (String resource : List.of("", Integer.toString(id))) {
+      current.putAll(node.configs("BROKER").getOrDefault(resource, Map.of()));
+    }
+    return new KafkaConfig(current, false);
   }
 
   @Override
@@ -161,6 +191,14 @@ public class BrokerServer implements KafkaBroker {
   @Override
   public DelegationTokenCache tokenCache() {
     return fake(DelegationTokenCache.class, Map.of("tokens", _ -> node.tokenIds()));
+  }
+
+  @Override
+  public Metrics metrics() {
+    if (metrics == null) {
+      throw Fakes.missing("KafkaBroker.metrics");
+    }
+    return metrics;
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,7 +17,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.UserScramCredentialRecord;
 import org.apache.kafka.common.utils.Utils;
@@ -35,10 +35,15 @@ final class Cluster {
         return false;
       }
       // So would the last Metadata request of a closed consumer, which can wait behind its Fetch.
-      Thread.sleep(ConsumerConfig.DEFAULT_FETCH_MAX_WAIT_MS);
-      return first.clean();
+      return nodes.awaitClosedConnections() && first.clean();
     }
   }
+
+  /** The ID of the dedicated controller that replaces those of combined nodes. */
+  private static final int EXTRA_CONTROLLER = 9999;
+
+  private static final String NO_CONTROLLER = "Add the test to Settings.needsControllers";
+  private static final String PROTOCOLS = "listener.security.protocol.map";
 
   private static Cluster current;
   private static Idle idle;
@@ -54,6 +59,8 @@ final class Cluster {
   /** Empty with Kafka's older harness, which creates each broker only when it starts it. */
   private final List<KafkaConfig> declaredBrokers = new ArrayList<>();
 
+  private final List<Integer> declaredControllers = new ArrayList<>();
+  private final Set<Integer> stoppedControllers = new HashSet<>();
   private boolean hasControllerStarted;
   private boolean isClosed;
   private Object signature;
@@ -87,6 +94,9 @@ final class Cluster {
 
   synchronized void addController(KafkaConfig config, BootstrapMetadata bootstrap) {
     controllerSettings.putAll(config.originals());
+    if (config.processRoles().size() == 1) {
+      declaredControllers.add(config.nodeId());
+    }
     for (var record : bootstrap.records()) {
       if (record.message() instanceof FeatureLevelRecord it) {
         features.put(it.name(), it.featureLevel());
@@ -109,8 +119,32 @@ final class Cluster {
     }
   }
 
-  synchronized void onControllerStart() {
+  /** Controllers first start with the first broker, because they need its settings. */
+  synchronized void onControllerStart(int controller) throws Exception {
     hasControllerStarted = true;
+    if (stoppedControllers.remove(controller)) {
+      nodes.startController(controller);
+    }
+  }
+
+  private List<Integer> controllers() {
+    if (declaredControllers.isEmpty()) {
+      return List.of(EXTRA_CONTROLLER);
+    }
+    return Settings.needsControllers() ? declaredControllers : declaredControllers.subList(0, 1);
+  }
+
+  int controllerPort(int controller, String listener) {
+    int actual = controllers().contains(controller) ? controller : controllers().getFirst();
+    if (nodes.find(actual).isEmpty() && !stoppedControllers.contains(actual)) {
+      throw new IllegalStateException(NO_CONTROLLER);
+    }
+    return nodes.port(actual, listener);
+  }
+
+  boolean isActive(int controller) {
+    return controllers().size() == 1
+        || nodes.find(controller).filter(node -> node.quorumLeader() == controller).isPresent();
   }
 
   synchronized NodeHandle start(KafkaConfig config) throws Exception {
@@ -118,17 +152,22 @@ final class Cluster {
     // The settings do not show the JAAS file and the KDC, which are new in each test.
     isReusable &=
         CurrentTest.phase() == Phase.SETUP
-            && System.getProperty("java.security.auth.login.config") == null;
+            && (System.getProperty("java.security.auth.login.config") == null
+                || Settings.hasConstantCredentials());
     if (nodes == null) {
       acquireNodes(config);
     }
     int broker = config.nodeId();
     if (!logDirs.containsKey(broker)) {
       logDirs.put(broker, prepareLogDirs(config));
+    } else if (config.logDirs().size()
+        < logDirs(broker).size()) { // The test has removed the last ones.
+      logDirs.put(broker, logDirs(broker).subList(0, config.logDirs().size()));
     }
     if (nodes.find(broker).isEmpty()) {
       Map<String, String> settings = settings(controllerSettings, config.originals());
       settings.put("log.dirs", String.join(",", logDirs(broker)));
+      secureControllerListener(config, settings);
       formatIfFirst(nodes.startBroker(broker, listeners(config), settings));
     }
     started.add(broker);
@@ -152,11 +191,37 @@ final class Cluster {
       previous.nodes.destroy();
     }
     nodes = new Nodes(id);
-    // Kafka's tests pair TLS between brokers with a plaintext controller, which Milena rejects.
-    if (declaredBrokers.size() != 1 && !config.interBrokerSecurityProtocol().name.endsWith("SSL")) {
+    if (Settings.needsControllers() || (declaredBrokers.size() != 1 && !usesTls(config))) {
       Map<String, Object> inherited = new HashMap<>(config.originals());
-      inherited.keySet().removeAll(Set.of("authorizer.class.name", "principal.builder.class"));
-      formatIfFirst(nodes.startController(settings(inherited, controllerSettings)));
+      if (!usesTls(config)) {
+        inherited.keySet().removeAll(Set.of("authorizer.class.name", "principal.builder.class"));
+      }
+      Map<String, String> settings = settings(inherited, controllerSettings);
+      settings.put(PROTOCOLS, "CONTROLLER:PLAINTEXT,SSL:SSL");
+      secureControllerListener(config, settings);
+      var listeners =
+          List.of(controllerSettings.get("controller.listener.names").toString().split(","));
+      formatIfFirst(nodes.startControllers(controllers(), listeners, settings));
+    }
+  }
+
+  private static boolean usesTls(KafkaConfig broker) {
+    return broker.interBrokerSecurityProtocol().name.endsWith("SSL");
+  }
+
+  /** Kafka's tests pair TLS between brokers with a plaintext controller, which Milena rejects. */
+  private static void secureControllerListener(KafkaConfig broker, Map<String, String> settings) {
+    if (Settings.needsControllers() && usesTls(broker)) {
+      settings.put(
+          PROTOCOLS, settings.get(PROTOCOLS).replace("CONTROLLER:PLAINTEXT", "CONTROLLER:SSL"));
+      var own = new HashMap<>(broker.originals());
+      own.putAll(broker.originalsWithPrefix(broker.interBrokerListenerName().configPrefix()));
+      Settings.of(own)
+          .forEach((name, value) -> {
+            if (name.startsWith("ssl.")) {
+              settings.put("listener.name.controller." + name, value);
+            }
+          });
     }
   }
 
@@ -168,13 +233,29 @@ final class Cluster {
 
   private Object signature(KafkaConfig config) {
     var settings = settings(controllerSettings, config.originals());
-    return List.of(settings, listeners(config), config.logDirs().size(), features, users);
+    List<Object> signature =
+        new ArrayList<>(
+            List.of(
+                listeners(config),
+                config.logDirs().size(),
+                features,
+                controllers(),
+                Settings.needsControllers()));
+    if (Settings.hasConstantCredentials()) {
+      settings.keySet().removeIf(name -> name.matches("ssl.(key|trust)store.*"));
+    } else {
+      signature.add(users);
+    }
+    return List.of(settings, signature);
   }
 
   private void formatIfFirst(NodeHandle node) throws Exception {
     if (first == null) {
       first = node;
       node.format(features, users);
+      if (CurrentTest.className().endsWith("UncleanLeaderElectionTest")) {
+        NodeMetrics.registerUncleanElections(node::uncleanElections);
+      }
     }
   }
 
@@ -219,11 +300,14 @@ final class Cluster {
     }
   }
 
-  void onControllerStop() throws IOException {
-    if (CurrentTest.phase() == Phase.BODY && !started.isEmpty()) {
-      throw new UnsupportedOperationException("The adapter cannot stop a controller on its own");
+  synchronized void onControllerStop(int controller) throws IOException {
+    if (CurrentTest.phase() != Phase.BODY || started.isEmpty()) {
+      close();
+    } else if (stoppedControllers.add(controller)) {
+      isReusable = false;
+      nodes.find(controller).orElseThrow(() -> new IllegalStateException(NO_CONTROLLER));
+      nodes.stop(controller);
     }
-    close();
   }
 
   private synchronized void close() throws IOException {

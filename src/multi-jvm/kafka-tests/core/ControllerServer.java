@@ -13,12 +13,14 @@ import kafka.network.SocketServer;
 import kafka.raft.KafkaRaftManager;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.controller.Controller;
 import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.metadata.KafkaConfigSchema;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.quota.QuotaFactory;
 import org.mockito.stubbing.Answer;
 import scala.Option;
 
@@ -35,14 +37,15 @@ public class ControllerServer {
     this.shared = shared;
     cluster = Cluster.of(shared);
     cluster.addController(config(), bootstrap);
+    shared.raftManager_$eq(fake(KafkaRaftManager.class, Map.of()));
   }
 
-  public void startup() {
-    cluster.onControllerStart();
+  public void startup() throws Exception {
+    cluster.onControllerStart(config().nodeId());
   }
 
   public void shutdown() throws Exception {
-    cluster.onControllerStop();
+    cluster.onControllerStop(config().nodeId());
   }
 
   public void awaitShutdown() {}
@@ -65,7 +68,14 @@ public class ControllerServer {
   }
 
   public SocketServer socketServer() {
-    throw new UnsupportedOperationException("Milena's controllers do not serve clients");
+    Answer<?> port =
+        call ->
+            cluster.controllerPort(config().nodeId(), call.<ListenerName>getArgument(0).value());
+    return fake(SocketServer.class, Map.of("boundPort", port, "config", _ -> config()));
+  }
+
+  public QuotaFactory.QuotaManagers quotaManagers() {
+    return FakeQuotas.of(() -> cluster.nodes().find(config().nodeId()).orElseThrow());
   }
 
   public Option<Plugin<Authorizer>> authorizerPlugin() {
@@ -83,7 +93,7 @@ public class ControllerServer {
     return fake(
         Controller.class,
         Map.of(
-            "isActive", _ -> true,
+            "isActive", _ -> cluster.isActive(config().nodeId()),
             "waitForReadyBrokers", _ -> completedFuture(null), // A started node is ready.
             "findAllTopicIds", _ -> topicIds(id -> id),
             "findTopicIds", _ -> topicIds(ResultOrError::of)));

@@ -9,13 +9,13 @@ import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord.BrokerEndpoint;
+import org.apache.kafka.common.metadata.RegisterControllerRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.server.common.KRaftVersion;
-import org.apache.kafka.server.common.MetadataVersion;
 import org.mockito.AdditionalAnswers;
 
 /** Kafka's own cache, which is filled from a node's metadata for each call. */
@@ -35,9 +35,11 @@ final class FakeMetadataCache {
 
   private static MetadataImage image(NodeHandle node) {
     MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
-    short version = MetadataVersion.latestProduction().featureLevel();
+    short version = node.metadataVersion();
     delta.replay(new FeatureLevelRecord().setName("metadata.version").setFeatureLevel(version));
     node.brokers().forEach(broker -> addBroker(delta, broker));
+    node.controllers()
+        .forEach(id -> delta.replay(new RegisterControllerRecord().setControllerId(id)));
     node.topics().forEach((name, topic) -> addTopic(delta, name, topic));
     for (ConfigResource.Type type : ConfigResource.Type.values()) {
       for (var it : node.configs(type.name()).entrySet()) {

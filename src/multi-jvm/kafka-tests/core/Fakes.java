@@ -1,7 +1,9 @@
 package kafka.server;
 
+import java.lang.reflect.Modifier;
 import java.util.Map;
 import java.util.Optional;
+import org.mockito.MockMakers;
 import org.mockito.Mockito;
 import org.mockito.invocation.InvocationOnMock;
 import org.mockito.stubbing.Answer;
@@ -44,6 +46,8 @@ final class Fakes {
   }
 
   static <T> T proxy(Class<T> type, Answer<?> handler) {
-    return Mockito.mock(type, Mockito.withSettings().stubOnly().defaultAnswer(handler));
+    String maker = Modifier.isFinal(type.getModifiers()) ? MockMakers.INLINE : MockMakers.SUBCLASS;
+    return Mockito.mock(
+        type, Mockito.withSettings().mockMaker(maker).stubOnly().defaultAnswer(handler));
   }
 }

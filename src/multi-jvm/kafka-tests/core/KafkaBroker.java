@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import kafka.network.SocketServer;
 import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.token.delegation.internals.DelegationTokenCache;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
@@ -11,6 +12,7 @@ import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.authorizer.Authorizer;
+import org.apache.kafka.server.quota.QuotaFactory;
 import org.apache.kafka.storage.internals.log.LogManager;
 import scala.Option;
 
@@ -55,6 +57,10 @@ public interface KafkaBroker {
   CredentialProvider credentialProvider() throws Exception;
 
   DelegationTokenCache tokenCache();
+
+  QuotaFactory.QuotaManagers quotaManagers();
+
+  Metrics metrics();
 
   LogManager logManager();
 

@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import akka.actor.typed.ActorSystem;
+import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
 import io.milena.feature.Feature;
@@ -60,6 +61,7 @@ public final class Node {
       ClusterSystem cluster,
       List<Feature.Service> services,
       List<ApiHandler> apis,
+      BrokerMetrics metrics,
       ListenerSettings listeners,
       NodeImage.ClusterAddress clusterAddress,
       HttpListener http,
@@ -243,6 +245,10 @@ public final class Node {
   /** Returns the handlers of all Kafka APIs that the node serves. */
   List<ApiHandler> apis() {
     return parts.apis();
+  }
+
+  BrokerMetrics metrics() {
+    return parts.metrics();
   }
 
   /**

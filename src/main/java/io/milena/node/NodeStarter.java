@@ -226,6 +226,7 @@ final class NodeStarter {
         cluster,
         extensions,
         apis,
+        metrics,
         kafka.settings(),
         membership.clusterAddress(cluster),
         http,

@@ -46,11 +46,35 @@ public interface NodeHandle {
   void format(Map<String, Short> levels, List<User> users) throws Exception;
 
   /**
-   * Deletes all topics, ACLs, dynamic settings and quotas. It requires a call of {@link #format}.
+   * Deletes all topics, ACLs, dynamic settings, quotas and new credentials. It requires a call of
+   * {@link #format}.
    *
    * @return whether the cluster is then as it was after that call
    */
   boolean clean() throws Exception;
+
+  /**
+   * Waits until the node has closed each connection that its client has closed, or returns false.
+   */
+  boolean awaitClosedConnections();
+
+  /** Returns the leader of the metadata quorum, or -1. */
+  int quorumLeader();
+
+  void awaitVoters(int count);
+
+  short metadataVersion();
+
+  /** Returns the IDs of the registered dedicated controllers. */
+  List<Integer> controllers();
+
+  Optional<Double> userQuota(String user, String name);
+
+  long expiredSessions();
+
+  long failedReauthentications();
+
+  long uncleanElections();
 
   long appliedIndex();
 

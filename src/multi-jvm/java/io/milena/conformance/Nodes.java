@@ -8,6 +8,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,21 +16,24 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 
 /** A Milena cluster in this JVM, whose nodes are started with the settings of Kafka's brokers. */
 public final class Nodes {
-  private static final int CONTROLLER_ID = 9999;
+
   private static final ClassLoader NODE_LOADER = nodeLoader();
 
   private final String clusterId;
   private final Path directory;
   private final Map<Integer, NodeHandle> running = new ConcurrentHashMap<>();
   private final Map<String, Integer> ports = new ConcurrentHashMap<>();
+  private final Map<Integer, Map<String, String>> controllerSettings = new ConcurrentHashMap<>();
 
   /** The settings with which the next broker finds the cluster. */
   private Map<String, String> discovery = Map.of();
@@ -47,9 +51,17 @@ public final class Nodes {
     return directory;
   }
 
-  /** Starts a dedicated controller before the first broker, so that any brokers can be stopped. */
-  public NodeHandle startController(Map<String, String> given) throws Exception {
-    String address = address(CONTROLLER_ID, "CONTROLLER");
+  /**
+   * Starts the dedicated controllers before the first broker, so that any brokers can be stopped.
+   *
+   * @param listeners the names of their listeners, beginning with {@code CONTROLLER}
+   */
+  public NodeHandle startControllers(
+      List<Integer> ids, List<String> listeners, Map<String, String> given) throws Exception {
+    String voters =
+        ids.stream()
+            .map(id -> id + "@" + address(id, "CONTROLLER"))
+            .collect(Collectors.joining(","));
     discovery =
         Map.of(
             "process.roles",
@@ -57,14 +69,39 @@ public final class Nodes {
             "controller.listener.names",
             "CONTROLLER",
             "controller.quorum.voters",
-            CONTROLLER_ID + "@" + address);
-    Map<String, String> settings = new HashMap<>(given);
-    settings.keySet().removeIf(name -> name.matches("broker.rack|cordoned.*|.*inter.broker.*"));
-    settings.putAll(discovery);
-    settings.put("process.roles", "controller");
-    settings.put("listeners", "CONTROLLER://" + address);
-    settings.put("listener.security.protocol.map", "CONTROLLER:PLAINTEXT");
-    return start(CONTROLLER_ID, settings);
+            voters);
+    List<Callable<NodeHandle>> starts = new ArrayList<>();
+    for (int id : ids) {
+      Map<String, String> settings = new HashMap<>(given);
+      settings
+          .keySet()
+          .removeIf(name ->
+              name.matches("broker.rack|advertised.*|cordoned.*|.*inter.broker.*|remote.log.*"));
+      settings.putAll(discovery);
+      settings.put("process.roles", "controller");
+      settings.put("controller.listener.names", String.join(",", listeners));
+      settings.put("listeners", addresses(id, listeners));
+      settings.put("milena.metadata.voters", Integer.toString(Math.max(3, ids.size())));
+      controllerSettings.put(id, settings);
+      starts.add(() -> startController(id));
+    }
+    try (var threads = Executors.newCachedThreadPool()) { // They wait for each other.
+      for (Future<NodeHandle> started : threads.invokeAll(starts)) {
+        started.get().awaitVoters(ids.size());
+      }
+    }
+    return running.get(ids.getFirst());
+  }
+
+  /** Starts or restarts one of the controllers that {@link #startControllers} has configured. */
+  public NodeHandle startController(int id) throws Exception {
+    return start(id, controllerSettings.get(id));
+  }
+
+  private String addresses(int id, List<String> listeners) {
+    return listeners.stream()
+        .map(name -> name + "://" + address(id, name))
+        .collect(Collectors.joining(","));
   }
 
   /**
@@ -81,11 +118,10 @@ public final class Nodes {
     }
     settings.putAll(discovery);
     settings.remove("milena.cluster.join", own);
-    settings.put(
-        "listeners",
-        listeners.stream()
-            .map(name -> name + "://" + address(id, name))
-            .collect(Collectors.joining(",")));
+    settings.put("listeners", addresses(id, listeners));
+    if (Boolean.parseBoolean(settings.get("remote.log.storage.system.enable"))) {
+      settings.put("milena.tier", "file:" + Files.createDirectories(directory.resolve("tier")));
+    }
     return start(id, settings);
   }
 
@@ -128,6 +164,10 @@ public final class Nodes {
   public void awaitSameMetadata() {
     long index = newest().appliedIndex();
     running.values().forEach(node -> node.awaitIndex(index));
+  }
+
+  public boolean awaitClosedConnections() {
+    return running.values().stream().allMatch(NodeHandle::awaitClosedConnections);
   }
 
   public void stop(int id) {

@@ -60,6 +60,7 @@ final class Runner implements TestExecutionListener {
 
   /** Takes the suite, the file with the selected lines of the list, and the file of results. */
   static void main(String[] arguments) throws IOException {
+    ReusedKeys.install();
     Path results = Path.of(arguments[2]);
     Set<String> done = TestStatus.read(results).keySet();
     Map<String, List<TestStatus>> classes =
@@ -118,6 +119,7 @@ final class Runner implements TestExecutionListener {
 
   @Override
   public synchronized void executionFinished(TestIdentifier id, TestExecutionResult result) {
+    ReusedKeys.rewind(); // The constructor of the next test can already generate keys.
     result.getThrowable().ifPresent(thrown -> thrown.printStackTrace(System.out));
     if (result.getStatus() == TestExecutionResult.Status.FAILED) {
       failures.add(Failure.of(result.getThrowable().orElseThrow()));

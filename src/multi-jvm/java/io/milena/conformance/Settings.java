@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.types.Password;
 
@@ -54,15 +55,46 @@ public final class Settings {
       settings.remove(
           "authorizer.class.name"); // This subclass of Kafka's allows all their requests.
     }
+    if (CurrentTest.matches("api.SslAdmin")) { // Its subclass only records and delays the calls.
+      settings.put(
+          "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    }
     // ProducerFailureHandlingTest mistakes the description of a setting for its name.
     settings.keySet().removeIf(name -> name.matches(TOPOLOGY) || name.contains(" "));
+    if (CurrentTest.matches("AdvertisedHostAndPort")) {
+      Optional.ofNullable(kafka.get("advertised.listeners"))
+          .ifPresent(value -> settings.put("advertised.listeners", text(value)));
+    }
     settings.remove("group.share.persister.class.name"); // It is ignored, but would prevent reuse.
     return settings;
   }
 
   /** Returns whether the current test depends on new nodes, or on its own log directories. */
   public static boolean needsNewNodes() {
-    return CurrentTest.matches("Cordoned|LogRecoveryTest|LogDirFailureTest|EndToEndClusterIdTest");
+    return CurrentTest.matches(
+        "Cordoned|LogRecoveryTest|ServerShutdownTest|LogDirFailureTest|EndToEndClusterIdTest");
+  }
+
+  /** Returns whether the current test needs all controllers that it declares, which is slower. */
+  public static boolean needsControllers() {
+    return CurrentTest.matches(
+        "Controller|Quorum|KRaftVersion|BrokerRegistration|RaftClusterSnapshot|DynamicBrokerReconfigurationTest#test(SocketServerConfig|ServersCan|Unclean)");
+  }
+
+  /** Returns whether the test reads a broker's settings only to wait until a change has arrived. */
+  public static boolean awaitsDynamicSettings() {
+    return CurrentTest.matches(
+        "DynamicBrokerReconfigurationTest#(?!testSocketServer|testServersCan)");
+  }
+
+  /** Returns whether the test reads the metrics of SASL sessions, and no others. */
+  public static boolean readsSessionMetrics() {
+    return CurrentTest.matches("EndToEndAuthorization.*#(?!testAuthentications)");
+  }
+
+  /** Returns whether the JAAS file and the key stores are equivalent in all tests of the class. */
+  public static boolean hasConstantCredentials() {
+    return CurrentTest.matches("(?<!GssapiSsl)EndToEndAuthorization|SslProducerSend|api.SslAdmin");
   }
 
   private static String text(Object value) {

@@ -7,6 +7,7 @@ import io.milena.metadata.command.MetadataCommand.AclFilter;
 import io.milena.metadata.command.MetadataCommand.AlterClientQuotas;
 import io.milena.metadata.command.MetadataCommand.AlterConfigs;
 import io.milena.metadata.command.MetadataCommand.AlterScramCredentials;
+import io.milena.metadata.command.MetadataCommand.ChangeDelegationToken;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataCommand.CreateAcls;
 import io.milena.metadata.command.MetadataCommand.DeleteAcls;
@@ -17,10 +18,17 @@ import io.milena.metadata.command.MetadataCommand.QuotaChanges;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.command.MetadataCommand.TopicReference;
 import io.milena.metadata.command.MetadataCommand.UpdateFeatures;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.security.Acl;
+import io.milena.metadata.image.security.QuotaEntity;
 import io.milena.metadata.image.security.ScramCredentialImage;
+import io.milena.metadata.raft.RaftStatus;
+import io.milena.network.LoopReport;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,7 +36,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -36,6 +46,8 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** The node on which Apache Kafka's tests run. */
 public final class ConformanceNode implements NodeHandle {
@@ -83,6 +95,11 @@ public final class ConformanceNode implements NodeHandle {
       var update = new FeatureUpdate(name, levels.getOrDefault(name, (short) 0), true);
       node.submit(new UpdateFeatures(List.of(update), false));
     }
+    // The tests' default is an unreleased level, which is rejected.
+    short level = levels.getOrDefault(ClusterFeatures.METADATA_VERSION, metadataVersion());
+    node.submit(
+        new UpdateFeatures(
+            List.of(new FeatureUpdate(ClusterFeatures.METADATA_VERSION, level, true)), false));
     for (User user : users) {
       var credential =
           new ScramCredentialImage(
@@ -116,9 +133,98 @@ public final class ConformanceNode implements NodeHandle {
       node.submit(
           new AlterClientQuotas(List.of(new QuotaChanges(quotas.getKey(), removals)), false));
     }
+    deleteNewCredentials();
     return topics().isEmpty()
         && node.image().security().equals(formatted.security())
         && node.image().features().equals(formatted.features());
+  }
+
+  private void deleteNewCredentials() throws Exception {
+    for (String id : tokenIds()) {
+      node.submit(new ChangeDelegationToken(id, Optional.empty()));
+    }
+    var users = node.image().security().scramCredentials();
+    for (var user : users.minusAll(formatted.security().scramCredentials().keySet()).entrySet()) {
+      for (ScramMechanism mechanism : user.getValue().keySet()) {
+        var removal = new ScramChange(user.getKey(), mechanism, Optional.empty());
+        node.submit(new AlterScramCredentials(List.of(removal)));
+      }
+    }
+  }
+
+  @Override
+  public boolean awaitClosedConnections() {
+    String ports =
+        node.node().kafkaAddresses().stream()
+            .map(address -> "%04X".formatted(address.port()))
+            .collect(Collectors.joining("|"));
+    Pattern closeWait = Pattern.compile(":(" + ports + ") \\S+ 08 ");
+    Path ipv6 = Path.of("/proc/net/tcp6");
+    Path sockets = Files.exists(ipv6) ? ipv6 : Path.of("/proc/net/tcp");
+    try {
+      Awaitility.await()
+          .pollDelay(Duration.ZERO)
+          .atMost(Duration.ofSeconds(5))
+          .until(() -> !closeWait.matcher(Files.readString(sockets)).find());
+      return true;
+    } catch (ConditionTimeoutException _) {
+      return false;
+    }
+  }
+
+  @Override
+  public int quorumLeader() {
+    return quorum().leaderId();
+  }
+
+  @Override
+  public void awaitVoters(int count) {
+    Await.until(() -> quorum().membership().voters().size() == count, "all controllers vote");
+  }
+
+  private RaftStatus quorum() {
+    return node.node().metadata().status().toCompletableFuture().join();
+  }
+
+  @Override
+  public short metadataVersion() {
+    return ClusterFeatures.level(
+        node.image(), ClusterFeatures.find(ClusterFeatures.METADATA_VERSION));
+  }
+
+  @Override
+  public List<Integer> controllers() {
+    return node.image().members().values().stream()
+        .filter(NodeImage::isControllerOnly)
+        .map(NodeImage::id)
+        .toList();
+  }
+
+  @Override
+  public Optional<Double> userQuota(String user, String name) {
+    var entity = new QuotaEntity(Map.of("user", Optional.of(user)));
+    return Optional.ofNullable(node.image().security().quotas().get(entity))
+        .map(it -> it.get(name));
+  }
+
+  @Override
+  public long expiredSessions() {
+    return listeners().mapToLong(LoopReport.Listener::expiredSessions).sum();
+  }
+
+  @Override
+  public long failedReauthentications() {
+    return listeners().mapToLong(LoopReport.Listener::failedReauthentications).sum();
+  }
+
+  @Override
+  public long uncleanElections() {
+    return node.node().metrics().snapshot().events().uncleanElections();
+  }
+
+  private Stream<LoopReport.Listener> listeners() {
+    return node.node().metrics().sources().server().loopReports().join().stream()
+        .flatMap(loop -> loop.listeners().values().stream());
   }
 
   @Override

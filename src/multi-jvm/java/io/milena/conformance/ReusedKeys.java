@@ -1,0 +1,52 @@
+package io.milena.conformance;
+
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.KeyPairGeneratorSpi;
+import java.security.Provider;
+import java.security.SecureRandom;
+import java.security.Security;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Gives each test the same sequence of distinct RSA keys. Generating them takes longer than most
+ * tests do, and the clients of a test can then trust the nodes of the previous one.
+ */
+public final class ReusedKeys extends KeyPairGeneratorSpi {
+  private static final Map<Integer, KeyPair> KEYS = new ConcurrentHashMap<>();
+  private static final AtomicInteger NEXT = new AtomicInteger();
+
+  /** Without the optimizing compiler, larger keys make handshakes time out on a busy machine. */
+  private static final int BITS = 1024;
+
+  static void install() {
+    Provider provider = new Provider("ReusedKeys", "1", "RSA keys for tests") {};
+    provider.put("KeyPairGenerator.RSA", ReusedKeys.class.getName());
+    Security.insertProviderAt(provider, 1);
+  }
+
+  static void rewind() {
+    NEXT.set(0);
+  }
+
+  @Override
+  public void initialize(int bits, SecureRandom random) {}
+
+  @Override
+  public KeyPair generateKeyPair() {
+    return KEYS.computeIfAbsent(NEXT.getAndIncrement(), _ -> generate());
+  }
+
+  private static KeyPair generate() {
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", "SunRsaSign");
+      generator.initialize(BITS);
+      return generator.generateKeyPair();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}
