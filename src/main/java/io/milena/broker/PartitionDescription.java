@@ -1,5 +1,6 @@
 package io.milena.broker;
 
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.PartitionImage;
@@ -15,12 +16,18 @@ import org.jspecify.annotations.Nullable;
  * @param error LEADER_NOT_AVAILABLE if there is no live leader, LISTENER_NOT_FOUND if the leader
  *     does not have the client's listener, otherwise NONE
  * @param leader the leader's node ID, or -1 if there is an error
- * @param set the replica set, with the leader epoch, replicas and ISR
+ * @param set the replica set, with the leader epoch and replicas
+ * @param isr the in-sync replicas. As in Kafka, the last one remains listed after it has stopped if
+ *     the ELR feature is disabled.
  * @param offlineReplicas the assigned replicas that are unreachable on this listener or whose logs
  *     are offline
  */
 public record PartitionDescription(
-    Errors error, int leader, ReplicaSetImage set, List<Integer> offlineReplicas) {
+    Errors error,
+    int leader,
+    ReplicaSetImage set,
+    List<Integer> isr,
+    List<Integer> offlineReplicas) {
 
   public static PartitionDescription of(
       MetadataImage image, PartitionImage partition, String listener) {
@@ -37,8 +44,13 @@ public record PartitionDescription(
         leader == null || leader.fenced()
             ? Errors.LEADER_NOT_AVAILABLE
             : endpoint(leader, listener) == null ? Errors.LISTENER_NOT_FOUND : Errors.NONE;
+    boolean keepsLast = set.isr().isEmpty() && !ClusterFeatures.isElrEnabled(image);
     return new PartitionDescription(
-        error, error == Errors.NONE ? set.leader() : ReplicaSetImage.NO_LEADER, set, offline);
+        error,
+        error == Errors.NONE ? set.leader() : ReplicaSetImage.NO_LEADER,
+        set,
+        keepsLast ? set.elr() : set.isr(),
+        offline);
   }
 
   /**

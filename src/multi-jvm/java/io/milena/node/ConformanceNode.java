@@ -1,5 +1,6 @@
 package io.milena.node;
 
+import io.milena.broker.PartitionDescription;
 import io.milena.conformance.NodeHandle;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
@@ -255,8 +256,10 @@ public final class ConformanceNode implements NodeHandle {
     for (var topic : image.topicsByName().values()) {
       List<Partition> partitions =
           topic.partitions().stream()
-              .map(image::replicaSetOf)
-              .map(set -> new Partition(set.replicas(), set.isr(), set.leader(), set.leaderEpoch()))
+              .map(partition -> PartitionDescription.of(image, partition, ""))
+              .map(it ->
+                  new Partition(
+                      it.set().replicas(), it.isr(), it.set().leader(), it.set().leaderEpoch()))
               .toList();
       topics.put(topic.name(), new Topic(topic.id().toString(), partitions));
     }

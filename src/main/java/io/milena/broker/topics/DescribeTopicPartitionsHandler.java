@@ -171,7 +171,7 @@ public final class DescribeTopicPartitionsHandler implements ApiHandler {
         .setLeaderId(description.leader())
         .setLeaderEpoch(set.leaderEpoch())
         .setReplicaNodes(set.replicas())
-        .setIsrNodes(set.isr())
+        .setIsrNodes(description.isr())
         .setEligibleLeaderReplicas(set.elr())
         .setLastKnownElr(set.lastKnownElr())
         .setOfflineReplicas(description.offlineReplicas());

@@ -289,7 +289,7 @@ public final class MetadataHandler implements ApiHandler {
       error = Errors.LEADER_NOT_AVAILABLE;
     }
     List<Integer> replicas = set.replicas();
-    List<Integer> isr = set.isr();
+    List<Integer> isr = description.isr();
     if (context.apiVersion() == 0 && !description.offlineReplicas().isEmpty()) {
       // Version 0 cannot report offline replicas, so they are omitted.
       replicas = without(description.offlineReplicas(), replicas);

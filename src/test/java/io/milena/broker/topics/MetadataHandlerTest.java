@@ -9,8 +9,11 @@ import io.milena.broker.DirectMetadata;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.TestConnection;
 import io.milena.metadata.command.MetadataCommand;
+import io.milena.metadata.command.MetadataCommand.FeatureUpdate;
+import io.milena.metadata.command.MetadataCommand.UpdateFeatures;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.Endpoint;
 import io.milena.network.handler.Caller;
@@ -273,6 +276,17 @@ class MetadataHandlerTest {
 
     assertThat(partition.errorCode()).isEqualTo(Errors.LEADER_NOT_AVAILABLE.code());
     assertThat(partition.leaderId()).isEqualTo(-1);
+  }
+
+  @Test
+  void theLastReplicaStaysInTheIsrWithoutEligibleLeaderReplicas() {
+    var disable = new FeatureUpdate(ClusterFeatures.ELIGIBLE_LEADER_REPLICAS, (short) 0, true);
+    metadata.submit(new UpdateFeatures(List.of(disable), false));
+    metadata.topic("orders", 1, 3);
+    List.of(1, 3, 2).forEach(metadata::fenceNode);
+
+    MetadataResponseTopic topic = roundTrip(13, byName("orders")).topics().find("orders");
+    assertThat(topic.partitions().getFirst().isrNodes()).containsExactly(2);
   }
 
   @Test
