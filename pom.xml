@@ -72,7 +72,7 @@
 
     <!-- The files that only a Connect worker or the SQL server uses. They have their own jars, and are not in the node's. -->
     <connect.classes>%regex[io/milena/connect/(converters|dryrun|install|pipeline/cdc|search|transforms|worker)/.*],io/confluent/**,org/**,META-INF/services/org.apache.kafka.*</connect.classes>
-    <sql.classes>%regex[io/milena/sql/(bridge|catalog|embedded|engine|expression|flink|function|kafka|plan|recovery|remote|server|state|translate)/.*],logback-sql.xml,META-INF/services/org.apache.flink.*</sql.classes>
+    <sql.classes>%regex[io/milena/sql/(bridge|catalog|embedded|engine|expression|flink|function|kafka|plan|recovery|server|state|translate)/.*],logback-sql.xml,META-INF/services/org.apache.flink.*</sql.classes>
     <testing.install.phase>install</testing.install.phase>
 
     <!-- Test selection; see CONTRIBUTING.md. skipUnitTests skips all *Test classes, and skipITs skips all *IT classes. -->
@@ -522,13 +522,6 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-runtime</artifactId>
-      <version>${flink.version}</version>
-      <scope>provided</scope>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.flink</groupId>
-      <artifactId>flink-clients</artifactId>
       <version>${flink.version}</version>
       <scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>

@@ -468,8 +468,7 @@ class SqlServerIT {
             + " = 2)",
         "exists with 1 partitions");
     assertRejected("SET 'table.dynamic-table-options.enabled' = 'true'", "cannot be set");
-    assertRejected(
-        "SET 'parallelism.default' = '2'; CREATE STREAM x${n} AS SELECT * FROM ${n}", "flink.url");
+    assertRejected("SET 'parallelism.default' = '2'", "cannot be set");
     assertRejected("RUN SCRIPT '/etc/passwd'", "does not read files");
     assertRejected("SELECT * FROM ${n}", "/query");
   }

@@ -47,7 +47,7 @@ final class StartCommand implements Callable<Integer> {
   @Option(
       names = "-o",
       paramLabel = "KEY=VALUE",
-      description = "ksql.service.id, flink.url, or the default of a property for SET. Repeatable.")
+      description = "ksql.service.id, or the default of a property for SET. Repeatable.")
   private Map<String, String> overrides = new LinkedHashMap<>();
 
   @Mixin private LocalServer server = new LocalServer();

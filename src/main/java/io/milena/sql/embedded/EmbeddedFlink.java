@@ -3,14 +3,9 @@ package io.milena.sql.embedded;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.security.CertificateAuthority;
 import io.milena.sql.flink.JobContext;
-import io.milena.sql.flink.JobHost;
-import io.milena.sql.flink.JobPlanner;
-import io.milena.sql.flink.Offsets;
 import io.milena.sql.flink.PlannedJob;
-import io.milena.sql.flink.RunSettings;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.kafka.StatementException;
-import io.milena.sql.plan.Translation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +18,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * client could run any code. Both listen on the loopback interface, and require a TLS client
  * certificate that only the server's directory contains.
  */
-public final class EmbeddedFlink implements JobHost, AutoCloseable {
+public final class EmbeddedFlink implements AutoCloseable {
 
   /** The number of jobs that can run at the same time. */
   public static final int SLOTS = 64;
@@ -165,20 +159,10 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
     AtomicFileWriter.write(file, bytes.toByteArray());
   }
 
-  @Override
-  public PlannedJob plan(
-      Translation translation, JobContext context, Offsets offsets, RunSettings runSettings) {
-    if (runSettings.parallelism() > 1) {
-      throw new StatementException(
-          "'parallelism.default' must be 1, unless the server was started with -o flink.url=URL to"
-              + " run queries on a Flink cluster.");
-    }
-    return JobPlanner.forTopic(translation, context, offsets, runSettings, Map.of());
-  }
-
-  /** The job ends only after Flink has stopped changing its directory. */
-  @Override
-  public RunningJob submit(PlannedJob job, Run run) {
+  /**
+   * Submits a job with checkpoints. It ends only after Flink has stopped changing its directory.
+   */
+  public RunningJob submitPersistent(PlannedJob job) {
     return submit(job, cluster.cleanupOf(job.graph().getJobID()));
   }
 
@@ -221,12 +205,6 @@ public final class EmbeddedFlink implements JobHost, AutoCloseable {
     if (endedJobs.incrementAndGet() % JOBS_PER_COLLECTION == 0) {
       System.gc();
     }
-  }
-
-  /** No job outlives the server. */
-  @Override
-  public Optional<RunningJob> find(Run run) {
-    return Optional.empty();
   }
 
   /**

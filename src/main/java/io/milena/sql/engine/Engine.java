@@ -16,6 +16,7 @@ import io.milena.sql.syntax.Statement;
 import io.milena.sql.translate.Inserts;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -38,17 +39,21 @@ public final class Engine implements AutoCloseable {
    * Creates the engine, and resumes the persistent queries in the background.
    *
    * @param users returns the owner of a persistent query, given the name
+   * @param serverId identifies the server's data directory
+   * @param checkpoints the directory that has a subdirectory for each persistent query
    * @param onFatalError is called if Flink can no longer run jobs
    */
   public Engine(
       EmbeddedFlink flink,
       Metastore metastore,
       Function<String, User> users,
-      Hosting hosting,
+      String serverId,
+      Path checkpoints,
       Runnable onFatalError) {
     TableCache tables = new TableCache(Runtime.getRuntime().maxMemory() * 2 / 5);
     this.metastore = metastore;
-    this.persistent = new PersistentQueries(flink, metastore, tables, users, hosting, onFatalError);
+    this.persistent =
+        new PersistentQueries(flink, metastore, tables, users, serverId, checkpoints, onFatalError);
     this.queries = new ClientQueries(flink, tables, persistent);
     this.definitions = new Definitions(metastore, persistent);
     this.descriptions = new Descriptions(tables, persistent);

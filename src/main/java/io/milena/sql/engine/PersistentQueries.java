@@ -13,7 +13,7 @@ import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.DirectoryClaim;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +53,8 @@ final class PersistentQueries implements AutoCloseable {
   private final Metastore metastore;
   private final TableCache tables;
   private final Function<String, User> users;
-  private final Hosting hosting;
+  private final String serverId;
+  private final Path checkpoints;
   private final DirectoryClaim claim;
   private final Runnable onFatalError;
   private final ScheduledExecutorService supervisor =
@@ -67,24 +68,25 @@ final class PersistentQueries implements AutoCloseable {
 
   private boolean isClosed;
   private boolean isFailing;
-  private boolean hasStoppedOrphans;
 
   PersistentQueries(
       EmbeddedFlink flink,
       Metastore metastore,
       TableCache tables,
       Function<String, User> users,
-      Hosting hosting,
+      String serverId,
+      Path checkpoints,
       Runnable onFatalError) {
     this.flink = flink;
     this.metastore = metastore;
     this.tables = tables;
     this.users = users;
-    this.hosting = hosting;
+    this.serverId = serverId;
+    this.checkpoints = checkpoints;
     this.graph = new QueryGraph(runs.values(), users);
     this.claim =
         new DirectoryClaim(
-            hosting.checkpoints().resolve(serverId() + ".claim"),
+            checkpoints.resolve(serverId() + ".claim"),
             server -> metastore.putServer(serverId(), server));
     this.onFatalError = onFatalError;
     supervisor.scheduleWithFixedDelay(
@@ -92,7 +94,7 @@ final class PersistentQueries implements AutoCloseable {
   }
 
   String serverId() {
-    return hosting.serverId();
+    return serverId;
   }
 
   /** Plans a new query, which validates it. */
@@ -108,11 +110,7 @@ final class PersistentQueries implements AutoCloseable {
 
   private QueryRun newRun(StoredQuery query) {
     return new QueryRun(
-        query,
-        new Checkpoints(hosting.checkpoints().resolve(query.uuid())),
-        hosting.host(),
-        tables,
-        graph);
+        query, new Checkpoints(checkpoints.resolve(query.uuid())), flink, tables, graph);
   }
 
   /** Stores a query and starts it. If it fails, it is restarted like any other. */
@@ -123,7 +121,6 @@ final class PersistentQueries implements AutoCloseable {
     try {
       claim.require(metastore.read().servers().get(serverId()));
       if (replaced != null) {
-        replaced.recover();
         replaced.stop();
       }
       run.checkpoints().assignTo(query);
@@ -225,10 +222,6 @@ final class PersistentQueries implements AutoCloseable {
     if (!own.isEmpty() && holdsClaim(stored)) {
       runs.forEach((uuid, run) -> reconcile(run, requireNonNull(own.get(uuid))));
     }
-    if (!hasStoppedOrphans) {
-      stopOrphans();
-      hasStoppedOrphans = true;
-    }
   }
 
   private boolean holdsClaim(Metastore.Snapshot stored) {
@@ -244,32 +237,14 @@ final class PersistentQueries implements AutoCloseable {
     }
   }
 
-  /** Stops the remote jobs of the queries that were removed while this server was down. */
-  private void stopOrphans() {
-    for (Checkpoints checkpoints : Checkpoints.listAll(hosting.checkpoints())) {
-      StoredQuery query = checkpoints.assignee().orElse(null);
-      if (query != null && query.serverId().equals(serverId()) && !runs.containsKey(query.uuid())) {
-        QueryRun orphan = newRun(query);
-        try {
-          orphan.recover();
-        } catch (IOException failure) {
-          throw new UncheckedIOException(failure);
-        }
-        orphan.stop();
-      }
-    }
-  }
-
   private void reconcile(QueryRun run, StoredQuery query) {
     try {
       run.update(query);
       run.check();
-      if (run.isIdle()) {
-        run.recover();
-      }
       if (query.isPaused()) {
         run.stop();
       } else if (run.isIdle()) {
+        run.fenceEarlierRuns();
         User owner = users.apply(query.owner());
         launch(run, owner, run.plan(owner, QueryRun.translate(query)));
       } else if (run.takeVerification()) {
@@ -307,7 +282,7 @@ final class PersistentQueries implements AutoCloseable {
 
   /** Returns whether the joins of this server's queries can wait for another query. */
   boolean canAwait(StoredQuery writer) {
-    return hosting.host().equals(flink) && writer.serverId().equals(serverId());
+    return writer.serverId().equals(serverId());
   }
 
   QueryStatus status(StoredQuery query, Cluster cluster) {

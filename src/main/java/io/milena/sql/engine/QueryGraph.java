@@ -179,8 +179,8 @@ final class QueryGraph implements TableWriters {
   }
 
   /**
-   * Waits until the tables that a query joins with a stream reflect the earlier statements. A job
-   * on a remote cluster cannot {@link #await} them itself.
+   * Waits until the tables that a query joins with a stream reflect the earlier statements. A join
+   * whose results reach its own table cannot {@link #await} them itself.
    */
   void awaitJoinedTables(StoredQuery query) throws InterruptedException {
     for (Definition table : query.joinedTables()) {

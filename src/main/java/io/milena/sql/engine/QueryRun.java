@@ -4,9 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.TopicCatalog;
+import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.AbortedTransactionException;
 import io.milena.sql.flink.JobContext;
-import io.milena.sql.flink.JobHost;
+import io.milena.sql.flink.JobPlanner;
 import io.milena.sql.flink.Offsets;
 import io.milena.sql.flink.PlannedJob;
 import io.milena.sql.flink.RunSettings;
@@ -68,7 +69,7 @@ final class QueryRun {
           "CheckpointCoordinator\\.restoreSavepoint|Could not restore \\w+ state backend");
 
   private final Checkpoints checkpoints;
-  private final JobHost host;
+  private final EmbeddedFlink flink;
   private final TableCache tables;
   private final TableWriters writers;
   private volatile StoredQuery query;
@@ -98,12 +99,12 @@ final class QueryRun {
   QueryRun(
       StoredQuery query,
       Checkpoints checkpoints,
-      JobHost host,
+      EmbeddedFlink flink,
       TableCache tables,
       TableWriters writers) {
     this.query = query;
     this.checkpoints = checkpoints;
-    this.host = host;
+    this.flink = flink;
     this.tables = tables;
     this.writers = writers;
     this.directory = checkpoints.nextRun();
@@ -172,22 +173,10 @@ final class QueryRun {
     return !report.positions().isEmpty() && report.positions().size() >= readerCount;
   }
 
-  /**
-   * Takes over the job of an earlier process if it is still running, and otherwise fences it. The
-   * query must not be started before this has succeeded.
-   */
-  void recover() throws IOException {
-    for (RunDirectory leased : job == null ? checkpoints.leasedRuns() : List.<RunDirectory>of()) {
-      // The job runs the statement that this server has recorded, whatever the metastore contains.
-      Optional<RunningJob> found =
-          checkpoints.assignee().flatMap(own -> host.find(new JobHost.Run(own.owner(), leased)));
-      if (found.isPresent()) {
-        directory = leased;
-        onStarted(found.get());
-        verifiedNanos -= VERIFY_INTERVAL.toNanos();
-      } else {
-        leased.revokeLease();
-      }
+  /** Revokes the leases that a crash or a disk error has left. This must precede a restart. */
+  void fenceEarlierRuns() throws IOException {
+    for (RunDirectory leased : checkpoints.leasedRuns()) {
+      leased.revokeLease();
     }
   }
 
@@ -195,7 +184,7 @@ final class QueryRun {
   PlannedJob plan(User owner, Translation translation) {
     directory = checkpoints.nextRun();
     Cluster cluster = owner.cluster();
-    return host.plan(
+    return JobPlanner.forTopic(
         translation,
         new JobContext(cluster, tables, new SkippedRecords(cluster.deadLetters(), true))
             .waitingFor(writers),
@@ -208,8 +197,7 @@ final class QueryRun {
             isExactlyOnce(query)
                 ? new RunSettings.Transactions(
                     transactionalIdPrefix(query), duration(Setting.TRANSACTION_TIMEOUT))
-                : null,
-            Integer.parseInt(Setting.PARALLELISM.in(query.properties()))));
+                : null));
   }
 
   private Duration duration(Setting setting) {
@@ -236,10 +224,7 @@ final class QueryRun {
     verify(owner);
     directory.grantLease();
     checkpoints.prune(directory);
-    onStarted(host.submit(planned, new JobHost.Run(query.owner(), directory)));
-  }
-
-  private void onStarted(RunningJob started) {
+    RunningJob started = flink.submitPersistent(planned);
     job = started;
     startedNanos = verifiedNanos = measuredNanos = System.nanoTime();
     measuredRecords = started.report().processed();

@@ -15,8 +15,6 @@ public enum Setting {
   GUARANTEE("processing.guarantee", "at_least_once", "at_least_once|exactly_once|exactly_once_v2"),
   COMMIT_INTERVAL("commit.interval.ms", "2000", "[1-9]\\d{1,7}"),
   TRANSACTION_TIMEOUT("transaction.timeout.ms", "900000", "[1-9]\\d{3,8}"),
-  /** Applies to persistent queries on a remote cluster. */
-  PARALLELISM("parallelism.default", "1", "[1-9]\\d?"),
   DIALECT("sql.dialect", "ksql", "ksql|flink"),
   /** Applies to Flink's dialect, which has no EMIT clause. */
   RUNTIME_MODE("execution.runtime-mode", "batch", "batch|streaming"),

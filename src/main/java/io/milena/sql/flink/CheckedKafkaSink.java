@@ -50,7 +50,6 @@ record CheckedKafkaSink(String jobId, String directory, QuietlyClosingSink sink)
       WriterInitContext context, Collection<KafkaWriterState> state) throws IOException {
     // A new writer aborts the open transactions, which could be those of a later run.
     new RunDirectory(Path.of(directory)).requireLease();
-    var _ = JobContext.open(jobId, context.getUserCodeClassLoader());
     return sink.restoreWriter(context, state);
   }
 
@@ -68,7 +67,7 @@ record CheckedKafkaSink(String jobId, String directory, QuietlyClosingSink sink)
   public Committer<KafkaCommittable> createCommitter(CommitterInitContext context)
       throws IOException {
     RunDirectory run = new RunDirectory(Path.of(directory));
-    CommitLog log = new CommitLog(run, context.getTaskInfo().getIndexOfThisSubtask());
+    CommitLog log = new CommitLog(run);
     return new CheckedCommitter(
         sink.createCommitter(context), run, log, JobContext.of(jobId).cluster().admin());
   }

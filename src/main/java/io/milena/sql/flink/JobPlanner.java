@@ -12,10 +12,8 @@ import io.milena.sql.plan.Translation;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.configuration.Configuration;
-import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.graph.StreamGraph;
 import org.apache.flink.table.api.EnvironmentSettings;
@@ -100,53 +98,17 @@ public final class JobPlanner {
             .plan(new ClientSink(context.id(), Rows.of(translation.output().columns()))));
   }
 
-  /**
-   * Plans a query that writes to the topic of its {@link Translation#sink}.
-   *
-   * @param hostSettings the Flink options that depend on the cluster
-   */
+  /** Plans a query that writes to the topic of its {@link Translation#sink}. */
   public static PlannedJob forTopic(
-      Translation translation,
-      JobContext context,
-      Offsets offsets,
-      RunSettings runSettings,
-      Map<String, String> hostSettings) {
-    Map<String, String> settings = runSettings.settings();
-    settings.putAll(hostSettings);
-    PlannedJob job =
-        checked(() ->
-            new JobPlanner(translation, context, offsets, settings)
-                .plan(
-                    TopicSink.of(
-                        requireNonNull(translation.sink()).definition(),
-                        translation.output().changeTime(),
-                        context,
-                        runSettings)));
-    if (runSettings.parallelism() > 1) {
-      requireParallelizable(translation, job.graph());
-    }
-    return job;
-  }
-
-  /**
-   * After a join that shuffles both inputs, the updates of one key can reach different sink tasks,
-   * which would write them in any order. A lookup could also run in another TaskManager than the
-   * source whose fetches make it refresh its table.
-   */
-  private static void requireParallelizable(Translation translation, JobGraph graph) {
-    boolean hasJoin =
-        Stream.of(graph.getVerticesAsArray()).anyMatch(vertex -> vertex.getInputs().size() > 1);
-    boolean hasLookup =
-        translation.scans().stream().anyMatch(scan -> scan.kind() == Scan.Kind.LOOKUP);
-    // Flink would distribute the rows of a single task to the following ones in turn.
-    boolean hasSingleTask =
-        Stream.of(graph.getVerticesAsArray()).anyMatch(vertex -> vertex.getParallelism() == 1);
-    if (hasSingleTask || (hasJoin && (translation.output().updating() || hasLookup))) {
-      throw new StatementException(
-          "This query cannot run in parallel, because it joins tables, or aggregates or looks up"
-              + " the result of a join of streams. Run SET 'parallelism.default' = '1' first, or"
-              + " split it into several queries.");
-    }
+      Translation translation, JobContext context, Offsets offsets, RunSettings runSettings) {
+    return checked(() ->
+        new JobPlanner(translation, context, offsets, runSettings.settings())
+            .plan(
+                TopicSink.of(
+                    requireNonNull(translation.sink()).definition(),
+                    translation.output().changeTime(),
+                    context,
+                    runSettings)));
   }
 
   /** Returns Flink's execution plan for a query. */

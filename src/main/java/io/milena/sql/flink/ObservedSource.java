@@ -37,7 +37,7 @@ record ObservedSource(
   @Override
   public SourceReader<RowData, KafkaPartitionSplit> createReader(SourceReaderContext context)
       throws Exception {
-    Progress progress = JobContext.open(jobId, context.getUserCodeClassLoader()).progress();
+    Progress progress = JobContext.of(jobId).progress();
     return new Reader(
         source.createReader(context),
         progress,

@@ -33,7 +33,6 @@ public final class Progress {
   private final LongAdder processed = new LongAdder();
   private final LongAdder deleted = new LongAdder();
   private volatile @Nullable String problem;
-  private volatile @Nullable RuntimeException fence;
 
   Progress(Cluster cluster) {
     this.cluster = cluster;
@@ -82,16 +81,7 @@ public final class Progress {
     }
   }
 
-  /** Fails the job when it processes its next record. */
-  void fence(RuntimeException reason) {
-    fence = reason;
-  }
-
   void onProcessed() {
-    RuntimeException reason = fence;
-    if (reason != null) {
-      throw reason;
-    }
     processed.increment();
   }
 

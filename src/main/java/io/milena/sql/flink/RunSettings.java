@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints, the delivery guarantee and the parallelism of a persistent query.
+ * The checkpoints and the delivery guarantee of a persistent query.
  *
  * @param name the name under which Flink lists the job
  * @param run the directory for the checkpoints of this run
@@ -21,8 +21,7 @@ public record RunSettings(
     RunDirectory run,
     @Nullable Path restoreFrom,
     Duration interval,
-    @Nullable Transactions transactions,
-    int parallelism) {
+    @Nullable Transactions transactions) {
 
   /** The transactions of a sink. The prefix must be the same in every run of a query. */
   public record Transactions(String idPrefix, Duration timeout) {}
@@ -33,7 +32,6 @@ public record RunSettings(
     settings.put("execution.checkpointing.interval", interval.toMillis() + " ms");
     settings.put("execution.checkpointing.dir", run.path().toUri().toString());
     settings.put("execution.checkpointing.storage", "filesystem");
-    settings.put("parallelism.default", Integer.toString(parallelism));
     settings.put("execution.checkpointing.create-subdir", "false");
     settings.put("execution.checkpointing.incremental", "true");
     settings.put("execution.checkpointing.num-retained", Integer.toString(Checkpoints.RETAINED));

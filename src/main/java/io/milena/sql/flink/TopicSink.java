@@ -43,7 +43,7 @@ final class TopicSink {
 
   static Sink<RowData> of(
       Definition definition, ChangeTime changeTime, JobContext job, RunSettings runSettings) {
-    Properties producer = Cluster.producerProperties(job.clientSettings());
+    Properties producer = Cluster.producerProperties(job.cluster().settings());
     producer.put("register.producer.metrics", "false");
     int sizeMax = TopicLimits.of(job.cluster(), definition.topic()).sizeMax();
     producer.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(Math.min(BATCH_SIZE, sizeMax)));
@@ -90,7 +90,7 @@ final class TopicSink {
 
     @Override
     public void open(SerializationSchema.InitializationContext context, KafkaSinkContext sink) {
-      codec = JobContext.open(jobId, context.getUserCodeClassLoader()).codec(definition);
+      codec = JobContext.of(jobId).codec(definition);
       // A rejected schema must fail the query. Later, it would make every row a dead letter.
       codec.registerSchemas();
     }

@@ -122,7 +122,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
   private Source<RowData, ?, ?> source(TypeInformation<RowData> type) {
     KafkaSourceBuilder<RowData> source =
         KafkaSource.<RowData>builder()
-            .setProperties(Cluster.consumerProperties(job.clientSettings()))
+            .setProperties(Cluster.consumerProperties(job.cluster().settings()))
             .setProperty(
                 ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, Progress.Interceptor.class.getName())
             .setProperty(Progress.Interceptor.JOB, job.id())

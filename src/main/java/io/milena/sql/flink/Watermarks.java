@@ -8,7 +8,6 @@ import io.milena.sql.recovery.JobReport;
 import io.milena.sql.state.SourceClock;
 import io.milena.sql.state.StreamTimes;
 import java.io.Serializable;
-import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +47,6 @@ final class Watermarks {
   private static final Executor NEXT_ROUND =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
-  private final String jobId;
   private final JobContext job;
   private final String scan;
   private final Settings settings;
@@ -59,7 +57,6 @@ final class Watermarks {
   private long emittedTime = SourceClock.NONE;
 
   Watermarks(String jobId, String scan, Settings settings) {
-    this.jobId = jobId;
     this.job = JobContext.of(jobId);
     this.scan = scan;
     this.settings = settings;
@@ -86,8 +83,8 @@ final class Watermarks {
     try {
       // A partition with an open transaction has unread records, so the stable offset is too low.
       Map<TopicPartition, Long> ends = job.cluster().highWatermarks(partitions());
-      return new Probe(ends, job.report().plus(JobContext.remoteReports(jobId)));
-    } catch (StatementException | UncheckedIOException failure) {
+      return new Probe(ends, job.report());
+    } catch (StatementException failure) {
       LOG.debug("Cannot find the idle partitions of topic {}", settings.topic(), failure);
       return null;
     }

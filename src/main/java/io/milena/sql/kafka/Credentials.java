@@ -49,11 +49,7 @@ public final class Credentials {
   /** Returns settings in which a SCRAM password replaces the credentials. */
   public static Map<String, String> withPassword(
       Map<String, String> settings, ScramMechanism mechanism, String user, String password) {
-    return withScram(
-        settings,
-        mechanism,
-        ScramLoginModule.class,
-        Map.of("username", user, "password", password));
+    return withScram(settings, mechanism, Map.of("username", user, "password", password));
   }
 
   /** Returns settings in which a token replaces the credentials. */
@@ -61,7 +57,6 @@ public final class Credentials {
     return withScram(
         settings,
         tokenMechanism(settings),
-        ScramLoginModule.class,
         Map.of(
             "username",
             token.id(),
@@ -77,11 +72,9 @@ public final class Credentials {
    * @param options the JAAS options with which the handler finds the token
    */
   public static Map<String, String> withTokenHandler(
-      Map<String, String> settings,
-      Class<?> module,
-      Class<?> handler,
-      Map<String, String> options) {
-    Map<String, String> replaced = withScram(settings, tokenMechanism(settings), module, options);
+      Map<String, String> settings, Class<?> handler, Map<String, String> options) {
+
+    Map<String, String> replaced = withScram(settings, tokenMechanism(settings), options);
     replaced.put(SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS, handler.getName());
     return replaced;
   }
@@ -95,10 +88,8 @@ public final class Credentials {
   }
 
   private static Map<String, String> withScram(
-      Map<String, String> settings,
-      ScramMechanism mechanism,
-      Class<?> module,
-      Map<String, String> options) {
+      Map<String, String> settings, ScramMechanism mechanism, Map<String, String> options) {
+
     Map<String, String> replaced = new HashMap<>(settings);
     replaced.keySet().removeIf(name -> name.startsWith("sasl."));
     replaced.put(SaslConfigs.SASL_MECHANISM, mechanism.mechanismName());
@@ -106,7 +97,7 @@ public final class Credentials {
         SaslConfigs.SASL_JAAS_CONFIG,
         options.entrySet().stream()
             .map(option -> option.getKey() + "=\"" + escape(option.getValue()) + "\"")
-            .collect(joining(" ", module.getName() + " required ", ";")));
+            .collect(joining(" ", ScramLoginModule.class.getName() + " required ", ";")));
     return replaced;
   }
 

@@ -101,11 +101,6 @@ public final class TableCache {
     bytes.addAndGet(growth);
   }
 
-  /** Closes the tables that no query uses. */
-  public void close() {
-    evict(Duration.ZERO);
-  }
-
   private synchronized void evict(Duration idle) {
     for (Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
       Entry entry = all.next();

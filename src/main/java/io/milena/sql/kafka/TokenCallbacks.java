@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An exchange requests the secret one round trip after the ID, and a callback does not identify
  * its connection. A SASL provider therefore gives each exchange its own handler with one token.
- * Providers are global, and a remote Flink cluster loads this class once for each job, so the
- * provider serves only this class and is removed with its last client.
+ * Providers are global, so the provider serves only this class and is removed with its last client.
  */
 public abstract class TokenCallbacks implements AuthenticateCallbackHandler {
   private static final Provider PROVIDER = new ExchangeProvider();

@@ -8,7 +8,6 @@ import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import org.apache.kafka.common.security.token.delegation.TokenInformation;
-import org.jspecify.annotations.Nullable;
 
 /** Keeps a valid delegation token for one user (KIP-373). This class is thread-safe. */
 public final class TokenSource {
@@ -20,7 +19,7 @@ public final class TokenSource {
   private static final long PROPAGATION_MS = 2_000;
 
   private final Admin admin;
-  private final @Nullable String user;
+  private final String user;
   private DelegationToken token;
   private DelegationToken previous;
   private long previousUntilMs;
@@ -33,10 +32,10 @@ public final class TokenSource {
    * Requests the first token.
    *
    * @param admin a client with the server's own credentials
-   * @param user the owner of the tokens, or null for the server's own principal
+   * @param user the owner of the tokens
    * @throws StatementException if the server may not create tokens for the user
    */
-  public TokenSource(Admin admin, @Nullable String user) {
+  public TokenSource(Admin admin, String user) {
     this.admin = admin;
     this.user = user;
     this.token = request();
@@ -44,16 +43,13 @@ public final class TokenSource {
   }
 
   private DelegationToken request() {
-    CreateDelegationTokenOptions options = new CreateDelegationTokenOptions();
-    if (user != null) {
-      options.owner(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user));
-    }
+    CreateDelegationTokenOptions options =
+        new CreateDelegationTokenOptions()
+            .owner(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user));
     return StatementException.await(
         admin.createDelegationToken(options).delegationToken(),
-        user == null
-            ? "create the delegation token with which Flink authenticates"
-            : "act as user '%s', for which the SQL server needs the permission CreateTokens on that user"
-                .formatted(user));
+        "act as user '%s', for which the SQL server needs the permission CreateTokens on that user"
+            .formatted(user));
   }
 
   /**

@@ -48,7 +48,7 @@ public record Checkpoints(Path directory) {
   }
 
   /** Returns the query that the directory was assigned to, unless that cannot be read. */
-  public Optional<StoredQuery> assignee() {
+  private Optional<StoredQuery> assignee() {
     try {
       return Optional.of(Metastore.parseQuery(Files.readString(directory.resolve(QUERY))));
     } catch (IOException _) {
@@ -63,11 +63,6 @@ public record Checkpoints(Path directory) {
       AtomicFileWriter.write(file, topicId.toString());
     }
     return Files.readString(file).equals(topicId.toString());
-  }
-
-  /** Returns the checkpoints of all queries in a directory. */
-  public static List<Checkpoints> listAll(Path parent) {
-    return children(parent).filter(Files::isDirectory).map(Checkpoints::new).toList();
   }
 
   /** Returns the directory for a new run, without creating it. */

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The transactions that one sink task of a query has committed most recently, in any run. Only that
+ * The transactions that the sink task of a query has committed most recently, in any run. Only that
  * task uses the file.
  */
 public final class CommitLog {
@@ -20,8 +20,8 @@ public final class CommitLog {
   private final List<String> entries = new ArrayList<>();
 
   /** Reads the log of a sink task, which is empty before its first commit. */
-  public CommitLog(RunDirectory run, int task) throws IOException {
-    file = run.query().resolve("commits-" + task);
+  public CommitLog(RunDirectory run) throws IOException {
+    file = run.query().resolve("commits-0");
     if (Files.exists(file)) {
       entries.addAll(Files.readAllLines(file));
     }

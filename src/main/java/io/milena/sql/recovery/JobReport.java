@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.toSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -43,34 +42,6 @@ public record JobReport(
     TopicPartition topicPartition() {
       return new TopicPartition(topic, partition);
     }
-  }
-
-  /** Combines the reports of two TaskManagers, each of which has its own copy of a table. */
-  public JobReport plus(JobReport other) {
-    return new JobReport(
-        Stream.concat(positions.stream(), other.positions.stream()).toList(),
-        fetched + other.fetched,
-        processed + other.processed,
-        skipped + other.skipped,
-        Math.max(skippedInTables, other.skippedInTables),
-        late + other.late,
-        errors + other.errors,
-        Math.max(eventTime, other.eventTime),
-        other.problem == null ? problem : other.problem);
-  }
-
-  /** Returns a copy with another problem. */
-  public JobReport withProblem(String newProblem) {
-    return new JobReport(
-        positions,
-        fetched,
-        processed,
-        skipped,
-        skippedInTables,
-        late,
-        errors,
-        eventTime,
-        newProblem);
   }
 
   /** Returns the partitions that the sources read. */

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /**
  * Lets the server act as a user, through delegation tokens that it requests for that user
@@ -84,7 +83,7 @@ final class DelegatedLogin {
   /** Returns the settings of Kafka clients, which get the current token when they authenticate. */
   Map<String, String> clientProperties() {
     return Credentials.withTokenHandler(
-        serverProperties, ScramLoginModule.class, CallbackHandler.class, Map.of(LOGIN_ID, id));
+        serverProperties, CallbackHandler.class, Map.of(LOGIN_ID, id));
   }
 
   /** Returns settings that contain the current token, for a connection that is opened now. */

@@ -8,18 +8,14 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.engine.Engine;
-import io.milena.sql.engine.Hosting;
 import io.milena.sql.engine.WarmUp;
 import io.milena.sql.kafka.StatementException;
-import io.milena.sql.remote.RemoteFlink;
-import io.milena.sql.remote.RemoteSettings;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -90,7 +86,8 @@ public final class ServerMain {
             flink,
             metastore,
             users::named,
-            hosting(directory, settings, flink, users),
+            serverId(directory),
+            directory.checkpoints(),
             ServerMain::halt);
     RestApi api = new RestApi(engine, users, settings);
     Executor requests =
@@ -117,18 +114,6 @@ public final class ServerMain {
     directory.writeEndpoint(new ServerDirectory.Endpoint(url, token));
     log().info("The SQL server is ready at {}", url);
     System.out.printf("SQL server is ready at %s (pid %d)%n", url, ProcessHandle.current().pid());
-  }
-
-  private static Hosting hosting(
-      ServerDirectory directory, ServerSettings settings, EmbeddedFlink flink, Users users)
-      throws Exception {
-    RemoteSettings remote = settings.remote().orElse(null);
-    return remote == null
-        ? new Hosting(flink, serverId(directory), directory.checkpoints())
-        : new Hosting(
-            new RemoteFlink(remote, users.operator().cluster().admin()),
-            serverId(directory),
-            Objects.requireNonNullElse(remote.checkpoints(), directory.checkpoints()));
   }
 
   private static String newToken() {

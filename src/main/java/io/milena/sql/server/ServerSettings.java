@@ -4,11 +4,9 @@ import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.engine.Setting;
 import io.milena.sql.http.SqlRelayApi;
 import io.milena.sql.kafka.StatementException;
-import io.milena.sql.remote.RemoteSettings;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -19,14 +17,12 @@ import org.apache.kafka.common.config.ConfigException;
  *
  * @param client the bootstrap servers and the server's own credentials
  * @param sessionDefaults the initial properties of every session
- * @param remote the Flink cluster for persistent queries, if they do not run in this process
  */
 record ServerSettings(
     InetSocketAddress listener,
     String serviceId,
     Map<String, String> client,
-    Map<String, String> sessionDefaults,
-    Optional<RemoteSettings> remote) {
+    Map<String, String> sessionDefaults) {
 
   private static final Pattern CLIENT_SETTING =
       Pattern.compile("bootstrap\\.servers|security\\.protocol|(sasl|ssl)\\..+");
@@ -39,12 +35,9 @@ record ServerSettings(
   static ServerSettings of(Map<String, String> given) {
     Map<String, String> client = new HashMap<>();
     Map<String, String> session = new HashMap<>();
-    Map<String, String> flink = new HashMap<>();
     given.forEach((name, value) -> {
       if (CLIENT_SETTING.matcher(name).matches()) {
         client.put(name, value);
-      } else if (name.startsWith(RemoteSettings.PREFIX)) {
-        flink.put(name, value);
       } else if (Setting.find(name).isPresent()) {
         session.put(name, value);
       } else if (!name.equals(ServerDirectory.LISTENERS)
@@ -64,8 +57,7 @@ record ServerSettings(
           listener(given.getOrDefault(ServerDirectory.LISTENERS, "http://127.0.0.1:0")),
           serviceId,
           client,
-          Setting.validated(session),
-          RemoteSettings.of(flink, client));
+          Setting.validated(session));
     } catch (StatementException invalid) {
       throw new ConfigException(String.valueOf(invalid.getMessage()));
     }
