@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.cli.Commands;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.net.http.HttpResponse;
@@ -384,28 +383,7 @@ class BrowsingTest {
       }
       assertThat(http.get(stream + "&as=csv").body())
           .contains(",transaction\r\n", ",aborted,,null,string,aborted\r\n");
-      // Offsets 0 to 2 hold the aborted transaction, and 3 to 5 the committed one.
-      assertThat(consumeOne("0")).contains("aborted or open transactions");
-      assertThat(consumeOne("3")).isEmpty();
       transactional.abortTransaction();
     }
-  }
-
-  /** Returns the warnings of {@code consume}; the records go to the process's standard output. */
-  private static String consumeOne(String offset) {
-    return Commands.run(
-        0,
-        "consume",
-        "outcomes",
-        "-p",
-        "0",
-        "-o",
-        offset,
-        "-n",
-        "1",
-        "--format",
-        "",
-        "-b",
-        node.bootstrap());
   }
 }

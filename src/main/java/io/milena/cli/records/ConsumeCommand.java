@@ -193,8 +193,8 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = "--isolation",
       paramLabel = "LEVEL",
       description =
-          "${COMPLETION-CANDIDATES}. Default: read_uncommitted, with a warning if the output"
-              + " includes aborted records.")
+          "${COMPLETION-CANDIDATES}. Default: read_uncommitted, which includes the records of"
+              + " aborted and open transactions.")
   private @Nullable Isolation isolation;
 
   @Option(
@@ -292,9 +292,7 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   private void read(RecordFormat format, StartOffset start, OutputStream out, CountDownLatch isDone)
       throws IOException {
-    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start));
-        var uncommitted =
-            new UncommittedRecordCheck(connection, output::warning, isolation == null)) {
+    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start))) {
       begin(consumer::wakeup, out, isDone);
       ConsumeLoop loop =
           new ConsumeLoop(
@@ -303,7 +301,6 @@ public final class ConsumeCommand implements Callable<Integer> {
               format,
               out,
               output::warning,
-              uncommitted,
               count,
               isFollowing || isTail || idleTimeout != null,
               idleTimeout);

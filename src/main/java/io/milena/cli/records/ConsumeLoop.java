@@ -45,7 +45,6 @@ final class ConsumeLoop {
   private final RecordFormat format;
   private final OutputStream out;
   private final Consumer<String> warnings;
-  private final UncommittedRecordCheck uncommitted;
   private final long countMax;
   private final boolean isFollowing;
   private final @Nullable Duration idleTimeout;
@@ -62,7 +61,6 @@ final class ConsumeLoop {
       RecordFormat format,
       OutputStream out,
       Consumer<String> warnings,
-      UncommittedRecordCheck uncommitted,
       long countMax,
       boolean isFollowing,
       @Nullable Duration idleTimeout) {
@@ -72,7 +70,6 @@ final class ConsumeLoop {
     this.format = format;
     this.out = out;
     this.warnings = warnings;
-    this.uncommitted = uncommitted;
     this.countMax = countMax;
     this.isFollowing = isFollowing;
     this.idleTimeout = idleTimeout;
@@ -170,11 +167,9 @@ final class ConsumeLoop {
   private void poll(String topic) throws IOException {
     ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
     write(records);
-    Set<TopicPartition> assigned = consumer.assignment();
-    uncommitted.check(each -> assigned.contains(each) ? consumer.position(each, timeout) : -1);
     if (!records.isEmpty()) {
       lastRecordNanos = System.nanoTime();
-    } else if (!assigned.isEmpty()) {
+    } else if (!consumer.assignment().isEmpty()) {
       onEmptyPoll(topic);
     }
   }
@@ -234,7 +229,6 @@ final class ConsumeLoop {
         format.write(record, out);
         count++;
         TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-        uncommitted.onPrinted(partition, record.offset());
         printed.put(
             partition, new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
       }
