@@ -1670,31 +1670,6 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Prelease,startup-caches verify: trains the startup caches of the Linux archive. This takes several minutes. -->
-      <id>startup-caches</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>startup-caches</id>
-                <phase>integration-test</phase>
-                <goals><goal>exec</goal></goals>
-                <configuration>
-                  <executable>${project.basedir}/src/release/package-caches</executable>
-                  <arguments>
-                    <argument>${project.build.directory}/${project.build.finalName}-${release.platform}.tar.gz</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
       <!-- mvn -Prelease,image verify: builds the container image from the archive and tests it. Requires podman and runc. -->
       <id>image</id>
       <build>

@@ -38,8 +38,8 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: src/release/check-jdk
-      - name: Build the archives, train the startup caches and test the image
-        run: mvn -B -ntp -Prelease,startup-caches,image verify
+      - name: Build the archives and test the image
+        run: mvn -B -ntp -Prelease,image verify
       - name: Check that a second clone builds identical files
         run: |
           git clone --quiet . "$RUNNER_TEMP/second"

@@ -7,14 +7,6 @@ ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
 FROM $BASE_IMAGE AS unpack
 COPY milena-*-linux-*.tar.gz /archive/
 RUN mkdir /opt/milena && tar -xzf /archive/* -C /opt/milena --strip-components=1
-# Startup caches make nodes and commands start faster, but the image larger: none, minimal (one cache for all nodes) or all.
-ARG STARTUP_CACHES=none
-RUN case $STARTUP_CACHES in \
-      none) ;; \
-      minimal) /opt/milena/bin/milena prepare --minimal ;; \
-      all) /opt/milena/bin/milena prepare && /opt/milena/bin/milena prepare --secure ;; \
-      *) echo "STARTUP_CACHES must be none, minimal or all" >&2; exit 1 ;; \
-    esac && chmod -R go+rX /opt/milena/lib
 
 FROM $BASE_IMAGE
 # Health checks of compose files call nc.

@@ -272,10 +272,13 @@ class StartScriptTest {
   @Test
   void nodeUsesClosestCacheOfCurrentBuild() throws Exception {
     // The stub records the launcher's cache prefix, which depends on the installed files.
-    run(0, "start; mkdir target/aot; touch $(< prefix)-node-0.aot $(< prefix)-node-http-0.aot");
+    run(0, "start; mkdir target/aot; touch $(< prefix)-node-0.aot $(< prefix)-node-secure-0.aot");
     stopNodes();
     run(0, "start --secure --http 127.0.0.1:7080");
-    assertThat(data.resolve("arguments")).content().contains("-node-http-0.aot");
+    assertThat(data.resolve("arguments")).content().contains("-node-secure-0.aot");
+    stopNodes();
+    run(0, "rm $(< prefix)-node-secure-0.aot; start --secure");
+    assertThat(data.resolve("arguments")).content().contains("-node-0.aot");
     stopNodes();
     run(0, "echo rebuilt > target/milena-0.jar; start");
     assertThat(data.resolve("arguments")).content().doesNotContain("AOTCache");

@@ -116,7 +116,6 @@ public final class Main implements RootCommand {
           PrepareCommand.class,
           CompletionCommand.class,
           TrainCommand.class,
-          HttpTrainCommand.class,
           KafkaAclsCommand.class,
           KafkaConfigsCommand.class,
           KafkaStorageCommand.class);

@@ -27,14 +27,9 @@ final class PrepareCommand implements Callable<Integer> {
       description = "Create the caches for secured nodes instead of those for unsecured nodes.")
   private boolean isSecure;
 
-  @Option(
-      names = "--minimal",
-      description = "Create only the basic node cache. Nodes with an HTTP address use it too.")
-  private boolean isMinimal;
-
   @Override
   public Integer call() throws IOException, InterruptedException {
-    CachePreparation.run(isSecure, isMinimal);
+    CachePreparation.run(isSecure);
     return ExitCode.OK;
   }
 }

@@ -5,7 +5,6 @@ import io.milena.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -18,11 +17,9 @@ public final class CachePreparation {
    * Trains the caches that are missing, and deletes those of earlier builds.
    *
    * @param isSecured whether to train the caches for secured nodes
-   * @param isMinimal whether to omit the caches for HTTP and for client commands
    * @throws CliException if the installation is read-only or a training run fails
    */
-  public static void run(boolean isSecured, boolean isMinimal)
-      throws IOException, InterruptedException {
+  public static void run(boolean isSecured) throws IOException, InterruptedException {
     Optional<StartupCaches> enabled = StartupCaches.current();
     if (enabled.isEmpty()) {
       Progress.report("no startup cache was trained, because MILENA_AOT=off is set");
@@ -32,34 +29,27 @@ public final class CachePreparation {
     JavaCommands commands = JavaCommands.fromEnvironment();
     prepareDirectory(caches);
     Path log = caches.directory().resolveSibling("milena-aot.log");
-    List<NodeKind> kinds =
-        isMinimal
-            ? List.of(NodeKind.of(false, isSecured))
-            : List.of(NodeKind.of(false, isSecured), NodeKind.of(true, isSecured));
-    for (NodeKind kind : kinds) {
-      String step = "[%d/%d] ".formatted(kinds.indexOf(kind) + 1, kinds.size());
-      Path cache = caches.node(kind, commands.nodeFlags());
-      Optional<Path> cliCache =
-          Optional.of(caches.cli()).filter(file -> !isMinimal && !Files.exists(file));
-      String subject =
-          "the startup cache for "
-              + kind.description()
-              + (cliCache.isPresent() ? " and client commands" : "");
-      if (!Files.exists(cache) || cliCache.isPresent()) {
-        Progress.report(step + "training " + subject + " ...");
-        Files.writeString(log, "");
-        try (TrainingRun run = new TrainingRun(commands, kind, log)) {
-          run.train(cache, cliCache);
-        } catch (IOException e) {
-          throw new CliException(
-              ExitCode.FAILURE,
-              "could not train %s (%s): see %s. Milena also runs without the cache"
-                  .formatted(subject, e.getMessage(), log),
-              e);
-        }
+    NodeKind kind = NodeKind.of(isSecured);
+    Path cache = caches.node(kind, commands.nodeFlags());
+    Optional<Path> cliCache = Optional.of(caches.cli()).filter(file -> !Files.exists(file));
+    String subject =
+        "the startup cache for "
+            + kind.description()
+            + (cliCache.isPresent() ? " and client commands" : "");
+    if (!Files.exists(cache) || cliCache.isPresent()) {
+      Progress.report("training " + subject + " ...");
+      Files.writeString(log, "");
+      try (TrainingRun run = new TrainingRun(commands, kind, log)) {
+        run.train(cache, cliCache);
+      } catch (IOException e) {
+        throw new CliException(
+            ExitCode.FAILURE,
+            "could not train %s (%s): see %s. Milena also runs without the cache"
+                .formatted(subject, e.getMessage(), log),
+            e);
       }
-      Progress.report(step + subject + " is ready");
     }
+    Progress.report(subject + " is ready");
     Files.deleteIfExists(log);
   }
 

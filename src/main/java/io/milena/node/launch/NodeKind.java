@@ -7,18 +7,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * The features of a node that select its startup cache. HTTP has a separate cache because that
- * cache would cost a node without HTTP 20 MiB of memory.
- */
+/** Selects the startup cache of a node. */
 enum NodeKind {
   PLAIN("node", "nodes"),
-  HTTP("node-http", "nodes with an HTTP address"),
-  SECURED("node-secure", "secured nodes"),
-  SECURED_HTTP("node-http-secure", "secured nodes with an HTTP address");
+  SECURED("node-secure", "secured nodes");
 
-  private static final Pattern HTTP_SETTING =
-      Pattern.compile("(?m)^[ \\t]*(milena\\.)?http[ \\t]*[=:].*:[0-9]");
   private static final Pattern SECURE_SETTING =
       Pattern.compile("(?m)^[ \\t]*(milena\\.)?secure[ \\t]*[=:][ \\t]*\"?(true|on|yes)");
 
@@ -30,11 +23,8 @@ enum NodeKind {
     this.description = description;
   }
 
-  static NodeKind of(boolean hasHttp, boolean isSecured) {
-    if (isSecured) {
-      return hasHttp ? SECURED_HTTP : SECURED;
-    }
-    return hasHttp ? HTTP : PLAIN;
+  static NodeKind of(boolean isSecured) {
+    return isSecured ? SECURED : PLAIN;
   }
 
   /**
@@ -52,26 +42,21 @@ enum NodeKind {
             settings.append(Files.readString(file, StandardCharsets.ISO_8859_1));
           }
         }
-        case "--http" -> settings.append("http=").append(value);
         case "-o" -> settings.append(value);
         default -> {}
       }
       settings.append('\n');
     }
-    return of(HTTP_SETTING.matcher(settings).find(), SECURE_SETTING.matcher(settings).find());
-  }
-
-  boolean hasHttp() {
-    return this == HTTP || this == SECURED_HTTP;
+    return of(SECURE_SETTING.matcher(settings).find());
   }
 
   boolean isSecured() {
-    return this == SECURED || this == SECURED_HTTP;
+    return this == SECURED;
   }
 
   /** Returns the kinds whose caches are useful to this kind of node, the most useful first. */
   List<NodeKind> usableCaches() {
-    return List.of(this, of(hasHttp(), false), of(false, isSecured()), PLAIN);
+    return List.of(this, PLAIN);
   }
 
   String cacheName() {

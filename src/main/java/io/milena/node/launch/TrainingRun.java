@@ -50,8 +50,7 @@ final class TrainingRun implements AutoCloseable {
 
   /** Writes the caches. A cache appears at its path only when it is complete. */
   void train(Path nodeCache, Optional<Path> cliCache) throws IOException, InterruptedException {
-    List<String> options = new ArrayList<>(List.of("-o", "default.replication.factor=3"));
-    options.addAll(List.of("--http", kind.hasHttp() ? "127.0.0.1:0" : "off"));
+    List<String> options = List.of("-o", "default.replication.factor=3", "--http", "off");
     Process trained = startNode(1, recordingFlags(nodeCache), options, Map.of());
     Banner node = awaitReady(1, trained);
     String bootstrap = node.kafkaAddresses().getFirst();
@@ -64,10 +63,6 @@ final class TrainingRun implements AutoCloseable {
     awaitExit(start(commands.cli(cliFlags, "train", "--bootstrap", bootstrap)));
     if (cliCache.isPresent()) {
       publish(cliCache.get());
-    }
-    if (node.httpUrl().isPresent()) {
-      String address = node.httpUrl().get().replaceFirst(".*//", "");
-      awaitExit(start(commands.cli(List.of(), "train-http", address)));
     }
     String load = "perf produce milena-moving --partitions 6 --records 1000000 --rate 500";
     Process producer =
