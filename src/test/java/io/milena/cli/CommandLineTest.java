@@ -78,7 +78,6 @@ class CommandLineTest {
         "groups reset-offsets g --all-topics",
         "groups reset-offsets g --to earliest",
         "groups reset-offsets g --to earliest --shift-by 1 --all-topics",
-        "perf latency t --size 4",
         "topics list --bootstrap nowhere",
         "start --daemon",
       })

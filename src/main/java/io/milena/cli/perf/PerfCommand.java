@@ -6,14 +6,12 @@ import picocli.CommandLine.Command;
 @Command(
     name = "perf",
     mixinStandardHelpOptions = true,
-    description = "Measure a cluster: throughput of producing and consuming, and latency.",
+    description = "Measure a cluster's write throughput and latency.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {ProduceCommand.class, ConsumeCommand.class, LatencyCommand.class},
+    subcommands = ProduceCommand.class,
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena perf produce bench --records 1000000 --size 1024",
-      "  bin/milena perf consume bench",
-      "  bin/milena perf latency bench --records 10000 --rate 1000",
       "",
       "The client also uses this machine's resources, so compare only similar setups."
     })

@@ -10,7 +10,7 @@ import java.util.Random;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 
-/** Setup shared by the {@code perf} commands. */
+/** Prepares the topic and the records of {@code perf produce}. */
 final class PerfTopic {
 
   /** An arbitrary fixed seed, so that every run sends the same bytes. */

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
 final class ProduceCommand implements Callable<Integer> {
 
   /** The number of significant digits in latency histograms. */
-  static final int LATENCY_DIGITS = 3;
+  private static final int LATENCY_DIGITS = 3;
 
   @Parameters(
       paramLabel = "TOPIC",

@@ -1,4 +1,4 @@
-/** The perf command: produce, consume and latency measurements against a running cluster. */
+/** The perf command, which generates a write load and measures it. */
 @NullMarked
 package io.milena.cli.perf;
 
