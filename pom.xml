@@ -1670,7 +1670,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Prelease,image verify: builds the container image from the archive and tests it. Requires podman and runc. -->
+      <!-- mvn -Prelease,image verify: builds the container image from the archive and tests it, also with Compose. It needs root, and the programs in .ci/suites. -->
       <id>image</id>
       <build>
         <plugins>
@@ -1687,6 +1687,14 @@
                   <arguments>
                     <argument>${project.build.directory}/${project.build.finalName}-${release.platform}.tar.gz</argument>
                   </arguments>
+                </configuration>
+              </execution>
+              <execution>
+                <id>compose</id>
+                <phase>integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/release/test-compose</executable>
                 </configuration>
               </execution>
             </executions>

@@ -2,7 +2,7 @@
 # (deploy/README.md). The build context must contain exactly one Linux release archive (docs/operations/install.md):
 #   mvn -Prelease package && docker build -f deploy/docker/Dockerfile -t milena target
 #   docker run -p 9092:9092 -v milena:/var/lib/kafka/data milena
-ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
+ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM $BASE_IMAGE AS unpack
 COPY milena-*-linux-*.tar.gz /archive/

@@ -1,0 +1,55 @@
+# Three nodes without authentication, for development. See docs/operations/compose.md.
+# Clients use 127.0.0.1:9092 to 9094 on the host, and milena-1:9092 to milena-3:9092 in other containers.
+x-node: &node
+  image: ${MILENA_IMAGE:-milena}
+  healthcheck:
+    test: /etc/kafka/docker/ready 8080
+    interval: 5s
+    start_period: 2m
+  restart: unless-stopped
+  stop_grace_period: 2m
+
+x-settings: &settings
+  KAFKA_LISTENERS: INTERNAL://0.0.0.0:9092,HOST://0.0.0.0:9093
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,HOST:PLAINTEXT
+  KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
+  KAFKA_MILENA_CLUSTER_JOIN: milena-1:9092,milena-2:9092,milena-3:9092
+  KAFKA_DEFAULT_REPLICATION_FACTOR: "3"
+  KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3"
+  KAFKA_MIN_INSYNC_REPLICAS: "2"
+  MILENA_HTTP: 0.0.0.0:8080
+  # Prevents DNS rebinding by web pages. IP addresses and advertised names are also allowed.
+  KAFKA_MILENA_HTTP___PORT_ALLOWED___HOSTS: localhost
+
+services:
+  milena-1:
+    <<: *node
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: "1"
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-1:9092,HOST://127.0.0.1:9092
+    ports: ["127.0.0.1:9092:9093", "127.0.0.1:8080:8080"]
+    volumes: ["data-1:/var/lib/kafka/data"]
+
+  milena-2:
+    <<: *node
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: "2"
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-2:9092,HOST://127.0.0.1:9093
+    ports: ["127.0.0.1:9093:9093", "127.0.0.1:8081:8080"]
+    volumes: ["data-2:/var/lib/kafka/data"]
+
+  milena-3:
+    <<: *node
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: "3"
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-3:9092,HOST://127.0.0.1:9094
+    ports: ["127.0.0.1:9094:9093", "127.0.0.1:8082:8080"]
+    volumes: ["data-3:/var/lib/kafka/data"]
+
+volumes:
+  data-1:
+  data-2:
+  data-3:
