@@ -1632,6 +1632,11 @@
                     <delete dir="${project.build.directory}/lib"/>
                     <delete dir="${project.build.directory}/connect"/>
                     <delete dir="${project.build.directory}/services"/>
+                    <delete dir="${project.build.directory}/staged"/>
+                    <exec executable="${project.basedir}/src/release/stage.py" dir="${project.basedir}" failonerror="true">
+                      <arg value="${project.build.directory}/staged"/>
+                      <arg value="${project.version}"/>
+                    </exec>
                     <exec executable="${project.basedir}/src/release/link-runtime" failonerror="true">
                       <arg value="${project.build.directory}/runtime"/>
                     </exec>

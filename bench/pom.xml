@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Fetches Apache Kafka's jars for bin/milena bench. It compiles nothing and is independent of Milena's build.
+  Fetches Apache Kafka's jars for bin/milena bench and the examples. It compiles nothing and is independent of Milena's build.
 
     mvn -f bench/pom.xml -P broker prepare-package -Djars=DIRECTORY    the baseline broker, and the client of Latency.java
     mvn -f bench/pom.xml -P tools  prepare-package -Djars=DIRECTORY    the perf tools that generate load for both systems

@@ -3,22 +3,9 @@
 <component xmlns="http://maven.apache.org/ASSEMBLY-COMPONENT/2.2.0">
   <fileSets>
     <fileSet>
-      <directory>${project.basedir}</directory>
+      <!-- stage.py selects these files. -->
+      <directory>${project.build.directory}/staged</directory>
       <outputDirectory>.</outputDirectory>
-      <includes>
-        <include>LICENSE</include>
-        <include>NOTICE</include>
-        <include>*.md</include>
-        <include>bin/**</include>
-        <include>config/**</include>
-        <include>deploy/**</include>
-        <include>docs/**</include>
-        <include>examples/**</include>
-      </includes>
-      <excludes>
-        <exclude>bin/format</exclude>
-        <exclude>examples/*/target/**</exclude>
-      </excludes>
     </fileSet>
     <fileSet>
       <directory>${project.build.directory}/lib</directory>
