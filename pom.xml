@@ -692,6 +692,14 @@
       <resource>
         <directory>src/main/console</directory>
         <targetPath>console</targetPath>
+        <excludes><exclude>index.html</exclude></excludes>
+      </resource>
+      <resource>
+        <!-- In a published build, this file has the address of the documentation. -->
+        <directory>src/main/console</directory>
+        <targetPath>console</targetPath>
+        <includes><include>index.html</include></includes>
+        <filtering>true</filtering>
       </resource>
     </resources>
     <plugins>

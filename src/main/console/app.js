@@ -6,6 +6,9 @@ import { ZONE } from './lib/format.js';
 import { html, render, useEffect, useErrorBoundary, useRef, useState } from './lib/html.js';
 import { useRoute } from './lib/route.js';
 
+// Maven replaces the placeholder in this element only in a published build.
+const SITE_URL = document.querySelector('meta[name=documentation]').content;
+
 /** Maps each route to its module in pages/, which is loaded on first use. The second segment of a route is a resource name. */
 const PAGES = new Map([
   ['', 'overview'],
@@ -86,6 +89,7 @@ function Shell() {
       <p class="session-info">
         <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}${session.read_only && ', read-only'}</span>
         <span>Times in ${ZONE}</span>
+        ${SITE_URL.startsWith('http') && html`<a href=${SITE_URL} target="_blank" rel="noreferrer">Documentation</a>`}
         ${isLoggedIn() && html`<button class="plain" onClick=${logOut}>Log out</button>`}
         ${session.authentication_enabled && !session.user && html`<button class="plain" onClick=${showLogin}>Log in</button>`}
       </p>
