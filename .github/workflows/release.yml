@@ -1,4 +1,4 @@
-# Builds the files of a tagged release and attaches them to a draft, which a maintainer publishes. See "Releasing" in CONTRIBUTING.md.
+# Tests a tag, and publishes its archives, image, chart, test library and site. See "Releasing" in CONTRIBUTING.md.
 name: Release
 
 on:
@@ -31,45 +31,99 @@ jobs:
     needs: check
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    permissions:
+      contents: read
+      pages: read
+    outputs:
+      addresses: ${{ toJSON(steps.addresses.outputs) }}
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
+      - id: pages
+        uses: actions/configure-pages@v5
+      - id: addresses
+        env:
+          PAGES_URL: ${{ steps.pages.outputs.base_url }}
+          CONTAINER_REGISTRY: ${{ vars.CONTAINER_REGISTRY }}
+          MAVEN_REGISTRY: ${{ vars.MAVEN_REGISTRY }}
+        shell: bash # This also sets pipefail.
+        run: src/release/print-addresses | tee -a "$GITHUB_ENV" "$GITHUB_OUTPUT"
       - uses: ./.github/actions/setup
       - run: src/release/check-jdk
-      - name: Build the archives and test the image
-        run: mvn -B -ntp -Prelease,image verify
+      - run: mvn -B -ntp -Prelease verify
+      - run: src/release/test-image target/milena-*-linux-*.tar.gz
       - name: Check that a second clone builds identical files
         run: |
           git clone --quiet . "$RUNNER_TEMP/second"
           (cd "$RUNNER_TEMP/second" && mvn -B -ntp -Prelease package)
           diff {.,"$RUNNER_TEMP/second"}/"target/milena-${GITHUB_REF_NAME#v}.sha256"
       - run: .ci/scan-sbom
+      - run: src/release/collect "${GITHUB_REF_NAME#v}"
+      - run: src/site/build
       - uses: actions/upload-artifact@v5
         with:
           name: release-files
-          path: |
-            target/milena-*.tar.gz
-            target/milena-*.cdx.json
-            target/milena-*.sha256
+          path: target/publish
           if-no-files-found: error
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: target/site/book
+          retention-days: 30 # The default of one day can pass before the approval.
 
-  # Only this job can write to the repository, and it runs none of the project's code or dependencies.
-  draft:
+  # Only the remaining jobs can write, and they run neither Milena nor its dependencies. Each can be repeated separately.
+  packages:
     needs: [ci, nightly, build]
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [image, chart, library]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      contents: read
+      packages: write
+    env: ${{ fromJSON(needs.build.outputs.addresses) }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v6
+        with:
+          name: release-files
+          path: target/publish
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: src/release/publish ${{ matrix.part }} "${GITHUB_REF_NAME#v}"
+
+  files:
+    needs: [build, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
       contents: write
+    env: ${{ fromJSON(needs.build.outputs.addresses) }}
     steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/download-artifact@v6
         with:
           name: release-files
+          path: target/publish
       - env:
           GH_TOKEN: ${{ github.token }}
-          GH_REPO: ${{ github.repository }}
-        run: |
-          sha256sum --check milena-*.sha256
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Milena ${GITHUB_REF_NAME#v}" \
-            --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)." milena-*
+        run: src/release/publish files "${GITHUB_REF_NAME#v}"
+
+  site:
+    needs: files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: github-pages
+    permissions:
+      pages: write
+      id-token: write
+    steps:
+      - uses: actions/deploy-pages@v4

@@ -6,6 +6,9 @@ import shutil
 import sys
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).parent.parent / 'release'))
+import addresses
+
 INDEX = Path('docs/README.md')
 FRONT_PAGES = [Path('README.md'), INDEX]
 # The sections for the pages that the index does not link to.
@@ -53,7 +56,7 @@ def copy_page(page, pages, output, source_url):
             return '%s/%s' % (source_url, target)
         return link.group()
 
-    destination(page).write_text(RELATIVE_LINK.sub(rewrite, page.read_text()))
+    destination(page).write_text(addresses.insert(RELATIVE_LINK.sub(rewrite, page.read_text())))
 
 
 def main(output, source_url):
