@@ -12,7 +12,8 @@ CREATE STREAM orders_${run} (customer STRING, amount DECIMAL(9, 2), placed STRIN
   WITH (KAFKA_TOPIC = 'orders-${run}', VALUE_FORMAT = 'JSON', PARTITIONS = 1,
         TIMESTAMP = 'placed', TIMESTAMP_FORMAT = 'yyyy-MM-dd HH:mm');
 
-CREATE TABLE revenue_${run} WITH (KAFKA_TOPIC = 'revenue-${run}') AS
+-- The rows have the old timestamps of the orders, so the default retention would delete them.
+CREATE TABLE revenue_${run} WITH (KAFKA_TOPIC = 'revenue-${run}', RETENTION_MS = -1) AS
   SELECT c.country, COUNT(*) AS orders, SUM(o.amount) AS revenue
   FROM orders_${run} o JOIN customers_${run} c ON o.customer = c.id
   WINDOW TUMBLING (SIZE 1 HOUR, GRACE PERIOD 15 MINUTES)
