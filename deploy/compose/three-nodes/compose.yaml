@@ -1,5 +1,5 @@
 # Three nodes without authentication, for development. See docs/operations/compose.md.
-# Clients use 127.0.0.1:9092 to 9094 on the host, and milena-1:9092 to milena-3:9092 in other containers.
+# Clients use 127.0.0.1:9092 to 9094 on the host, and milena-1:9091 to milena-3:9091 in other containers.
 x-node: &node
   image: ${MILENA_IMAGE:-milena}
   healthcheck:
@@ -10,10 +10,10 @@ x-node: &node
   stop_grace_period: 2m
 
 x-settings: &settings
-  KAFKA_LISTENERS: INTERNAL://0.0.0.0:9092,HOST://0.0.0.0:9093
+  MILENA_BOOTSTRAP: localhost:9091 # for commands in the container
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,HOST:PLAINTEXT
   KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
-  KAFKA_MILENA_CLUSTER_JOIN: milena-1:9092,milena-2:9092,milena-3:9092
+  KAFKA_MILENA_CLUSTER_JOIN: milena-1:9091,milena-2:9091,milena-3:9091
   KAFKA_DEFAULT_REPLICATION_FACTOR: "3"
   KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3"
   KAFKA_MIN_INSYNC_REPLICAS: "2"
@@ -27,8 +27,8 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: "1"
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-1:9092,HOST://127.0.0.1:9092
-    ports: ["127.0.0.1:9092:9093", "127.0.0.1:8080:8080"]
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-1:9091,HOST://127.0.0.1:9092
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:8080:8080"]
     volumes: ["data-1:/var/lib/kafka/data"]
 
   milena-2:
@@ -36,7 +36,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: "2"
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-2:9092,HOST://127.0.0.1:9093
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-2:9091,HOST://127.0.0.1:9093
     ports: ["127.0.0.1:9093:9093", "127.0.0.1:8081:8080"]
     volumes: ["data-2:/var/lib/kafka/data"]
 
@@ -45,8 +45,8 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: "3"
-      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-3:9092,HOST://127.0.0.1:9094
-    ports: ["127.0.0.1:9094:9093", "127.0.0.1:8082:8080"]
+      KAFKA_ADVERTISED_LISTENERS: INTERNAL://milena-3:9091,HOST://127.0.0.1:9094
+    ports: ["127.0.0.1:9094:9094", "127.0.0.1:8082:8080"]
     volumes: ["data-3:/var/lib/kafka/data"]
 
 volumes:
