@@ -41,6 +41,8 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
   private final Parts parts;
   private final Executor io;
   private volatile Map<String, String> values;
+  private volatile Map<String, String> explicitValues = Map.of();
+  private final Object certificatesLock = new Object();
 
   /**
    * @param staticConfig the configuration that the components were created with, under Kafka's
@@ -59,8 +61,8 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
     if (delta.configs().stream().noneMatch(this::isAboutThisNode)) {
       return;
     }
-    Map<String, String> set = EffectiveConfigs.explicitNodeConfig(image, staticConfig);
-    io.execute(() -> parts.security().accept(set));
+    explicitValues = EffectiveConfigs.explicitNodeConfig(image, staticConfig);
+    io.execute(this::reloadCertificates);
     Map<String, String> newest = EffectiveConfigs.effectiveNodeConfig(image, staticConfig);
     if (newest.equals(values)) {
       return;
@@ -83,6 +85,13 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
    */
   private synchronized void limitConnections() {
     parts.connections().accept(NodeSettings.connections(values));
+  }
+
+  /** Applies the latest values, because the tasks of two changes can run in either order. */
+  private void reloadCertificates() {
+    synchronized (certificatesLock) {
+      parts.security().accept(explicitValues);
+    }
   }
 
   private boolean isAboutThisNode(ConfigResource resource) {

@@ -3,15 +3,22 @@ package io.milena.node.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.broker.DirectMetadata;
+import io.milena.metadata.command.MetadataCommand.AlterConfigs;
+import io.milena.metadata.command.MetadataCommand.ConfigChange;
+import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -212,5 +219,27 @@ class DynamicSettingsTest {
       assertThat(setting(admin, EVERY_NODE, "max.connection.creation.rate").value())
           .isEqualTo("1000");
     }
+  }
+
+  @Test
+  void aDelayedReloadDoesNotRestoreAnOlderTrustStore() {
+    String name = "listener.name.a.ssl.truststore.location";
+    List<Runnable> tasks = new ArrayList<>();
+    Map<String, String> applied = new HashMap<>();
+    var parts =
+        new DynamicSettings.Parts(_ -> {}, _ -> {}, _ -> {}, _ -> {}, _ -> {}, applied::putAll);
+    DirectMetadata metadata = DirectMetadata.withNodes(1);
+    metadata.subscribe(new DynamicSettings(Map.of("node.id", "1"), parts, tasks::add));
+    for (String file : List.of("old.jks", "new.jks")) {
+      var change = new ConfigChange(name, ConfigChange.Operation.SET, Optional.of(file));
+      var changes =
+          new ConfigChanges(
+              new ConfigResource(ConfigResource.Type.BROKER, "1"), List.of(change), false);
+      metadata.submit(new AlterConfigs(List.of(changes), false));
+    }
+
+    tasks.reversed().forEach(Runnable::run);
+
+    assertThat(applied).containsEntry(name, "new.jks");
   }
 }
