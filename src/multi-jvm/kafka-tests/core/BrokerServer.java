@@ -117,7 +117,9 @@ public class BrokerServer implements KafkaBroker {
     }
     Map<String, Object> current = new HashMap<>(config.originals());
     for (String resource : List.of("", Integer.toString(id))) {
-      current.putAll(node.configs("BROKER").getOrDefault(resource, Map.of()));
+      for (String name : node.configs("BROKER").getOrDefault(resource, Map.of()).keySet()) {
+        current.compute(name, (_, _) -> node.appliedSettings().get(name));
+      }
     }
     return new KafkaConfig(current, false);
   }

@@ -88,6 +88,9 @@ public interface NodeHandle {
   /** Returns the dynamic settings of the resources of a type, such as {@code TOPIC}, by name. */
   Map<String, Map<String, String>> configs(String type);
 
+  /** Returns the explicit settings as of the last reload of the certificates. */
+  Map<?, ?> appliedSettings();
+
   Optional<Replica> replica(String topic, int partition);
 
   List<Binding> acls();

@@ -27,6 +27,7 @@ import io.milena.metadata.image.security.QuotaEntity;
 import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.network.LoopReport;
+import io.milena.node.settings.NodeConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +48,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -271,6 +273,15 @@ public final class ConformanceNode implements NodeHandle {
     return node.image().configs().entrySet().stream()
         .filter(entry -> entry.getKey().type().name().equals(type))
         .collect(Collectors.toMap(entry -> entry.getKey().name(), Map.Entry::getValue));
+  }
+
+  @Override
+  public Map<?, ?> appliedSettings() {
+    FieldSupport fields = FieldSupport.extraction();
+    Object security = fields.fieldValue("config", NodeConfig.class, node.node()).security();
+    synchronized (security) {
+      return fields.fieldValue("settings", Map.class, security);
+    }
   }
 
   @Override
