@@ -64,6 +64,14 @@
       </dependencies>
     </profile>
     <profile>
+      <id>share-4.0</id>
+      <properties><kafka>4.4.0</kafka><fixtures>test-fixtures</fixtures><junit>10.2</junit></properties>
+      <dependencies>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>4.0.2</version><classifier>test</classifier>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>streams-3.9</id>
       <properties><kafka>3.9.1</kafka><fixtures>test</fixtures><junit>10.2</junit></properties>
       <dependencies>

@@ -2,12 +2,14 @@ package io.milena.conformance;
 
 import java.lang.reflect.Method;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.extension.ConditionEvaluationResult;
+import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /** The state of the one test that is running, which Kafka's harnesses do not pass to a broker. */
-public final class CurrentTest implements InvocationInterceptor {
+public final class CurrentTest implements InvocationInterceptor, ExecutionCondition {
 
   public enum Phase {
     SETUP,
@@ -26,7 +28,7 @@ public final class CurrentTest implements InvocationInterceptor {
   }
 
   /** Returns whether a part of the test's CLASS#METHOD matches a regular expression. */
-  static boolean matches(String regex) {
+  public static boolean matches(String regex) {
     return Pattern.compile(regex).matcher(name).find();
   }
 
@@ -44,6 +46,14 @@ public final class CurrentTest implements InvocationInterceptor {
 
   static boolean hasBroker() {
     return hasBroker;
+  }
+
+  @Override
+  public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+    return context.getDisplayName().endsWith(".NoOpShareStatePersister")
+        ? ConditionEvaluationResult.disabled(
+            "A node has no persister, so both variants are the same.")
+        : ConditionEvaluationResult.enabled("");
   }
 
   @Override

@@ -47,6 +47,9 @@ final class Discovery {
     for (String jar : List.of(arguments).subList(1, arguments.length)) {
       discovery.read(jar);
     }
+    if (suite.startsWith("share-")) { // The other tests of its jar belong to core-4.0.
+      discovery.classes.removeIf(name -> !name.endsWith(".ShareConsumerTest"));
+    }
     Map<String, TestStatus> old = TestStatus.read(TestStatus.LIST);
     List<TestStatus> list = new ArrayList<>(old.values());
     list.removeIf(test -> test.suite().equals(suite));

@@ -26,6 +26,7 @@ final class CompatibilityPage {
       Apache Kafka's published tests [run unchanged](../../src/multi-jvm/kafka-tests/README.md) against Milena's nodes. The
       [status list](../../src/multi-jvm/kafka-tests/status.txt) names every test whose class starts brokers. A test with several variants
       counts once. `core-4.0` has the tests that Kafka 4.4 no longer publishes, and 3.9 is the last release that publishes those of Streams.
+      `share-4.0` runs the tests of share consumers from 4.0 with the client of 4.4, because their protocol changed in 4.1.
 
       %d tests have run and need no internal objects, and %d of them pass (%.1f %%). Another %d have not run yet.
       """;
