@@ -207,8 +207,9 @@ final class Handlers {
             groups.offsetsTopic(),
             transactions.coordinator().topic(),
             lookup::mayHaveBeenReplaced));
-    handlers.addAll(GroupHandlers.all(groups, metadata));
-    handlers.addAll(GroupHandlers.streams(groups, metadata, createTopics));
+    String protocols = identity.config(metadata.image(), "group.coordinator.rebalance.protocols");
+    handlers.addAll(GroupHandlers.all(groups, metadata, protocols));
+    handlers.addAll(GroupHandlers.streams(groups, metadata, protocols, createTopics));
     handlers.addAll(transactions.handlers());
     Subscriptions subscriptions = new Subscriptions();
     metadata.subscribe(subscriptions);

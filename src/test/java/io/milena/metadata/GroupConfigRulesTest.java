@@ -108,6 +108,10 @@ class GroupConfigRulesTest {
 
   @Test
   void contradictoryNodeSettingsAreRejected() {
+    assertThatThrownBy(() ->
+            ConfigDefinitions.validateFile(
+                Map.of("group.coordinator.rebalance.protocols", "consumer")))
+        .hasMessageContaining("classic protocol cannot be disabled");
     assertThatThrownBy(
             () -> ConfigDefinitions.validateFile(Map.of("group.share.session.timeout.ms", "5000")))
         .hasMessageContaining("greater than group.share.heartbeat.interval.ms");

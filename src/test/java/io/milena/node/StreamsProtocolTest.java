@@ -18,12 +18,15 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.KeyValue;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -45,10 +48,16 @@ class StreamsProtocolTest {
         TestNode.start(
             data,
             Map.of(
-                "milena.http", "127.0.0.1:0",
-                "group.streams.session.timeout.ms", "600000",
-                "group.streams.max.session.timeout.ms", "600000",
-                "group.streams.initial.rebalance.delay.ms", "0"));
+                "milena.http",
+                "127.0.0.1:0",
+                "group.coordinator.rebalance.protocols",
+                "classic, streams",
+                "group.streams.session.timeout.ms",
+                "600000",
+                "group.streams.max.session.timeout.ms",
+                "600000",
+                "group.streams.initial.rebalance.delay.ms",
+                "0"));
     admin = node.admin();
   }
 
@@ -146,5 +155,15 @@ class StreamsProtocolTest {
               assertThat(http.get("/metrics").body())
                   .containsPattern("lag\\S*group=\"visible\".* 1"));
     }
+  }
+
+  @Test
+  void protocolThatTheNodeDoesNotListIsRejected() throws Exception {
+    var response = new ConsumerGroupHeartbeatResponseData();
+    try (WireClient client = new WireClient(URI.create("kafka://" + node.bootstrap()).getPort())) {
+      client.call(
+          ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, new ConsumerGroupHeartbeatRequestData(), response);
+    }
+    assertThat(response.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.metadata.config;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +35,9 @@ final class NodeConfigDefinitions {
           TopicConfigDefinitions.gzipLevels(),
           "log.message.timestamp.type",
           TopicConfigDefinitions.timestampTypes(),
+          "group.coordinator.rebalance.protocols",
+          ConfigDef.LambdaValidator.with(
+              NodeConfigDefinitions::checkGroupProtocols, () -> "classic[,consumer][,streams]"),
           "group.consumer.assignors",
           ValidList.in(false, "uniform", "range"),
           "group.consumer.migration.policy",
@@ -169,6 +173,14 @@ final class NodeConfigDefinitions {
         throw new ConfigException(
             name, value, "Value must have the form HOST:COUNT[,HOST:COUNT...]");
       }
+    }
+  }
+
+  /** As in Kafka, "share" is accepted, but only the feature share.version controls share groups. */
+  private static void checkGroupProtocols(String name, Object value) {
+    ValidList.in(false, "classic", "consumer", "share", "streams").ensureValid(name, value);
+    if (!((List<?>) value).contains("classic")) {
+      throw new ConfigException(name, value, "The classic protocol cannot be disabled. Add it");
     }
   }
 }

@@ -4,12 +4,11 @@ import io.milena.broker.AuthorizedOperations;
 import io.milena.broker.Stages;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.consumer.ConsumerRequest;
-import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -20,18 +19,15 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 
-/**
- * Handles ConsumerGroupDescribe (KIP-848). It does not depend on {@code group.version}, so that
- * existing groups remain visible if the feature is disabled.
- */
+/** Handles ConsumerGroupDescribe (KIP-848). */
 final class ConsumerGroupDescribeHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;
-  private final MetadataService metadata;
+  private final BooleanSupplier isEnabled;
 
-  ConsumerGroupDescribeHandler(GroupCoordinator coordinator, MetadataService metadata) {
+  ConsumerGroupDescribeHandler(GroupCoordinator coordinator, BooleanSupplier isEnabled) {
     this.coordinator = coordinator;
-    this.metadata = metadata;
+    this.isEnabled = isEnabled;
   }
 
   @Override
@@ -86,7 +82,7 @@ final class ConsumerGroupDescribeHandler implements ApiHandler {
   }
 
   private Errors validate(RequestContext context, String groupId) {
-    if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.GROUP_VERSION)) {
+    if (!isEnabled.getAsBoolean()) {
       return Errors.UNSUPPORTED_VERSION; // The Admin client then sends DescribeGroups.
     }
     Errors error = context.check(AclOperation.DESCRIBE, ResourceType.GROUP, groupId);

@@ -3,12 +3,11 @@ package io.milena.broker.group.api;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.consumer.ConsumerRequest;
-import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.ApiException;
@@ -22,11 +21,11 @@ import org.apache.kafka.common.resource.ResourceType;
 final class ConsumerGroupHeartbeatHandler implements ApiHandler {
 
   private final GroupCoordinator coordinator;
-  private final MetadataService metadata;
+  private final BooleanSupplier isEnabled;
 
-  ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator, MetadataService metadata) {
+  ConsumerGroupHeartbeatHandler(GroupCoordinator coordinator, BooleanSupplier isEnabled) {
     this.coordinator = coordinator;
-    this.metadata = metadata;
+    this.isEnabled = isEnabled;
   }
 
   @Override
@@ -56,8 +55,10 @@ final class ConsumerGroupHeartbeatHandler implements ApiHandler {
             context.clientId(),
             context.clientAddress().getAddress().toString(),
             topic -> context.allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic));
+    if (!isEnabled.getAsBoolean()) {
+      return CompletableFuture.completedFuture(request.errorResponse(Errors.UNSUPPORTED_VERSION));
+    }
     try {
-      requireEnabled(metadata);
       context.require(AclOperation.READ, ResourceType.GROUP, data.groupId());
       if (data.subscribedTopicNames() != null) {
         data.subscribedTopicNames()
@@ -70,12 +71,5 @@ final class ConsumerGroupHeartbeatHandler implements ApiHandler {
               Errors.forException(e), GroupStatus.truncate(String.valueOf(e.getMessage()))));
     }
     return coordinator.submit(context.tenant(), request);
-  }
-
-  private static void requireEnabled(MetadataService metadata) {
-    if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.GROUP_VERSION)) {
-      throw Errors.UNSUPPORTED_VERSION.exception(
-          "The consumer group protocol is disabled. Raise the feature group.version to 1.");
-    }
   }
 }

@@ -4,13 +4,12 @@ import io.milena.broker.AuthorizedOperations;
 import io.milena.broker.Stages;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.streams.StreamsRequest;
-import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
@@ -30,10 +29,10 @@ final class StreamsGroupDescribeHandler implements ApiHandler {
   private static final byte TOPOLOGY_DESCRIPTION_NOT_STORED = 1;
 
   private final GroupCoordinator coordinator;
-  private final MetadataService metadata;
+  private final BooleanSupplier isEnabled;
 
-  StreamsGroupDescribeHandler(GroupCoordinator coordinator, MetadataService metadata) {
-    this.metadata = metadata;
+  StreamsGroupDescribeHandler(GroupCoordinator coordinator, BooleanSupplier isEnabled) {
+    this.isEnabled = isEnabled;
     this.coordinator = coordinator;
   }
 
@@ -65,7 +64,7 @@ final class StreamsGroupDescribeHandler implements ApiHandler {
 
   private CompletionStage<DescribedGroup> describe(
       RequestContext context, String groupId, StreamsGroupDescribeRequestData data) {
-    if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.STREAMS_VERSION)) {
+    if (!isEnabled.getAsBoolean()) {
       return CompletableFuture.completedFuture(
           new DescribedGroup().setGroupId(groupId).setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
     }

@@ -1,10 +1,9 @@
 package io.milena.broker.group.api;
 
+import java.util.function.BooleanSupplier;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.streams.StreamsRequest;
-import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.image.ClusterFeatures;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import java.util.Objects;
@@ -33,13 +32,13 @@ final class StreamsGroupHeartbeatHandler implements ApiHandler {
   private static final int CREATION_TIMEOUT_MS = 2_000;
 
   private final GroupCoordinator coordinator;
-  private final MetadataService metadata;
+  private final BooleanSupplier isEnabled;
   private final ApiHandler createTopics;
 
   StreamsGroupHeartbeatHandler(
-      GroupCoordinator coordinator, MetadataService metadata, ApiHandler createTopics) {
+      GroupCoordinator coordinator, BooleanSupplier isEnabled, ApiHandler createTopics) {
     this.coordinator = coordinator;
-    this.metadata = metadata;
+    this.isEnabled = isEnabled;
     this.createTopics = createTopics;
   }
 
@@ -66,11 +65,10 @@ final class StreamsGroupHeartbeatHandler implements ApiHandler {
             context.apiVersion(),
             context.clientId(),
             context.clientAddress().getAddress().toString());
-    try {
-      if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.STREAMS_VERSION)) {
-        throw Errors.UNSUPPORTED_VERSION.exception(
-            "The streams group protocol is disabled. Raise the feature streams.version to 1.");
-      }
+    if (!isEnabled.getAsBoolean()) {
+return CompletableFuture.completedFuture(request.errorResponse(Errors.UNSUPPORTED_VERSION));
+}
+ try {
       context.require(AclOperation.READ, ResourceType.GROUP, request.groupId());
       request
           .topics()

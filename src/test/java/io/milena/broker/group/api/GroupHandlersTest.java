@@ -79,7 +79,7 @@ class GroupHandlersTest {
     fixture.start();
     topic = fixture.metadata.createTopic("topic", 1);
     handlers =
-        GroupHandlers.all(fixture.coordinator, fixture.metadata).stream()
+        GroupHandlers.all(fixture.coordinator, fixture.metadata, "classic,consumer").stream()
             .collect(Collectors.toMap(ApiHandler::api, Function.identity()));
     handlers.put(
         ApiKeys.FIND_COORDINATOR,
@@ -89,7 +89,8 @@ class GroupHandlersTest {
             (_, _) -> false));
     handlers.put(
         ApiKeys.STREAMS_GROUP_DESCRIBE,
-        new StreamsGroupDescribeHandler(fixture.coordinator, fixture.metadata));
+        GroupHandlers.streams(fixture.coordinator, fixture.metadata, "classic,streams", null)
+            .get(1));
   }
 
   @AfterAll
