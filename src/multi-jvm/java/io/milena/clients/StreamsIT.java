@@ -189,7 +189,7 @@ class StreamsIT {
             .all()
             .get();
         instances.add(startCounter("first", "streams"));
-        awaitOutput("The member needs the CREATE permission on topic counter-");
+        awaitOutput("Unauthorized to CREATE on topics counter-");
         assertThat(describeCounter(admin).groupState()).isEqualTo(GroupState.NOT_READY);
         admin
             .createAcls(List.of(allow(COUNTER, CREATE, TOPIC, COUNTER + "-", PREFIXED)))

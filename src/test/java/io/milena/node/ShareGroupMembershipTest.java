@@ -300,7 +300,7 @@ class ShareGroupMembershipTest {
 
     ShareGroupHeartbeatResponseData response = heartbeat("a", 0);
     assertThat(response.errorCode()).isEqualTo(Errors.GROUP_ID_NOT_FOUND.code());
-    assertThat(response.errorMessage()).contains("It is a classic group");
+    assertThat(response.errorMessage()).contains("is not a share group");
   }
 
   private void commitOffset() throws Exception {

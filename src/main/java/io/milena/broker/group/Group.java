@@ -563,8 +563,7 @@ public final class Group implements CoordinatorStateMachine {
 
     @Override
     public String wrongTypeMessage(GroupType expected) {
-      return "Group %s is not a %s group. It is a %s group."
-          .formatted(groupId, expected.protocolName(), protocol.type().protocolName());
+      return "Group %s is not a %s group.".formatted(groupId, expected.protocolName());
     }
   }
 }

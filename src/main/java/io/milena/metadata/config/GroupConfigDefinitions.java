@@ -315,12 +315,7 @@ public final class GroupConfigDefinitions {
     int max = bound(nodeConfig, name, "max");
     if (value < min || value > max) {
       throw new ConfigException(
-          name,
-          value,
-          "Value must be %s on this cluster. Choose another value, or change %s on all nodes"
-              .formatted(
-                  value < min ? "at least " + min : "at most " + max,
-                  nodeBound(name, value < min ? "min" : "max")));
+          "%s must be in the range %d to %d inclusive.".formatted(name, Math.max(0, min), max));
     }
   }
 

@@ -172,6 +172,10 @@ final class LongPoll implements WaitingTakes.Take {
   }
 
   private HttpFailure rejection(ApiError error) {
+    if (error.is(Errors.UNSUPPORTED_VERSION) && error.message() == null) {
+      return HttpFailure.of(
+          error.error(), "Share groups are disabled. Raise the feature share.version.");
+    }
     return error.is(Errors.GROUP_ID_NOT_FOUND)
         ? new HttpFailure(
             409,

@@ -1,6 +1,5 @@
 package io.milena.broker.group.api;
 
-import java.util.function.BooleanSupplier;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.streams.StreamsRequest;
@@ -10,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -66,9 +66,9 @@ final class StreamsGroupHeartbeatHandler implements ApiHandler {
             context.clientId(),
             context.clientAddress().getAddress().toString());
     if (!isEnabled.getAsBoolean()) {
-return CompletableFuture.completedFuture(request.errorResponse(Errors.UNSUPPORTED_VERSION));
-}
- try {
+      return CompletableFuture.completedFuture(request.errorResponse(Errors.UNSUPPORTED_VERSION));
+    }
+    try {
       context.require(AclOperation.READ, ResourceType.GROUP, request.groupId());
       request
           .topics()
@@ -106,23 +106,23 @@ return CompletableFuture.completedFuture(request.errorResponse(Errors.UNSUPPORTE
             context::execute)
         .thenAccept(created ->
             status.setStatusDetail(
-                status.statusDetail() + " " + outcome((CreateTopicsResponseData) created)));
+                status.statusDetail() + firstFailure((CreateTopicsResponseData) created)));
   }
 
-  private static String outcome(CreateTopicsResponseData created) {
+  private static String firstFailure(CreateTopicsResponseData created) {
     for (CreateTopicsResponseData.CreatableTopicResult topic : created.topics()) {
       Errors error = Errors.forCode(topic.errorCode());
       if (error == Errors.TOPIC_AUTHORIZATION_FAILED) {
-        return "The member needs the CREATE permission on topic " + topic.name() + ".";
+        return "; Unauthorized to CREATE on topics " + topic.name() + ".";
       }
       if (error != Errors.NONE && error != Errors.TOPIC_ALREADY_EXISTS) {
-        return "Topic %s could not be created: %s"
+        return "; Topic %s could not be created: %s"
             .formatted(
                 topic.name(),
                 GroupStatus.truncate(
                     Objects.requireNonNullElse(topic.errorMessage(), error.name())));
       }
     }
-    return "They are being created.";
+    return "";
   }
 }

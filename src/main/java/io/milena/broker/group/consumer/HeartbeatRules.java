@@ -104,7 +104,7 @@ final class HeartbeatRules {
   }
 
   private void checkMember(ConsumerGroupHeartbeatRequestData data) {
-    state.checkMember(data.memberId(), data.instanceId());
+    state.checkMember(data.groupId(), data.memberId(), data.instanceId());
     if (state.member(data.memberId()).classic() != null) {
       throw Errors.UNKNOWN_MEMBER_ID.exception("The member uses the classic protocol.");
     }

@@ -171,7 +171,7 @@ public abstract class MemberTable<M extends Member, T> {
   }
 
   /** Throws the error of {@link #validateMember}, if there is one, with an explanation. */
-  public final void checkMember(String memberId, @Nullable String instanceId) {
+  public final void checkMember(String groupId, String memberId, @Nullable String instanceId) {
     Errors error = validateMember(memberId, instanceId);
     if (instanceId != null && error == Errors.FENCED_INSTANCE_ID) {
       throw error.exception(
@@ -180,7 +180,8 @@ public abstract class MemberTable<M extends Member, T> {
     }
     if (error != Errors.NONE) {
       throw error.exception(
-          "Member %s is not a member of the group.".formatted(GroupStatus.truncate(memberId)));
+          "Member %s is not a member of group %s."
+              .formatted(GroupStatus.truncate(memberId), groupId));
     }
   }
 
@@ -196,9 +197,13 @@ public abstract class MemberTable<M extends Member, T> {
             && (owned == null || owned.stream().allMatch(current::holds));
     if (memberEpoch != current.epoch() && !hasMissedResponse) {
       throw Errors.FENCED_MEMBER_EPOCH.exception(
-          "The member has epoch %d, but the coordinator expects %d. The member must abandon all its"
-                  .formatted(memberEpoch, current.epoch())
-              + " partitions and rejoin.");
+          ("The %s group member has a %s member epoch (%d) than the one known by the group"
+                  + " coordinator (%d). The member must abandon all its partitions and rejoin.")
+              .formatted(
+                  records.member().owner().protocolName(),
+                  memberEpoch > current.epoch() ? "greater" : "smaller",
+                  memberEpoch,
+                  current.epoch()));
     }
   }
 

@@ -58,7 +58,7 @@ final class HeartbeatRules {
       if (data.memberEpoch() >= 0) {
         return heartbeat(request, now);
       }
-      state.checkMember(data.memberId(), data.instanceId());
+      state.checkMember(data.groupId(), data.memberId(), data.instanceId());
       noteShutdown(data);
       rebalancer.leave(data.memberId(), data.memberEpoch(), now);
       return new StreamsGroupHeartbeatResponseData()
@@ -115,7 +115,7 @@ final class HeartbeatRules {
 
   private void checkMember(StreamsGroupHeartbeatRequestData data, @Nullable Set<Task> reported) {
     String memberId = data.memberId();
-    state.checkMember(memberId, data.instanceId());
+    state.checkMember(data.groupId(), memberId, data.instanceId());
     if (state.topology().equals(Topology.NONE)) {
       throw Errors.UNKNOWN_MEMBER_ID.exception(
           "The group has no topology. The member must rejoin.");
@@ -232,8 +232,11 @@ final class HeartbeatRules {
       statuses.add(
           status(
               Status.ASSIGNMENT_DELAYED,
-              "The assignment is delayed by %d ms, in case more members join."
-                  .formatted(rebalancer.assignmentDelayMs(now))));
+              "Assignment delayed due to the configured %s."
+                  .formatted(
+                      rebalancer.initialDelayMs(now) > 0
+                          ? "initial rebalance delay"
+                          : "assignment interval")));
     }
     if (state.isStale(memberId)) {
       statuses.add(

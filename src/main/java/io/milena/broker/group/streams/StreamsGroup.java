@@ -40,7 +40,8 @@ public final class StreamsGroup extends HeartbeatGroup {
         public String migrate(GroupProtocol from, GroupContext context, Moment now, Effects out) {
           return context.wrongTypeMessage(type())
               + (from.type() == GroupType.CLASSIC
-                  ? " To convert it, stop all its members and wait until their sessions expire."
+                  ? " To convert this classic group, stop all its members and wait until their"
+                      + " sessions expire."
                   : "");
         }
       };

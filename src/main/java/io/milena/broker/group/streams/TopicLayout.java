@@ -179,7 +179,7 @@ final class TopicLayout {
         ? null
         : new Problem(
             Status.MISSING_INTERNAL_TOPICS,
-            "Internal topics %s are missing.".formatted(list(missing.keySet())));
+            "Internal topics are missing: " + list(missing.keySet()));
   }
 
   private static String list(Collection<String> names) {

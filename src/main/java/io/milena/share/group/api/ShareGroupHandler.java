@@ -78,10 +78,7 @@ public abstract class ShareGroupHandler implements ApiHandler {
       return request.errorResponse(error, error.message());
     }
     if (!ClusterFeatures.isEnabled(metadata.image(), ClusterFeatures.SHARE_VERSION)) {
-      return request.errorResponse(
-          Errors.UNSUPPORTED_VERSION,
-          "Share groups are disabled. Raise the feature %s to enable them."
-              .formatted(ClusterFeatures.SHARE_VERSION));
+      return request.errorResponse(Errors.UNSUPPORTED_VERSION);
     }
     return null;
   }

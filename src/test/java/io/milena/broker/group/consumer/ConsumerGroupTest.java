@@ -435,7 +435,7 @@ class ConsumerGroupTest {
     assertThat(driver.call(classicJoin).errorCode())
         .isEqualTo(Errors.INCONSISTENT_GROUP_PROTOCOL.code());
     assertThat(driver.call(new ClassicRequest.Describe(GROUP, (short) 6)).errorMessage())
-        .contains("It is a consumer group");
+        .contains("is not a classic group");
 
     send(heartbeat("a", -1, null));
 
