@@ -104,9 +104,10 @@ final class ShareFetchHandler implements ApiHandler {
     }
     AcquireLimits limits =
         AcquireLimits.of(
-            request.isRenewAck() ? 0 : request.maxRecords(),
-            Math.min(Math.min(request.maxBytes(), maxBytes), context.fetchBytesMax()),
-            request.shareAcquireMode() == RECORD_LIMIT_MODE);
+                request.isRenewAck() ? 0 : request.maxRecords(),
+                Math.min(Math.min(request.maxBytes(), maxBytes), context.fetchBytesMax()),
+                request.shareAcquireMode() == RECORD_LIMIT_MODE)
+            .withRangeSize(request.batchSize());
     return new SharePoll(access, context, session, fetched, limits, request.minBytes())
         .start(request.maxWaitMs())
         .thenCombine(

@@ -90,7 +90,9 @@ final class Selection {
       int to = from + 1;
       while (to < sorted.length
           && sorted[to] == sorted[to - 1] + 1
-          && table.deliveryCount(table.indexOf(sorted[to])) == deliveryCount) {
+          && table.deliveryCount(table.indexOf(sorted[to])) == deliveryCount
+          && (to - from < limits.rangeSize()
+              || !table.has(table.indexOf(sorted[to]), RecordTable.STARTS_BATCH))) {
         to++;
       }
       ranges.add(new AcquiredRange(sorted[from], sorted[to - 1], deliveryCount));
@@ -104,6 +106,7 @@ final class Selection {
                 : Math.min(limits.maxRecords(), config.maxRecordsPerFetch()) - sorted.length,
             (int) Math.max(0, limits.maxBytes() - bytes),
             limits.isStrict() || config.maxRecordsPerFetch() != Integer.MAX_VALUE,
-            false));
+            false,
+            limits.rangeSize()));
   }
 }

@@ -31,7 +31,8 @@ class AcquisitionTest extends SharePartitionFixture {
     assertThat(partition.acquire(WORKER, AcquireLimits.of(50, 2_999, false), now))
         .isEqualTo(
             new Acquisition(
-                List.of(new AcquiredRange(0, 19, 1)), new AcquireLimits(30, 999, false, false)));
+                List.of(new AcquiredRange(0, 19, 1)),
+                new AcquireLimits(30, 999, false, false, Integer.MAX_VALUE)));
     assertThat(acquire(AcquireLimits.of(50, 2_000, false)))
         .containsExactly(new AcquiredRange(20, 39, 1));
     assertThat(acquire(AcquireLimits.of(10, 9_000, false)))
@@ -41,10 +42,20 @@ class AcquisitionTest extends SharePartitionFixture {
   }
 
   @Test
+  void rangeEndsWithTheBatchInWhichItReachesTheRequestedSize() {
+    read(50, DeliveryTerms.NONE);
+
+    assertThat(acquire(AcquireLimits.of(30, 9_000, false).withRangeSize(11)))
+        .containsExactly(new AcquiredRange(0, 19, 1), new AcquiredRange(20, 29, 1));
+    assertThat(acquire(AcquireLimits.of(20, 9_000, false).withRangeSize(10)))
+        .containsExactly(new AcquiredRange(30, 39, 1), new AcquiredRange(40, 49, 1));
+  }
+
+  @Test
   void onlyTheFirstRecordOfAResponseMayExceedItsSize() {
     read(2, DeliveryTerms.NONE);
 
-    assertThat(acquire(new AcquireLimits(2, 99, true, false))).isEmpty();
+    assertThat(acquire(new AcquireLimits(2, 99, true, false, Integer.MAX_VALUE))).isEmpty();
     assertThat(acquire(AcquireLimits.of(2, 99, true))).containsExactly(new AcquiredRange(0, 0, 1));
   }
 
@@ -54,7 +65,7 @@ class AcquisitionTest extends SharePartitionFixture {
     read(1, DeliveryTerms.NONE);
     finish(acquire(1), Type.RELEASE);
 
-    assertThat(acquire(new AcquireLimits(9, 9_000, true, false))).isEmpty();
+    assertThat(acquire(new AcquireLimits(9, 9_000, true, false, Integer.MAX_VALUE))).isEmpty();
     assertThat(
             partition
                 .acquire(WORKER, AcquireLimits.of(9, 9_000, true), now)
