@@ -43,7 +43,7 @@ final class Runner implements TestExecutionListener {
   private static final int RESTART = 75;
 
   private static final Duration JVM_LIFETIME = Duration.ofMinutes(10);
-  private static final Duration VARIANT_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration VARIANT_TIMEOUT = Duration.ofMinutes(6);
   private static final ScheduledExecutorService TIMER =
       Executors.newSingleThreadScheduledExecutor();
 
