@@ -27,6 +27,7 @@ import io.milena.broker.nodes.DivergedNodesApi;
 import io.milena.broker.nodes.NodeAddressApi;
 import io.milena.broker.nodes.QuarantinedLogsApi;
 import io.milena.broker.nodes.QuotaUtilizationApi;
+import io.milena.broker.nodes.RejectedApiHandler;
 import io.milena.broker.nodes.ReplicaStallsApi;
 import io.milena.broker.nodes.TaskFailuresApi;
 import io.milena.broker.nodes.UnregisterBrokerHandler;
@@ -225,6 +226,7 @@ final class Handlers {
             () -> UpdateFeaturesHandler.featuresOf(metadata.image()),
             incarnation.clusterIdentity().clusterId().toString(),
             identity.nodeId()));
+    handlers.addAll(RejectedApiHandler.all()); // They come last, so that ApiVersions omits them.
     return handlers;
   }
 

@@ -138,9 +138,11 @@ class PermissionsComparedWithKafkaIT {
     Stream.of(kafka, milena, node, broker).forEach(each -> Utils.closeQuietly(each, "a side"));
   }
 
-  /** Returns the APIs that require at least one permission. */
+  /** Returns the advertised APIs that require at least one permission. */
   static Stream<RequiredPermissions> rows() {
-    return RequiredPermissions.all().stream().filter(row -> !row.needed().isEmpty());
+    return RequiredPermissions.all().stream()
+        .filter(row -> !row.needed().isEmpty())
+        .filter(row -> milena.served.apiKeys().find(row.api().id) != null);
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package io.milena.docs;
 
 import static io.milena.docs.Markdown.code;
 
+import io.milena.broker.nodes.RejectedApiHandler;
 import io.milena.conformance.TestStatus;
 import io.milena.conformance.TestStatus.Kind;
 import io.milena.network.handler.ApiHandler;
@@ -34,7 +35,7 @@ final class CompatibilityPage {
       """
       ## APIs
 
-      The table compares the stable versions in Kafka 4.4 with those that a node serves. A request for an absent API closes the connection.
+      The table compares the stable versions in Kafka 4.4 with those that a node serves. A request for an absent API is rejected, or closes the connection.
       """;
 
   private CompatibilityPage() {}
@@ -83,7 +84,7 @@ final class CompatibilityPage {
     boolean isOfControllers = api.hasValidVersion() && !ApiKeys.brokerApis().contains(api);
     String served =
         handlers.stream()
-            .filter(handler -> handler.api() == api)
+            .filter(handler -> handler.api() == api && !(handler instanceof RejectedApiHandler))
             .map(handler -> range(handler.minVersion(), handler.maxVersion()))
             .findAny()
             .orElse("absent");

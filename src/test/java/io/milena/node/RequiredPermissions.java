@@ -86,6 +86,7 @@ public record RequiredPermissions(
       CONSUMER_GROUP_DESCRIBE       |                                  | DESCRIBE GROUP
       STREAMS_GROUP_HEARTBEAT       |                                  | READ GROUP, DESCRIBE TOPIC
       STREAMS_GROUP_DESCRIBE        |                                  | DESCRIBE GROUP
+      STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE |                      | READ GROUP
       OFFSET_COMMIT                 |                                  | READ GROUP, READ TOPIC
       OFFSET_FETCH                  |                                  | DESCRIBE GROUP, DESCRIBE TOPIC
       OFFSET_FETCH 2-7              | topics=null                      | DESCRIBE GROUP, DESCRIBE TOPIC -> NOTHING
@@ -99,6 +100,11 @@ public record RequiredPermissions(
       DESCRIBE_SHARE_GROUP_OFFSETS  |                                  | DESCRIBE GROUP, DESCRIBE TOPIC
       ALTER_SHARE_GROUP_OFFSETS     |                                  | READ GROUP, READ TOPIC
       DELETE_SHARE_GROUP_OFFSETS    |                                  | DELETE GROUP, READ TOPIC
+      INITIALIZE_SHARE_GROUP_STATE  |                                  | CLUSTER_ACTION CLUSTER
+      READ_SHARE_GROUP_STATE        |                                  | CLUSTER_ACTION CLUSTER
+      WRITE_SHARE_GROUP_STATE       |                                  | CLUSTER_ACTION CLUSTER
+      DELETE_SHARE_GROUP_STATE      |                                  | CLUSTER_ACTION CLUSTER
+      READ_SHARE_GROUP_STATE_SUMMARY |                                 | CLUSTER_ACTION CLUSTER
       INIT_PRODUCER_ID              | transactional_id=null            | IDEMPOTENT_WRITE CLUSTER
       INIT_PRODUCER_ID              | transactional_id=null            | WRITE TOPIC -> CLUSTER
       INIT_PRODUCER_ID              | producer_id=-1 producer_epoch=-1 | WRITE TRANSACTIONAL_ID
