@@ -73,7 +73,6 @@ public final class Credentials {
    */
   public static Map<String, String> withTokenHandler(
       Map<String, String> settings, Class<?> handler, Map<String, String> options) {
-
     Map<String, String> replaced = withScram(settings, tokenMechanism(settings), options);
     replaced.put(SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS, handler.getName());
     return replaced;
@@ -89,7 +88,6 @@ public final class Credentials {
 
   private static Map<String, String> withScram(
       Map<String, String> settings, ScramMechanism mechanism, Map<String, String> options) {
-
     Map<String, String> replaced = new HashMap<>(settings);
     replaced.keySet().removeIf(name -> name.startsWith("sasl."));
     replaced.put(SaslConfigs.SASL_MECHANISM, mechanism.mechanismName());

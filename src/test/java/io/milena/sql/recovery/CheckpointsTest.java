@@ -1,7 +1,9 @@
 package io.milena.sql.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.sql.kafka.StatementException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,5 +48,20 @@ class CheckpointsTest {
     checkpoints.prune(new RunDirectory(directory.resolve("5")));
 
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder("2", "4", "5");
+  }
+
+  @Test
+  void revokedLeaseFencesOnlyItsRun() throws IOException {
+    Checkpoints query = new Checkpoints(directory);
+    RunDirectory first = query.nextRun();
+    first.grantLease();
+    RunDirectory second = query.nextRun();
+    second.grantLease();
+
+    first.revokeLease();
+
+    assertThatThrownBy(first::requireLease).isInstanceOf(StatementException.class);
+    second.requireLease();
+    assertThat(query.leasedRuns()).containsExactly(second);
   }
 }
