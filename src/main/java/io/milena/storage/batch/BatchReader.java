@@ -1,6 +1,5 @@
 package io.milena.storage.batch;
 
-import org.jspecify.annotations.Nullable;
 import io.milena.common.RecordLimits;
 import io.milena.common.budget.WorkingMemory;
 import java.io.EOFException;
@@ -17,6 +16,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteUtils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the records of a batch one at a time, and holds at most {@link
@@ -183,31 +183,33 @@ public final class BatchReader implements AutoCloseable {
   }
 
   /**
- * Reads only the key. Unlike {@link #readKey}, this allocates nothing for a typical key, so a scan of a whole log causes no garbage collections that pause other requests.
- *
- * @param onOversized is called if the key exceeds the limit
- * @return a buffer that is valid until the next call of this reader, or null if the key is absent or oversized
- */
-public @Nullable ByteBuffer borrowKey(Runnable onOversized) {
-try {
-int size = readInt();
-if (size > RecordLimits.RECORD_BYTES_MAX) {
-onOversized.run();
-return null;
-}
-if (size < 0) {
-return null;
-}
-consume(size);
-ByteBuffer key = size <= SCRATCH_BYTES ? scratch : ByteBuffer.allocate(size);
-readFully(key.array(), size);
-return key.clear().limit(size);
-} catch (IOException failure) {
-throw malformed(failure);
-}
-}
+   * Reads only the key. Unlike {@link #readKey}, this allocates nothing for a typical key, so a
+   * scan of a whole log causes no garbage collections that pause other requests.
+   *
+   * @param onOversized is called if the key exceeds the limit
+   * @return a buffer that is valid until the next call of this reader, or null if the key is absent
+   *     or oversized
+   */
+  public @Nullable ByteBuffer borrowKey(Runnable onOversized) {
+    try {
+      int size = readInt();
+      if (size > RecordLimits.RECORD_BYTES_MAX) {
+        onOversized.run();
+        return null;
+      }
+      if (size < 0) {
+        return null;
+      }
+      consume(size);
+      ByteBuffer key = size <= SCRATCH_BYTES ? scratch : ByteBuffer.allocate(size);
+      readFully(key.array(), size);
+      return key.clear().limit(size);
+    } catch (IOException failure) {
+      throw malformed(failure);
+    }
+  }
 
-private Header[] readHeaders(int count) throws IOException {
+  private Header[] readHeaders(int count) throws IOException {
     if (count < 0) {
       throw new IOException("the number of headers is negative");
     }
@@ -248,15 +250,15 @@ private Header[] readHeaders(int count) throws IOException {
     }
     // The stream of an uncompressed batch would allocate a buffer for each call of skip.
     for (int left = count; left > 0; left -= SCRATCH_BYTES) {
-readFully(scratch.array(), Math.min(left, SCRATCH_BYTES));
-}
-}
+      readFully(scratch.array(), Math.min(left, SCRATCH_BYTES));
+    }
+  }
 
-private void readFully(byte[] target, int count) throws IOException {
-if (in.readNBytes(target, 0, count) < count) {
-throw new EOFException();
-}
-}
+  private void readFully(byte[] target, int count) throws IOException {
+    if (in.readNBytes(target, 0, count) < count) {
+      throw new EOFException();
+    }
+  }
 
   /** Reads a varint, and ignores any bits beyond 32, as the validation of the batch did. */
   int readInt() throws IOException {

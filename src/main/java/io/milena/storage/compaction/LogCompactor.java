@@ -277,8 +277,8 @@ public final class LogCompactor {
       } else if (!transactions.onBatch(batch)) {
         try (BatchReader records = BatchReader.open(batch)) {
           Runnable onOversized = () -> hasOversizedKey = true;
-while (records.advanceTo(candidate.firstDirtyOffset())) {
-ByteBuffer key = records.borrowKey(onOversized);
+          while (records.advanceTo(candidate.firstDirtyOffset())) {
+            ByteBuffer key = records.borrowKey(onOversized);
             if (key != null) {
               if (!newest.put(key, records.offset())) {
                 return false;
