@@ -342,7 +342,7 @@ class CliOnNodeTest {
     "0, topics alter table -c min.insync.replicas=2, has only 1 replica",
     "1, topics delete-records table --before latest --execute, a compacted topic first needs",
     "2, topics create wide --replication-factor 3, This cluster has only 1 node",
-    "2, cluster config -c log.retention.hours=1, set log.retention.ms instead",
+    "2, cluster config -c log.retention.hours=1, Set log.retention.ms instead",
   })
   void explainsCommonMistakes(int exitCode, String arguments, String advice) {
     assertThat(run("topics create table -c cleanup.policy=compact --if-not-exists")).isZero();
