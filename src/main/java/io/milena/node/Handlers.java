@@ -67,6 +67,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
+import io.milena.network.settings.ListenerSecurity;
 import io.milena.node.certificates.CertificateCheck;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.joining.Registration;
@@ -77,7 +78,6 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
-import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Creates the handlers of all APIs that a node serves on its Kafka listeners. */
@@ -232,7 +232,7 @@ final class Handlers {
 
   /** A client that mistakes a controller for a broker then fails at once, as it does with Kafka. */
   private static boolean isOfControllers(short apiKey) {
-    return ApiKeys.forId(apiKey).inScope(ListenerType.CONTROLLER);
+    return ListenerSecurity.isOfControllers(ApiKeys.forId(apiKey));
   }
 
   private CompletionStage<Integer> leaderId() {

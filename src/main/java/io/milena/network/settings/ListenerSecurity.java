@@ -32,8 +32,11 @@ public record ListenerSecurity(
 
   /** Returns whether clients may send requests of an API to this listener. */
   public boolean serves(ApiKeys api) {
-    return !isController
-        || api == ApiKeys.METADATA
-        || (api != ApiKeys.FETCH && api.inScope(ApiMessageType.ListenerType.CONTROLLER));
+    return !isController || api == ApiKeys.METADATA || isOfControllers(api);
+  }
+
+  /** Returns whether controllers offer an API to tools. Kafka's use Fetch only for replication. */
+  public static boolean isOfControllers(ApiKeys api) {
+    return api != ApiKeys.FETCH && api.inScope(ApiMessageType.ListenerType.CONTROLLER);
   }
 }
