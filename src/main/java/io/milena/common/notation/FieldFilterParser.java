@@ -77,7 +77,8 @@ public final class FieldFilterParser {
       conditions.add(parser.condition(conditions.isEmpty()));
     } while (parser.accept(AND));
     if (parser.at < parser.filter.length()) {
-      throw parser.invalid("unexpected '" + parser.filter.substring(parser.at).strip() + "'");
+      throw parser.invalid(
+          "unexpected '" + Excerpts.of(parser.filter.substring(parser.at).strip()) + "'");
     }
     return conditions;
   }
@@ -90,13 +91,13 @@ public final class FieldFilterParser {
       // mistake: "id:7", or "Jerry" in "name = Tom and Jerry".
       String written = filter.substring(begin, at);
       if (!isFirst || (written.contains(":") && !written.contains("["))) {
-        throw invalid("'" + written + "' has no operator");
+        throw invalid("'" + Excerpts.of(written) + "' has no operator");
       }
       return new FieldCondition(path, Operator.EXISTS, "");
     }
     Operator operator = OPERATORS.get(matcher.group(1));
     if (operator == null) {
-      throw invalid("'" + matcher.group(1) + "' is not an operator");
+      throw invalid("'" + Excerpts.of(matcher.group(1)) + "' is not an operator");
     }
     if (accept(QUOTED_VALUE)) {
       return new FieldCondition(path, operator, unquote(matcher.group(1)));
@@ -111,7 +112,8 @@ public final class FieldFilterParser {
     FieldCondition condition = new FieldCondition(path, operator, value);
     boolean isOrdering = operator != Operator.EQUAL && operator != Operator.NOT_EQUAL;
     if (isOrdering && condition.number() == null && condition.time() == null) {
-      throw invalid("'" + value + "' is neither a number nor a date; quote it to compare text");
+      throw invalid(
+          "'" + Excerpts.of(value) + "' is neither a number nor a date; quote it to compare text");
     }
     return condition;
   }
