@@ -2,6 +2,7 @@ package io.milena.broker.coordinator;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes the primitive types of Kafka's protocol into a growing buffer. */
 public final class RecordWriter {
 
-  private static final int SMALL_RECORD_BYTES = 64;
+  private static final int SMALL_RECORD_BYTES = 128;
 
   private ByteBuffer out = ByteBuffer.allocate(SMALL_RECORD_BYTES);
 
@@ -129,9 +130,8 @@ public final class RecordWriter {
     return value == 0 ? noTaggedFields() : taggedField(0, field -> field.int64(value));
   }
 
-  /** Returns the written bytes. The writer must not be used afterwards. */
   public ByteBuffer toBuffer() {
-    return out.flip();
+    return ByteBuffer.wrap(Arrays.copyOf(out.array(), out.position()));
   }
 
   /** Returns the buffer, after enlarging it if it has no room for a number of bytes. */

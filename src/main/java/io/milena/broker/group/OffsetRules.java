@@ -13,7 +13,6 @@ import io.milena.metadata.image.MetadataImage;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -81,10 +80,11 @@ final class OffsetRules {
   long growthBytes(CommitOffsets request) {
     long bytes = 0;
     for (OffsetCommitRequestTopic topic : request.data().topics()) {
-      Map<Integer, CommittedOffset> replaceable =
-          request.isTransactional() ? Map.of() : offsets.ofTopic(topic.name());
       for (OffsetCommitRequestPartition partition : topic.partitions()) {
-        CommittedOffset replaced = replaceable.get(partition.partitionIndex());
+        CommittedOffset replaced =
+            request.isTransactional()
+                ? null
+                : offsets.find(topic.name(), partition.partitionIndex());
         long added = OffsetTable.heapBytes(Objects.toString(partition.committedMetadata(), ""));
         bytes += Math.max(0, added - OffsetTable.heapBytes(replaced));
       }

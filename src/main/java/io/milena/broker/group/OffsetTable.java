@@ -25,7 +25,7 @@ final class OffsetTable {
   private record Pending(long producerId, CommittedOffset offset) {}
 
   /** A persistent map, so that each commit can be published without copying all other offsets. */
-  private PMap<String, PMap<Integer, CommittedOffset>> offsets = TreePMap.empty(String::compareTo);
+  private PMap<String, PMap<Integer, CommittedOffset>> offsets = TreePMap.empty();
 
   private long changes;
   private long heapBytes;
@@ -37,13 +37,8 @@ final class OffsetTable {
   private final Map<TopicPartition, List<Pending>> pending = new HashMap<>(0);
 
   @Nullable CommittedOffset find(String topic, int partition) {
-    return ofTopic(topic).get(partition);
-  }
-
-  /** Returns an immutable map of a topic's committed offsets by partition. */
-  PMap<Integer, CommittedOffset> ofTopic(String topic) {
-    PMap<Integer, CommittedOffset> found = offsets.get(topic);
-    return found == null ? IntTreePMap.empty() : found;
+    PMap<Integer, CommittedOffset> ofTopic = offsets.get(topic);
+    return ofTopic == null ? null : ofTopic.get(partition);
   }
 
   boolean isEmpty() {
@@ -108,7 +103,8 @@ final class OffsetTable {
    */
   private PMap<Integer, CommittedOffset> supersede(TopicPartition partition) {
     heapBytes -= heapBytesOfAll(pending.remove(partition));
-    PMap<Integer, CommittedOffset> ofTopic = ofTopic(partition.topic());
+    PMap<Integer, CommittedOffset> ofTopic =
+        offsets.getOrDefault(partition.topic(), IntTreePMap.empty());
     heapBytes -= heapBytes(ofTopic.get(partition.partition()));
     return ofTopic;
   }
