@@ -1,9 +1,12 @@
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Properties;
 import java.util.Random;
 import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
@@ -36,6 +39,7 @@ public final class StreamLoad {
   private final int consumers = INPUT.nextInt();
   private final int lingerMs = INPUT.nextInt();
   private final boolean produces = INPUT.nextInt() != 0;
+  private final String propertiesFile = INPUT.nextLine().strip().split(" ")[0];
 
   private final CountDownLatch markers = new CountDownLatch(consumers * partitions);
   private final CountDownLatch reading = new CountDownLatch(consumers);
@@ -66,8 +70,22 @@ public final class StreamLoad {
     INPUT.next();
   }
 
+  private Properties settingsWith(String name, Object value) {
+    var settings = new Properties();
+    if (!propertiesFile.equals("-")) {
+      try (var file = new FileInputStream(propertiesFile)) {
+        settings.load(file);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    settings.put("bootstrap.servers", bootstrap);
+    settings.put(name, value);
+    return settings;
+  }
+
   private void produce() throws InterruptedException {
-    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "linger.ms", lingerMs);
+    Properties settings = settingsWith("linger.ms", lingerMs);
     try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
       for (int index = 0; index < partitions; index++) {
         producer.send(new ProducerRecord<>(topic, index, null, new byte[MARKER_BYTES]), (_, failure) -> Load.exitOn(failure));
@@ -103,7 +121,7 @@ public final class StreamLoad {
   }
 
   private void consume() {
-    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap, "allow.auto.create.topics", false);
+    Properties settings = settingsWith("allow.auto.create.topics", false);
     try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       List<TopicPartition> all = IntStream.range(0, partitions).mapToObj(index -> new TopicPartition(topic, index)).toList();
       consumer.assign(all);

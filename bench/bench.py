@@ -71,11 +71,11 @@ def arguments():
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
-    parser.add_argument('--port', type=int, default=19700, help='first of eight free ports, or of nine with --nodes 3 (default 19700)')
+    parser.add_argument('--port', type=int, default=19700, help='first of twelve free ports (default 19700)')
     parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
     parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
     parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
-    parser.add_argument('--fill-gib', type=float, help='page cache to fill first; default half of the free memory, at most 8, with --quick 2')
+    parser.add_argument('--warm-gib', type=float, help='free memory to keep fast for the page cache; default half of the free memory, at most 8, with --quick 2')
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     options = parser.parse_args()
@@ -83,16 +83,16 @@ def arguments():
     if 'outages' in options.only:
         if not options.outages or any(re.search(options.only, name) for name in names(1, False) if not name.startswith('outages')) or options.secure or options.monitored or options.rtt:
             parser.error('--only must select some of the outages workloads in --list and no others, without --secure, --monitored and --rtt')
-        options.nodes, options.passes, options.fill_gib = outages.BROKERS, options.passes or 1, options.fill_gib or 0
+        options.nodes, options.passes, options.warm_gib = outages.BROKERS, options.passes or 1, options.warm_gib or 0
     if scaling.NAME in options.only:
         if options.only != scaling.NAME or min(options.sizes) < scaling.REPLICAS or options.nodes > 1 or options.secure or options.previous or options.monitored:
             parser.error('use "--only scaling" with --sizes of at least 3, and without --nodes, --secure, --previous and --monitored')
-        options.sides, options.nodes, options.passes, options.fill_gib = 'milena', max(options.sizes), options.passes or 1, options.fill_gib or 0
+        options.sides, options.nodes, options.passes, options.warm_gib = 'milena', max(options.sizes), options.passes or 1, options.warm_gib or 0
     with_default = lambda value, quick, full: value if value is not None else quick if options.quick else full
     options.scale = with_default(options.scale, QUICK_SCALE, 1.0)
     options.starts = with_default(options.starts, 1, 3)
     options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
-    options.fill_gib = with_default(options.fill_gib, 2.0, min(8.0, free_gib() / 2))
+    options.warm_gib = with_default(options.warm_gib, 2.0, min(8.0, free_gib() / 2))
     options.passes_max = with_default(options.passes, report.WARM_PASS, PASSES_MAX)
     options.passes = options.passes or report.WARM_PASS
     options.sides = options.sides.split(',')
@@ -113,8 +113,10 @@ def arguments():
     elif not set(options.sides) <= {'milena', 'kafka', 'rabbitmq', 'floor'}:
         parser.error('--sides must be one or more of milena, kafka, rabbitmq and floor, separated by commas')
     options.busy = [workload for workload in busy.workloads(options.scale) if 'busy' in options.only and re.search(options.only, workload.name)]
-    if 'busy' in options.only and (not options.busy or options.secure):
-        parser.error('--only must select some of the busy workloads in --list, without --secure')
+    if 'busy' in options.only and not options.busy:
+        parser.error('--only must select some of the busy workloads in --list')
+    if options.secure and any('paced' not in workload.name for workload in options.busy):
+        parser.error('of the busy workloads, only busy-paced supports --secure')
     options.http = 'http' in options.only
     if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
@@ -170,8 +172,8 @@ class Bench:
                       for name in options.sides if name in kinds]
         self.all_sides = list(self.sides)  # RabbitMQ takes part only in the groups workloads
         self.floors = []
-        if 'floor' in options.sides and options.nodes == 1 and any('floor' in workload.sides for workload in options.busy):
-            self.floors = [Floor(os.path.join(self.directory, 'data', 'floor'), self.tools, options.port + 7, False, 1)]
+        if 'floor' in options.sides and not options.secure and any('floor' in workload.sides for workload in options.busy):
+            self.floors = [Floor(os.path.join(self.directory, 'data', 'floor'), self.tools, options.port + 9, False, options.nodes)]
             self.all_sides += self.floors
         if options.rabbitmq:
             self.all_sides.append(RabbitMq(options.rabbitmq, os.path.join(self.directory, 'data', 'rabbitmq'), self.tools, options.port + 4, False, 1))
@@ -194,10 +196,9 @@ class Bench:
         self._write({'kind': 'run', 'at': time.strftime('%Y-%m-%dT%H:%M:%S%z'), 'arguments': sys.argv[1:], 'scale': self.options.scale,
                      'nodes': self.options.nodes, 'secure': self.options.secure, 'previous': self.options.previous, 'monitored': self.options.monitored,
                      'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
+        progress('bench: warming %.1f GiB of memory ...' % self.options.warm_gib)
+        memory = machine.warm_memory(self.options.warm_gib)
         try:
-            if self.options.fill_gib > 0:
-                progress('bench: filling %.1f GiB of page cache ...' % self.options.fill_gib)
-                machine.fill_page_cache(self.directory, self.options.fill_gib)
             if self.options.only == 'link':
                 self._link()
                 return 0
@@ -233,6 +234,7 @@ class Bench:
                     self._lifecycle(lifecycle.recovery, side, self.options.recovery_gib, 1)
         finally:
             self._stop_all()
+            memory.close()
         return 1 if self.failures else 0
 
     def _is_selected(self, name):
@@ -281,7 +283,7 @@ class Bench:
         if not selected:
             return
         # Single nodes take turns. A cluster cannot be suspended, so one system finishes all passes before the other starts.
-        for sides in [self.sides + self.floors] if self.options.nodes == 1 else [[side] for side in self.sides]:
+        for sides in [self.sides + self.floors] if self.options.nodes == 1 else [[side] for side in self.sides + self.floors]:
             self._run_passes(sides, selected)
 
     def _run_passes(self, sides, selected):

@@ -55,6 +55,7 @@ def workloads(scale):
     for client in streams.CLIENTS:
         for consumers in 1, 8:
             add('fan-out-%d-%s' % (consumers, client), 6, WITH_FLOOR, _stream, client, Stream(6, scaled(400_000), KIB, 20_000, consumers=consumers))
+        add('paced-' + client, 6, WITH_FLOOR, _stream, client, Stream(6, scaled(100_000), KIB, 5000, consumers=1))
         add('cold-read-' + client, 6, WITH_FLOOR, _cold_read, client, cold, settings=cold_settings)
         add('large-' + client, 3, WITH_FLOOR, _stream, client, Stream(3, scaled(1100), 900_000, consumers=1))
         # The floor has no fetch sessions, which the Java consumer needs here.

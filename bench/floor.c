@@ -1,8 +1,9 @@
-// The least work with which a server can run the busy workloads. Usage: floor PORT, in a directory for its files.
+// The least work with which a server can run the busy workloads. Usage: floor PORT [FOLLOWER_PORT...], in a directory for its files.
 //
 // One thread serves one version of each Kafka API that the clients need. It verifies the checksum of a produced batch and writes the batch
 // to a file. It sends batches with sendfile, and first verifies those that are older than TRUSTED_MS, once and without copying them.
-// An offset commit is appended to a file as it is. There is no recovery, replication, idempotence or validation of records.
+// An offset commit is appended to a file as it is. There is no recovery, idempotence or validation of records.
+// Requests that write are forwarded to the followers, which run the same program, and are acknowledged when those have responded.
 // The program trusts its clients: it listens only on the loopback interface, and a request must name at most one topic.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -25,6 +26,7 @@
 #define TRUSTED_MS 5000
 #define TIMER_MS 100
 #define EVENTS_MAX 256
+#define FOLLOWERS_MAX 2
 #define BUFFER_BYTES (16 << 20)
 #define READ_BYTES (256 << 10)
 #define COPIED_BYTES_MAX 4096  // copying this much is cheaper than two more system calls
@@ -53,7 +55,7 @@ static LIST_HEAD(, topic) topics;
 static LIST_HEAD(, connection) connections;
 static uint8_t output[BUFFER_BYTES], *in, *out = output;
 static struct transfer transfers[1 << 16];
-static int port, commits, transfer_count;
+static int port, commits, transfer_count, followers[FOLLOWERS_MAX], follower_count;
 static int64_t now_ms, transferred_bytes;
 static bool has_appended;
 
@@ -261,9 +263,27 @@ static void flush(int socket) {
   out = output, transfer_count = 0;
 }
 
+// Waits until each follower has handled the requests. Its responses have the same size as those in the output.
+static void replicate(uint8_t *requests, size_t size) {
+  static uint8_t responses[BUFFER_BYTES];
+  for (int i = 0; i < follower_count; i++) check(send(followers[i], requests, size, 0), "sending to a follower");
+  for (int i = 0; i < follower_count; i++) {
+    if (recv(followers[i], responses, out - output, MSG_WAITALL) != out - output) errx(1, "a follower has failed");
+  }
+}
+
+static bool is_write(uint8_t *request) {
+  int api = load(request + 4, 2);
+  return api == PRODUCE || api == OFFSET_COMMIT || api == CREATE_TOPICS || api == DELETE_TOPICS;
+}
+
 static void serve(struct connection *connection) {
   uint8_t *request = connection->input, *end = request + connection->length, *next;
-  while (end - request >= 4 && (next = request + 4 + load(request, 4)) <= end && respond(connection, request, next)) request = next;
+  bool has_written = false;
+  for (; end - request >= 4 && (next = request + 4 + load(request, 4)) <= end && respond(connection, request, next); request = next) {
+    has_written |= is_write(request);
+  }
+  if (has_written) replicate(connection->input, request - connection->input);
   connection->length = end - request;
   if (request > connection->input) memmove(connection->input, request, connection->length);
   flush(connection->socket);
@@ -296,9 +316,21 @@ static void accept_connection(int poller, int listener) {
   watch(poller, connection->socket, connection);
 }
 
+static struct sockaddr_in loopback(int number) {
+  return (struct sockaddr_in) {.sin_family = AF_INET, .sin_port = htons(number), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+}
+
+static int connect_follower(int follower_port) {
+  int follower = socket(AF_INET, SOCK_STREAM, 0), on = 1;
+  struct sockaddr_in address = loopback(follower_port);
+  setsockopt(follower, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  while (connect(follower, &address, sizeof address)) usleep(10000);  // it starts at the same time
+  return follower;
+}
+
 static int open_listener(void) {
   int listener = socket(AF_INET, SOCK_STREAM, 0), on = 1;
-  struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  struct sockaddr_in address = loopback(port);
   setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   check(bind(listener, &address, sizeof address), "binding the port");
@@ -307,9 +339,10 @@ static int open_listener(void) {
 }
 
 int main(int count, char **arguments) {
-  if (count != 2) errx(2, "usage: floor PORT");
+  if (count < 2 || count > 2 + FOLLOWERS_MAX) errx(2, "usage: floor PORT [FOLLOWER_PORT...]");
   signal(SIGPIPE, SIG_IGN);
   port = atoi(arguments[1]), commits = new_file();
+  for (int i = 2; i < count; i++) followers[follower_count++] = connect_follower(atoi(arguments[i]));
   int poller = epoll_create1(0), listener = open_listener();
   watch(poller, listener, NULL);
   for (int64_t timer_ms = 0;;) {

@@ -1,5 +1,6 @@
-"""Operating system helpers for CPU time, memory, ports and warming the page cache."""
+"""Operating system helpers for CPU time, memory and ports."""
 import contextlib
+import mmap
 import os
 import socket
 import subprocess
@@ -166,15 +167,20 @@ def set_priority(pid, niceness):
             file.write(str(niceness))
 
 
-def fill_page_cache(directory, gib):
-    """Writes and deletes a file. The first write to memory that has been free for a long time can be slow (a virtual
-    machine may have to fetch it from its host), and whichever system ran first would pay that cost."""
-    path = os.path.join(directory, 'page-cache-fill')
-    block = os.urandom(1 << 20) * 16
-    try:
-        with open(path, 'wb', buffering=0) as file:
-            for _ in range(int(gib * 1024) // 16):
-                file.write(block)
-    finally:
-        if os.path.exists(path):
-            os.remove(path)
+def warm_memory(gib):
+    """Keeps that much free memory fast to allocate, until the returned mapping is closed.
+
+    A virtual machine may return free blocks of 2 MiB to its host within seconds. Writing a file into such memory costs two to three times
+    the CPU, which would hide the differences between the systems. A block stays with the machine while one of its pages is in use, and
+    the kernel allocates from incomplete blocks first.
+    """
+    block = 2 << 20
+    size = max(1, int(gib * 512)) * block
+    memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE)
+    with contextlib.suppress(OSError):  # the kernel may have no huge pages
+        memory.madvise(mmap.MADV_NOHUGEPAGE)
+    for position in range(0, size, mmap.PAGESIZE):
+        memory[position] = 1
+    for position in range(0, size, block):
+        memory.madvise(mmap.MADV_DONTNEED, position + mmap.PAGESIZE, block - mmap.PAGESIZE)
+    return memory

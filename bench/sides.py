@@ -428,16 +428,22 @@ class Floor(Side):
     name = 'floor'
 
     def _ports(self, node):
-        return [self.port]
+        return [self.port + node - 1]
+
+    @property
+    def bootstrap_servers(self):
+        return str(self.endpoint_of(1))  # it leads all partitions
 
     def segments(self, topic):
-        """Returns all files of the process, because they have no names."""
-        return list(filter(os.path.isfile, glob.glob('/proc/%d/fd/*' % self.pids[0])))
+        """Returns all files of the processes, because they have no names."""
+        return list(filter(os.path.isfile, (path for pid in self.pids for path in glob.glob('/proc/%d/fd/*' % pid))))
 
     def launch(self, nodes):
         with open(os.path.join(self.directory, 'out.log'), 'ab') as log:
-            self.running[1] = subprocess.Popen([self.tools.native('floor', 'isal'), str(self.port)], cwd=self.directory,
-                                               stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True).pid
+            for node in nodes:
+                ports = self.ports if node == 1 else self._ports(node)
+                self.running[node] = subprocess.Popen([self.tools.native('floor', 'isal'), *map(str, ports)], cwd=self.directory,
+                                                      stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True).pid
 
 
 class RabbitMq(Side):

@@ -16,7 +16,7 @@
 #define KEY_STEP 7919
 #define MARKER_BYTES 1  // the size of the records that establish the connections before the measurement
 
-static char bootstrap[1024], topic_name[256], linger_ms[16];
+static char bootstrap[1024], user[256], password[256], topic_name[256], linger_ms[16];
 static long partitions, records, size, rate, keys, consumers, produces;
 static long *due_us, *late_us, *ack_us;  // by record
 static sem_t consumer_steps;
@@ -42,6 +42,10 @@ static rd_kafka_t *new_client(rd_kafka_type_t type, rd_kafka_conf_t *settings) {
   set(settings, "bootstrap.servers", bootstrap);
   set(settings, "log_level", "2");
   set(settings, "socket.nagle.disable", "true");  // otherwise the client would delay small requests
+  if (*user != '-') {
+    set(settings, "security.protocol", "SASL_SSL"), set(settings, "enable.ssl.certificate.verification", "false");
+    set(settings, "sasl.mechanism", "SCRAM-SHA-512"), set(settings, "sasl.username", user), set(settings, "sasl.password", password);
+  }
   rd_kafka_t *client = rd_kafka_new(type, settings, error, sizeof error);
   if (!client) errx(1, "%s", error);
   return client;
@@ -160,8 +164,8 @@ static void stop(int signal) { is_stopped = 1; }
 
 int main(void) {
   prctl(PR_SET_PDEATHSIG, SIGKILL), alarm(TIMEOUT_S), signal(SIGUSR1, stop), setlinebuf(stdout), sem_init(&consumer_steps, 0, 0);
-  if (scanf("%1023s %255s %ld %ld %ld %ld %ld %ld %15s %ld", bootstrap, topic_name, &partitions, &records, &size, &rate, &keys, &consumers,
-            linger_ms, &produces) != 10) errx(2, "the input does not describe a stream: see streams.py");
+  if (scanf("%1023s %255s %ld %ld %ld %ld %ld %ld %15s %ld %*s %255s %255s", bootstrap, topic_name, &partitions, &records, &size, &rate,
+            &keys, &consumers, linger_ms, &produces, user, password) != 12) errx(2, "the input does not describe a stream: see streams.py");
   long count = records;
   if (produces) count = produce(); else await_start(), start_threads(consumers, consume, NULL);
   await_consumers();

@@ -1,6 +1,7 @@
 """Controls stream_load.c and StreamLoad.java, which generate the same load with librdkafka and with the Java client.
 
-A generator reads a line with the bootstrap servers, the topic and the fields of a Stream. It prints a line when its clients are connected,
+A generator reads a line with the bootstrap servers, the topic, the fields of a Stream, and a client.properties file with its user
+and password, which are hyphens without security. It prints a line when its clients are connected,
 starts at the next line of input, and prints its figures as JSON when all records are acknowledged and consumed. Records are due at whole
 milliseconds. From that time, `ack` measures until the acknowledgement, and `late` until the generator passes the record to its client.
 """
@@ -9,6 +10,7 @@ import signal
 import subprocess
 from typing import NamedTuple
 
+import login
 import machine
 from tools import read_report
 
@@ -62,7 +64,9 @@ def connect(side, topic, stream, client=LIBRDKAFKA):
                                    text=True, bufsize=1, start_new_session=True)  # a session has its own priority
     is_reusable = False
     try:
-        print(side.bootstrap_servers, topic, *map(int, stream), file=process.stdin)
+        _, properties = side.endpoint
+        security = (properties, *login.credentials(properties)) if properties else '---'
+        print(side.bootstrap_servers, topic, *map(int, stream), *security, file=process.stdin)
         read_report(process)
         yield Generator(process, stream)
         is_reusable = client == JAVA
