@@ -63,8 +63,12 @@ final class HeartbeatRules {
     CurrentAssignment<PartitionId> before = state.assignment(memberId);
     rebalancer.put(memberId, member);
     rebalancer.renewSession(memberId, now);
+    boolean isNewPattern = !member.regex().isEmpty() && !state.isResolved(member.regex());
     rebalancer.resolve(member.regex(), request.mayDescribe(), now);
-    rebalancer.updateTarget(now);
+    // As in Kafka, a new member with a new pattern gets its partitions with its second heartbeat.
+    if (!isNewPattern || state.hasTarget(memberId)) {
+      rebalancer.updateTarget(now);
+    }
     // A member that missed a response gets it again. If it advanced instead and missed that
     // response too, it would be two epochs behind and be fenced.
     boolean isRetry = !isJoin && data.memberEpoch() != before.epoch();
@@ -83,6 +87,9 @@ final class HeartbeatRules {
     }
     boolean needsAssignment =
         isRetry || request.isFull() || !sessions.hasConfirmedAssignment(memberId);
+    if (after.epoch() != before.epoch()) {
+      sessions.setConfirmedAssignment(memberId, true); // Its next epoch reveals a lost response.
+    }
     boolean isWaiting =
         after.state() == CurrentAssignment.State.WAITING || !state.hasTarget(memberId);
     return new ConsumerGroupHeartbeatResponseData()

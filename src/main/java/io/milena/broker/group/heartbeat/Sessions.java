@@ -71,7 +71,7 @@ public final class Sessions {
     of(memberId).rebalanceDeadlineMs = NEVER;
   }
 
-  /** Returns whether the member has reported that it owns exactly its current assignment. */
+  /** Returns whether a member that sends its current epoch must know its current assignment. */
   public boolean hasConfirmedAssignment(String memberId) {
     return of(memberId).hasConfirmedAssignment;
   }

@@ -137,10 +137,23 @@ class ConsumerGroupTest {
   }
 
   @Test
-  void assignmentIsRepeatedUntilTheMemberConfirmsIt() {
-    send(join("a"));
-    assertThat(assigned(send(heartbeat("a", 2, null)))).isEqualTo(partitions(0, 1));
-    assertThat(send(heartbeat("a", 2, partitions(0, 1))).assignment()).isNull();
+  void assignmentWithinAnEpochIsRepeatedUntilTheMemberConfirmsIt() {
+    startRevocation();
+    assertThat(assigned(send(heartbeat("a", 2, null)))).isEqualTo(partitions(0));
+    send(heartbeat("a", 2, partitions(0)));
+
+    assertThat(assigned(send(heartbeat("b", 3, null)))).isEqualTo(partitions(1));
+    assertThat(assigned(send(heartbeat("b", 3, null)))).isEqualTo(partitions(1));
+    assertThat(send(heartbeat("b", 3, partitions(1))).assignment()).isNull();
+    assertThat(send(heartbeat("b", 3, null)).assignment()).isNull();
+  }
+
+  @Test
+  void newPatternIsAssignedOnceWithTheSecondHeartbeat() {
+    var joined = send(join("a").setSubscribedTopicNames(null).setSubscribedTopicRegex("t"));
+
+    assertThat(assigned(joined)).isEmpty();
+    assertThat(assigned(send(heartbeat("a", 1, null)))).isEqualTo(partitions(0, 1));
     assertThat(send(heartbeat("a", 2, null)).assignment()).isNull();
   }
 
@@ -222,6 +235,7 @@ class ConsumerGroupTest {
     driver.topic("t-secret", 1);
     var byPattern = join("a").setSubscribedTopicNames(null);
     assertThat(assigned(send(byPattern.setSubscribedTopicRegex("^t-")))).isEmpty();
+    assertThat(send(heartbeat("a", 1, null)).assignment()).isNull();
     assertThat(status().rebalances().getFirst().what()).contains("^t- matches no");
 
     assertThat(assigned(send(byPattern.setSubscribedTopicRegex("t-.*"))))
