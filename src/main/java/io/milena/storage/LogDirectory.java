@@ -351,12 +351,10 @@ public final class LogDirectory implements AutoCloseable {
    * Removes the unfinished copies of logs that were being moved here. A copy whose original is
    * unavailable may hold the only remaining records, so it is quarantined instead.
    *
-   * @param assigned the partitions of this node, which identify a copy whose name is shortened
    * @param hasOriginal whether the node has a usable log of a partition
    * @return the partitions whose copies were deleted
    */
-  public List<TopicPartition> removeFutures(
-      Collection<TopicPartition> assigned, Predicate<TopicPartition> hasOriginal) {
+  public List<TopicPartition> removeFutures(Predicate<TopicPartition> hasOriginal) {
     try {
       List<TopicPartition> found = new ArrayList<>();
       for (Path directory : directories(LogFiles.FUTURE_DIRECTORY)) {
@@ -364,14 +362,9 @@ public final class LogDirectory implements AutoCloseable {
             requireNonNull(
                 LogFiles.partitionOf(
                     directory.getFileName().toString(), LogFiles.FUTURE_DIRECTORY));
-        List<TopicPartition> originals =
-            assigned.stream()
-                .filter(
-                    each -> LogFiles.isNameOf(directory.getFileName().toString(), partition, each))
-                .toList();
-        if (originals.size() == 1 && hasOriginal.test(originals.getFirst())) {
+        if (hasOriginal.test(partition)) {
           LogFiles.deleteRecursively(directory);
-          found.add(originals.getFirst());
+          found.add(partition);
         } else {
           Files.move(
               directory, path.resolve(LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY)));

@@ -211,10 +211,16 @@ class LogMoveTest {
   }
 
   @Test
+  void logIsMovableOnlyIfItsCopyCanHaveTheWholeName() {
+    assertThat(LogFiles.isMovable(new TopicPartition("t".repeat(213), 0))).isTrue();
+    assertThat(LogFiles.isMovable(new TopicPartition("t".repeat(213), 10))).isFalse();
+  }
+
+  @Test
   void unfinishedCopyIsQuarantinedIfItsOriginalIsUnavailable() throws Exception {
     append(10);
     move().copy(CompactionThrottle.unlimited());
-    assertThat(to.removeFutures(List.of(PARTITION), _ -> false)).isEmpty();
+    assertThat(to.removeFutures(_ -> false)).isEmpty();
     assertThat(to.quarantined()).hasSize(1);
   }
 
@@ -223,21 +229,8 @@ class LogMoveTest {
     append(10);
     move().copy(CompactionThrottle.unlimited());
     assertThat(to.partitions()).as("a copy is no log yet").isEmpty();
-    assertThat(to.removeFutures(List.of(PARTITION), _ -> true)).containsExactly(PARTITION);
+    assertThat(to.removeFutures(_ -> true)).containsExactly(PARTITION);
     assertThat(names(to)).isEmpty();
-  }
-
-  @Test
-  void moveOfATopicWithALongNameIsResumedUnlessItsShortenedNameIsAmbiguous() {
-    TopicPartition moving = new TopicPartition("t".repeat(248) + "a", 0);
-    TopicPartition similar = new TopicPartition("t".repeat(248) + "b", 0);
-
-    to.markPendingMove(moving);
-    assertThat(to.removeFutures(List.of(PARTITION, moving), moving::equals))
-        .containsExactly(moving);
-    to.markPendingMove(moving);
-    assertThat(to.removeFutures(List.of(similar, moving), similar::equals)).isEmpty();
-    assertThat(to.quarantined()).hasSize(1);
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.milena.metadata.balance.Volume;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
+import io.milena.storage.segment.LogFiles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -134,6 +135,7 @@ public final class DirectoryBalancer {
   private boolean isPinned(Replica replica, MetadataImage image) {
     Backoff backoff = backoffs.get(replica.partition());
     return cancelled.contains(replica.partition())
+        || !LogFiles.isMovable(replica.partition())
         || (backoff != null && node.nowMs() < backoff.untilMs())
         || image
             .balance()

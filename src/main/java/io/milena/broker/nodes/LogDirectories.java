@@ -29,9 +29,9 @@ public interface LogDirectories {
    * @param bytesPerSecondMax a positive limit that applies in addition to {@code
    *     replica.alter.log.dirs.io.max.bytes.per.second}
    * @return NONE if the move has started or the replica is already there; LOG_DIR_NOT_FOUND or
-   *     KAFKA_STORAGE_ERROR; INVALID_REPLICA_ASSIGNMENT if the directory is cordoned; or
-   *     REPLICA_NOT_AVAILABLE if the replica does not exist yet, in which case it will be created
-   *     in that directory
+   *     KAFKA_STORAGE_ERROR; INVALID_REPLICA_ASSIGNMENT if the directory is cordoned;
+   *     INVALID_TOPIC_EXCEPTION if the topic's name is too long; or REPLICA_NOT_AVAILABLE if the
+   *     replica does not exist yet, in which case it will be created in that directory
    */
   Errors move(TopicPartition partition, String path, long bytesPerSecondMax);
 

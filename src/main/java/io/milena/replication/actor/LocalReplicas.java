@@ -1,5 +1,6 @@
 package io.milena.replication.actor;
 
+import io.milena.storage.segment.LogFiles;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorRef;
@@ -541,6 +542,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * @return NONE if the move was started, otherwise the error
    */
   public Errors move(TopicPartition partition, String path, long bytesPerSecondMax) {
+    if (!LogFiles.isMovable(partition)) {
+      return Errors.INVALID_TOPIC_EXCEPTION;
+    }
     if (directories.paths().stream().noneMatch(known -> known.toString().equals(path))) {
       return Errors.LOG_DIR_NOT_FOUND;
     }

@@ -135,11 +135,10 @@ final class LogMoves {
 
   /** Restarts the moves that the last shutdown or crash interrupted. This method blocks on I/O. */
   void resume(LogDirectories directories, AssignedReplicas replicas) {
-    var assigned = replicas.all().stream().map(ReplicaHandle::partition).toList();
     for (LogDirectory directory : directories.usable()) {
       try {
         for (TopicPartition partition :
-            directory.removeFutures(assigned, each -> isOnline(replicas.find(each)))) {
+            directory.removeFutures(each -> isOnline(replicas.find(each)))) {
           ReplicaHandle handle = replicas.find(partition);
           if (handle != null) {
             move(handle, directory, Long.MAX_VALUE);

@@ -185,6 +185,11 @@ public final class LogFiles {
     return topic.substring(0, Math.min(topic.length(), NAME_LENGTH_MAX - suffix.length())) + suffix;
   }
 
+  /** Returns whether the name of a moving log's copy has room for the whole topic name. */
+  public static boolean isMovable(TopicPartition partition) {
+    return partition.equals(partitionOf(uniqueName(partition, FUTURE_DIRECTORY), FUTURE_DIRECTORY));
+  }
+
   /**
    * Parses a name made by {@link #uniqueName}. Returns null if it does not have the given state.
    */
@@ -198,19 +203,6 @@ public final class LogFiles {
                 .matches()
         ? partitionOf(directoryName.substring(0, dot))
         : null;
-  }
-
-  /**
-   * Returns whether {@link #uniqueName} can have made a name for a partition.
-   *
-   * @param parsed the partition in the name, whose topic may be shortened
-   */
-  public static boolean isNameOf(
-      String directoryName, TopicPartition parsed, TopicPartition partition) {
-    return directoryName.length() < NAME_LENGTH_MAX
-        ? partition.equals(parsed)
-        : partition.partition() == parsed.partition()
-            && partition.topic().startsWith(parsed.topic());
   }
 
   /** Syncs a file if it exists. The caller is responsible for syncing the parent directory. */
