@@ -127,14 +127,12 @@ class TopicAuthorizationTest {
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     assertThat(metadata.image().topic("wanted")).isNull();
 
-    MetadataResponseData created =
-        allowed("DESCRIBE wanted", "CREATE wanted").send(metadataHandler, 13, request);
-    assertThat(created.topics().find("wanted").errorCode()).isZero();
+    allowed("DESCRIBE wanted", "CREATE wanted").send(metadataHandler, 13, request);
+    assertThat(metadata.image().topic("wanted")).isNotNull();
 
-    MetadataResponseData alsoCreated =
-        allowed("DESCRIBE other", "CREATE kafka-cluster")
-            .send(metadataHandler, 13, requestFor(named("other")));
-    assertThat(alsoCreated.topics().find("other").errorCode()).isZero();
+    allowed("DESCRIBE other", "CREATE kafka-cluster")
+        .send(metadataHandler, 13, requestFor(named("other")));
+    assertThat(metadata.image().topic("other")).isNotNull();
   }
 
   @Test

@@ -46,7 +46,7 @@ public final class MetadataHandler implements ApiHandler {
 
   /**
    * The maximum time to wait for automatic topic creation before returning LEADER_NOT_AVAILABLE.
-   * Waiting saves most clients a retry after a 100 ms backoff.
+   * Waiting lets the response report a rejection, and makes the client's next request succeed.
    */
   static final long AUTO_CREATION_WAIT_MS = 1_000;
 
@@ -178,7 +178,7 @@ public final class MetadataHandler implements ApiHandler {
       if (context.check(AclOperation.DESCRIBE, ResourceType.TOPIC, name) != Errors.NONE
           || created.get(name) == Errors.TOPIC_AUTHORIZATION_FAILED) {
         KeyedLists.add(response.topics(), rejected(name, Uuid.ZERO_UUID));
-      } else if (topic == null) {
+      } else if (topic == null || created.containsKey(name)) {
         KeyedLists.add(response.topics(), unknownName(context, request, name, created));
       } else if (described.add(name)) {
         KeyedLists.add(response.topics(), describe(context, request, image, topic));
@@ -250,7 +250,7 @@ public final class MetadataHandler implements ApiHandler {
             ? created.getOrDefault(name, Errors.UNKNOWN_TOPIC_OR_PARTITION)
             : Errors.INVALID_TOPIC_EXCEPTION;
     return new MetadataResponseTopic()
-        // NONE means that the topic was created and deleted again before this response.
+        // As in Kafka, a topic is unknown to the request that has created it.
         .setErrorCode((error == Errors.NONE ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error).code())
         .setName(name)
         .setIsInternal(Topic.isInternal(name))

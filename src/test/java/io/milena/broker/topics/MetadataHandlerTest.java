@@ -123,9 +123,11 @@ class MetadataHandlerTest {
   }
 
   @Test
-  void autoCreatesTopicAndDescribesItInSameResponse() {
+  void autoCreatesTopicAndDescribesItInNextResponse() {
     for (int version = handler.minVersion(); version <= handler.maxVersion(); version++) {
       String name = "auto" + version;
+      assertThat(error(roundTrip(version, byName(name)), name))
+          .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
       MetadataResponseTopic topic = roundTrip(version, byName(name)).topics().find(name);
 
       assertThat(topic.errorCode()).as("version %s", version).isZero();
@@ -153,7 +155,7 @@ class MetadataHandlerTest {
 
     assertThat(error(response, "bad name")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
     assertThat(error(response, "")).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
-    assertThat(error(response, "good")).isEqualTo(Errors.NONE);
+    assertThat(error(response, "good")).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     assertThat(metadata.image().topicsByName()).containsOnlyKeys("good");
   }
 
@@ -201,6 +203,7 @@ class MetadataHandlerTest {
 
   @Test
   void createsInternalTopicsWithRequiredSettings() {
+    roundTrip(13, byName(Topic.GROUP_METADATA_TOPIC_NAME));
     MetadataResponseTopic topic =
         roundTrip(13, byName(Topic.GROUP_METADATA_TOPIC_NAME))
             .topics()
