@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.internals.Topic;
@@ -76,7 +77,6 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
     return addOfNodes(request, version);
   }
 
-  /** Handles a client's request. Either all partitions are added or none. */
   private CompletionStage<AddPartitionsToTxnResponseData> addOfClient(
       RequestContext context, AddPartitionsToTxnRequestData request, short version) {
     Set<TopicPartition> partitions = partitions(request.v3AndBelowTopics());
@@ -88,14 +88,27 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
             partitions,
             false,
             (short) 0);
+    Function<String, Errors> permission =
+        topic ->
+            Topic.isInternal(topic)
+                ? Errors.TOPIC_AUTHORIZATION_FAILED
+                : context.check(AclOperation.WRITE, ResourceType.TOPIC, topic);
+    return add(context.tenant(), requested, permission)
+        .thenApply(added ->
+            new AddPartitionsToTxnResponseData()
+                .setResultsByTopicV3AndBelow(forVersion(added, version).topicResults()));
+  }
+
+  /** Adds all partitions, or none if one of them is unknown or not permitted. */
+  private CompletionStage<AddPartitionsToTxnResult> add(
+      String tenant,
+      TransactionRequest.AddPartitions requested,
+      Function<String, Errors> permission) {
     AddPartitionsToTxnResult rejected = requested.errorResponse(Errors.OPERATION_NOT_ATTEMPTED);
     boolean addable = true;
     for (AddPartitionsToTxnTopicResult topic : rejected.topicResults()) {
       TopicImage image = metadata.image().topic(topic.name());
-      Errors error =
-          Topic.isInternal(topic.name())
-              ? Errors.TOPIC_AUTHORIZATION_FAILED
-              : context.check(AclOperation.WRITE, ResourceType.TOPIC, topic.name());
+      Errors error = permission.apply(topic.name());
       for (AddPartitionsToTxnPartitionResult each : topic.resultsByPartition()) {
         if (error != Errors.NONE) {
           each.setPartitionErrorCode(error.code());
@@ -106,13 +119,9 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
         }
       }
     }
-    CompletionStage<AddPartitionsToTxnResult> result =
-        addable
-            ? coordinator.submit(context.tenant(), requested)
-            : CompletableFuture.completedFuture(rejected);
-    return result.thenApply(added ->
-        new AddPartitionsToTxnResponseData()
-            .setResultsByTopicV3AndBelow(forVersion(added, version).topicResults()));
+    return addable
+        ? coordinator.submit(tenant, requested)
+        : CompletableFuture.completedFuture(rejected);
   }
 
   private CompletionStage<AddPartitionsToTxnResponseData> addOfNodes(
@@ -120,8 +129,7 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
     List<CompletableFuture<AddPartitionsToTxnResult>> results = new ArrayList<>();
     for (AddPartitionsToTxnTransaction each : request.transactions()) {
       results.add(
-          coordinator
-              .submit(
+          add(
                   Coordinator.NODES,
                   new TransactionRequest.AddPartitions(
                       each.transactionalId(),
@@ -129,7 +137,8 @@ public final class AddPartitionsToTxnHandler implements ApiHandler {
                       each.producerEpoch(),
                       partitions(each.topics()),
                       each.verifyOnly(),
-                      (short) 2))
+                      (short) 2),
+                  _ -> Errors.NONE)
               .toCompletableFuture());
     }
     return Stages.all(results)

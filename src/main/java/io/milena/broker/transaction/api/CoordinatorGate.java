@@ -169,13 +169,20 @@ public final class CoordinatorGate implements TransactionGate {
         for (var partition : topic.resultsByPartition()) {
           results.put(
               new TopicPartition(topic.name(), partition.partitionIndex()),
-              new Result(
-                  Errors.forCode(partition.partitionErrorCode()), DurabilityTag.isSet(result)));
+              new Result(errorOf(partition.partitionErrorCode()), DurabilityTag.isSet(result)));
         }
       }
     }
     Result failed = new Result(Errors.NETWORK_EXCEPTION);
     entries.forEach(
         entry -> entry.future().complete(results.getOrDefault(entry.partition(), failed)));
+  }
+
+  /** This node leads the partitions, so a coordinator that does not know one has old metadata. */
+  private static Errors errorOf(short code) {
+    Errors error = Errors.forCode(code);
+    return error == Errors.UNKNOWN_TOPIC_OR_PARTITION || error == Errors.OPERATION_NOT_ATTEMPTED
+        ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+        : error;
   }
 }
