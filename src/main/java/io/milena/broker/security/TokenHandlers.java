@@ -235,7 +235,11 @@ public final class TokenHandlers {
               (periodMs < 0 ? "removed" : "changed the expiry of")
                   + " delegation token "
                   + token.id());
-          return new Changed(Errors.NONE, expiresMs);
+          // An expired token is not listed, so it counts as absent. It was removed anyway, because
+          // this node's clock may be wrong.
+          return token.expiresMs() < nowMs
+              ? new Changed(Errors.DELEGATION_TOKEN_NOT_FOUND, 0)
+              : new Changed(Errors.NONE, expiresMs);
         });
   }
 
