@@ -12,8 +12,10 @@ import io.milena.network.transport.PooledBuffer;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,9 @@ final class RequestDecoder {
       if (sasl != null && sasl.expectsRawToken()) {
         pipeline.add(TokenRequest.start(connection, sasl, frame, pool));
         return;
+      }
+      if (sasl != null && sasl.expectsSaslAuthenticate()) {
+        respondIfApiVersions(frame);
       }
       if (!identity.admits(frame)) {
         return;
@@ -126,6 +131,17 @@ final class RequestDecoder {
       request.reject(rejection, views);
     }
     pipeline.add(request);
+  }
+
+  /** Gives Kafka's reason for closing the connection. No other request is parsed in this state. */
+  private void respondIfApiVersions(ByteBuffer frame) throws MalformedFrameException {
+    if (frame.remaining() >= Short.BYTES
+        && frame.getShort(frame.position()) == ApiKeys.API_VERSIONS.id) {
+      RequestHeader header = MessageCodec.header(frame.duplicate());
+      var response = new ApiVersionsResponseData().setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
+      short version = header.isApiVersionSupported() ? header.apiVersion() : 0;
+      loop.batch.add(header.correlationId(), (short) 0, response, version, connection.tenant());
+    }
   }
 
   private void respondToUnsupportedVersion(RequestHeader header, ApiHandler handler)

@@ -48,6 +48,11 @@ public final class AuthenticationSession implements SaslAuthentication {
     return authenticator.rules().frameMaxBytes();
   }
 
+  /** Returns whether SaslAuthenticate is the only request that is allowed now. */
+  public boolean expectsSaslAuthenticate() {
+    return authentication.phase() == AuthenticationState.Phase.TOKENS;
+  }
+
   /** Returns whether the next frame is a raw SASL token rather than a request. */
   public boolean expectsRawToken() {
     return authentication.phase() == AuthenticationState.Phase.BARE_TOKENS;
