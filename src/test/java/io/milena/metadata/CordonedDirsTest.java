@@ -59,6 +59,13 @@ class CordonedDirsTest {
   }
 
   @Test
+  void cordoningRequiresTheMetadataVersionOfKafka43() {
+    var update = new MetadataCommand.FeatureUpdate("metadata.version", (short) 29, true);
+    cluster.submit(new MetadataCommand.UpdateFeatures(List.of(update), false));
+    assertThat(cordon("2", "*")).isEqualTo(Errors.INVALID_CONFIG);
+  }
+
+  @Test
   void internalTopicsDoNotGrowOntoACordonedNode() {
     cordon("2", "*");
     cluster.create(topic("__consumer_offsets", Map.of(0, List.of(1))));

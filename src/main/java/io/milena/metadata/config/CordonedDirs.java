@@ -1,5 +1,6 @@
 package io.milena.metadata.config;
 
+import io.milena.metadata.image.KafkaCapability;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import java.util.HashMap;
@@ -34,6 +35,14 @@ public record CordonedDirs(List<String> entries) {
     return new CordonedDirs(split(value));
   }
 
+  /** Returns the value that applies to the node with this static configuration. */
+  public static CordonedDirs of(MetadataImage image, Map<String, String> staticNodeConfig) {
+    return parse(
+        KafkaCapability.CORDONING.isEnabled(image)
+            ? EffectiveConfigs.effectiveNodeValue(image, staticNodeConfig, CONFIG)
+            : null);
+  }
+
   /** Returns whether a node is being decommissioned, or all its log directories are cordoned. */
   public static boolean isNodeCordoned(MetadataImage image, int nodeId) {
     if (image.balance().isDecommissioning(nodeId)) {
@@ -41,7 +50,7 @@ public record CordonedDirs(List<String> entries) {
     }
     Map<String, String> settings = new HashMap<>(RegisteredSettings.of(image, nodeId));
     settings.put("node.id", Integer.toString(nodeId));
-    CordonedDirs cordoned = parse(EffectiveConfigs.effectiveNodeValue(image, settings, CONFIG));
+    CordonedDirs cordoned = of(image, settings);
     List<String> directories = split(settings.get(RegisteredSettings.LOG_DIRS));
     return cordoned.entries.contains(ALL)
         || (!directories.isEmpty() && directories.stream().allMatch(cordoned::contains));

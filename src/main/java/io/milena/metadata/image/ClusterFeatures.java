@@ -51,7 +51,8 @@ public final class ClusterFeatures {
 
   /**
    * The feature from which tools derive Kafka's release, and which they set during an upgrade. Its
-   * level is only stored and reported, because {@link #FORMATS} versions the metadata.
+   * level only enables each {@link KafkaCapability}, because {@link #FORMATS} versions the
+   * metadata.
    */
   public static final String METADATA_VERSION = "metadata.version";
 

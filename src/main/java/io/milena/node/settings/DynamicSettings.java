@@ -58,6 +58,7 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
 
   @Override
   public void onImage(MetadataDelta delta, MetadataImage image) {
+    parts.cordoned().accept(CordonedDirs.of(image, staticConfig)); // It also depends on a feature.
     if (delta.configs().stream().noneMatch(this::isAboutThisNode)) {
       return;
     }
@@ -69,7 +70,7 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
     }
     values = newest;
     try {
-      parts.cordoned().accept(CordonedDirs.parse(newest.get(CordonedDirs.CONFIG)));
+
       parts.cleaner().accept(NodeSettings.cleaner(newest));
       parts.recoveryThreads().accept(NodeSettings.recoveryThreads(newest));
       parts.rates().accept(NodeSettings.rates(newest));
