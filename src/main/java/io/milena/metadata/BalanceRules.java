@@ -172,7 +172,7 @@ final class BalanceRules {
    */
   static Decision<ItemResults<TopicPartition>> reassignManually(
       MetadataImage image, AlterReassignments command) {
-    Decision<ItemResults<TopicPartition>> decision = ReassignmentRules.alter(image, command);
+    Decision<ItemResults<TopicPartition>> decision = ReassignmentRules.alter(image, command, true);
     Draft draft = new Draft(decision);
     successful(image, decision.reply())
         .forEach((topicId, partitions) -> mark(draft, topicId, partitions, PlacementMark.MANUAL));
@@ -193,7 +193,7 @@ final class BalanceRules {
       }
     }
     Decision<ItemResults<TopicPartition>> decision =
-        ReassignmentRules.alter(image, new AlterReassignments(current, true));
+        ReassignmentRules.alter(image, new AlterReassignments(current, true), false);
     Draft draft = new Draft(decision);
     successful(image, decision.reply())
         .forEach((topicId, partitions) -> {

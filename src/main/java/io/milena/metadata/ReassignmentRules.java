@@ -42,8 +42,14 @@ final class ReassignmentRules {
   /** The key that groups partitions with the same source set and target replicas. */
   private record Move(int fromSet, List<Integer> target) {}
 
+  /**
+   * Starts, changes or cancels reassignments.
+   *
+   * @param isManual whether a client requests them. As in Kafka, its targets must then not include
+   *     a node with only cordoned directories, even if that node already has a replica.
+   */
   static Decision<ItemResults<TopicPartition>> alter(
-      MetadataImage image, AlterReassignments command) {
+      MetadataImage image, AlterReassignments command, boolean isManual) {
     Draft draft = new Draft(image);
     Set<TopicPartition> seen = new TreeSet<>(PartitionOrder.BY_TOPIC);
     Map<Move, Map<Uuid, List<Integer>>> moves = new LinkedHashMap<>();
@@ -58,6 +64,11 @@ final class ReassignmentRules {
         PartitionImage found = DetachedSets.existing(image, partition);
         ReplicaSetImage set = image.replicaSetOf(found);
         List<Integer> target = checkedTarget(image, set, reassignment, command);
+        if (isManual && reassignment.target().isPresent()) {
+          Assignments.checkUncordoned(
+              image,
+              target.stream().filter(node -> !image.balance().isDecommissioning(node)).toList());
+        }
         if (set.isReassigning() || !target.equals(set.replicas())) {
           TopicImage topic = Objects.requireNonNull(image.topic(partition.topic()));
           if (!topic.internal()) {

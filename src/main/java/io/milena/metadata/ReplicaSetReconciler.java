@@ -26,7 +26,7 @@ final class ReplicaSetReconciler {
     DetachedSets.review(draft, context.nodeConfig());
     List<Reassignment> missing = InternalTopicReplicas.missing(draft.image(), context.nodeConfig());
     if (!missing.isEmpty()) {
-      ReassignmentRules.alter(draft.image(), new AlterReassignments(missing, true))
+      ReassignmentRules.alter(draft.image(), new AlterReassignments(missing, true), false)
           .records()
           .forEach(draft::add);
     }

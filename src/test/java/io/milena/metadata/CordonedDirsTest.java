@@ -52,7 +52,8 @@ class CordonedDirsTest {
     assertThat(cluster.create(topic("manual", Map.of(0, List.of(2)))).error())
         .isEqualTo(Errors.INVALID_REPLICA_ASSIGNMENT);
     assertThat(reassign("other", 2)).isEqualTo(Errors.INVALID_REPLICA_ASSIGNMENT);
-    assertThat(reassign("old", 1, 2)).isEqualTo(Errors.NONE);
+    assertThat(reassign("old", 1, 2)).isEqualTo(Errors.INVALID_REPLICA_ASSIGNMENT);
+    assertThat(reassign("old", 1, 0)).isEqualTo(Errors.NONE);
 
     assertThat(cordon("2", "")).isEqualTo(Errors.NONE);
     assertThat(cluster.create(topic("wide", 1, 3)).error()).isEqualTo(Errors.NONE);
