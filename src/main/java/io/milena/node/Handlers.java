@@ -1,5 +1,6 @@
 package io.milena.node;
 
+import io.milena.broker.configs.NodeConfigCheck;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.Policies;
@@ -156,8 +157,8 @@ final class Handlers {
     GroupCoordinator groups = services.groups();
     Transactions transactions = services.transactions();
     ConfigCheck configCheck =
-        new CertificateCheck(
-            config.security(), metadata, identity.staticConfig(), incarnation.threads().io());
+        new NodeConfigCheck(metadata, identity, new CertificateCheck(
+            config.security(), metadata, identity.staticConfig(), incarnation.threads().io()));
     int fetchBytesMax = config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES);
     List<ApiHandler> handlers = new ArrayList<>();
     handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));

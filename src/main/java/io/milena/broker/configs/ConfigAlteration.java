@@ -172,11 +172,13 @@ final class ConfigAlteration {
         known.isEmpty()
             ? check.rejectionReason(item.toChanges(replaceAll))
             : CompletableFuture.completedStage(Optional.of(known));
-    return reason
-        .exceptionally(failure -> Optional.of(Stages.reasonOf(failure)))
-        .thenApply(found ->
-            found.map(
-                cause -> new Result(item.type(), item.name(), Errors.INVALID_REQUEST, cause)));
+    return reason.handle((found, failure) ->
+        failure == null
+            ? found.map(
+                cause -> new Result(item.type(), item.name(), Errors.INVALID_REQUEST, cause))
+            : Optional.of(
+                new Result(
+                    item.type(), item.name(), Errors.INVALID_CONFIG, Stages.reasonOf(failure))));
   }
 
   private CompletionStage<List<Result>> submit(

@@ -17,7 +17,7 @@ public interface ConfigCheck {
 
   /**
    * Returns the error message for the client if the changes must be rejected, otherwise empty. Does
-   * not block.
+   * not block. A message is reported as INVALID_REQUEST, and a failed stage as INVALID_CONFIG.
    */
   CompletionStage<Optional<String>> rejectionReason(ConfigChanges changes);
 }
