@@ -203,14 +203,19 @@ public final class EffectiveConfigs {
     for (ConfigKey key : visibleOfNode(set)) {
       List<Synonym> synonyms = new ArrayList<>();
       addSources(synonyms, sources, synonymsOfNodeConfig(key.name), sensitive(key));
-      described.add(
-          describe(
-              key,
-              firstValue(key.name, sources),
-              synonyms,
-              !ConfigDefinitions.isDynamicNodeConfig(key.name)));
+      ListenerSetting.parse(key.name)
+          .ifPresent(
+              setting -> addSources(synonyms, sources, List.of(setting.name()), sensitive(key)));
+      described.add(describe(key, firstValue(key.name, sources), synonyms, isReadOnly(key.name)));
     }
     return described;
+  }
+
+  /** As in Kafka, a setting of listeners is marked as writable under its name without a prefix. */
+  private static boolean isReadOnly(String name) {
+    return ListenerSetting.parse(name).isPresent()
+        || !(ConfigDefinitions.isDynamicNodeConfig(name)
+            || NodeConfigDefinitions.isDynamicOfListener(name));
   }
 
   /**

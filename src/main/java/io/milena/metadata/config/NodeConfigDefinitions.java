@@ -67,8 +67,13 @@ final class NodeConfigDefinitions {
    */
   static boolean isDynamic(String name) {
     return ListenerSetting.parse(name)
-        .map(setting -> DYNAMIC_OF_LISTENER.contains(setting.name()))
+        .map(setting -> isDynamicOfListener(setting.name()))
         .orElseGet(() -> DYNAMIC.contains(name));
+  }
+
+  /** Returns whether AlterConfigs may change a setting if its name gets a listener's prefix. */
+  static boolean isDynamicOfListener(String name) {
+    return DYNAMIC_OF_LISTENER.contains(name);
   }
 
   /**
