@@ -398,10 +398,15 @@ public final class ShareGroup implements GroupProtocol {
             .setMemberId(memberId)
             .setMemberEpoch(epoch)
             .setHeartbeatIntervalMs(HeartbeatIntervals.stableMs(config(), memberId));
-    if (data.memberEpoch() != epoch || data.subscribedTopicNames() != null) {
+    // A deleted topic is withdrawn before the next epoch, which the assignment interval may delay.
+    if (data.memberEpoch() != epoch
+        || data.subscribedTopicNames() != null
+        || !roster.isAssignmentCurrent()) {
       Assignment assignment = subscribedPartOfTarget(memberId);
       Current current = roster.current(memberId);
-      if (current.epoch() != epoch || !current.assignment().equals(assignment)) {
+      // An early withdrawal is not stored, so that it is repeated in case the response is lost.
+      boolean isEarly = data.memberEpoch() == epoch && data.subscribedTopicNames() == null;
+      if (!isEarly && (current.epoch() != epoch || !current.assignment().equals(assignment))) {
         context.write(
             ShareRecords.CURRENT.key(memberId), new Current(epoch, data.memberEpoch(), assignment));
       }
