@@ -1,6 +1,5 @@
 package io.milena.node;
 
-import io.milena.broker.configs.NodeConfigCheck;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.NodeIdentity;
 import io.milena.broker.Policies;
@@ -10,6 +9,7 @@ import io.milena.broker.configs.DescribeConfigsHandler;
 import io.milena.broker.configs.IncrementalAlterConfigsHandler;
 import io.milena.broker.configs.ListConfigResourcesHandler;
 import io.milena.broker.configs.LogLevelAlteration;
+import io.milena.broker.configs.NodeConfigCheck;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.api.FindCoordinatorHandler;
 import io.milena.broker.group.api.GroupHandlers;
@@ -49,6 +49,7 @@ import io.milena.broker.security.SaslHandlers;
 import io.milena.broker.security.TokenHandlers;
 import io.milena.broker.security.UserHandlers;
 import io.milena.broker.telemetry.GetTelemetrySubscriptionsHandler;
+import io.milena.broker.telemetry.MetricReporters;
 import io.milena.broker.telemetry.PushTelemetryHandler;
 import io.milena.broker.telemetry.Subscriptions;
 import io.milena.broker.topics.AlterPartitionReassignmentsHandler;
@@ -148,7 +149,7 @@ final class Handlers {
   }
 
   /** Returns the handlers of the Kafka APIs. */
-  List<ApiHandler> kafkaApis(Policies policies) {
+  List<ApiHandler> kafkaApis(Policies policies, MetricReporters reporters) {
     NodeConfig config = incarnation.config();
     NodeIdentity identity = incarnation.identity();
     Clock clock = incarnation.clock();
@@ -157,8 +158,11 @@ final class Handlers {
     GroupCoordinator groups = services.groups();
     Transactions transactions = services.transactions();
     ConfigCheck configCheck =
-        new NodeConfigCheck(metadata, identity, new CertificateCheck(
-            config.security(), metadata, identity.staticConfig(), incarnation.threads().io()));
+        new NodeConfigCheck(
+            metadata,
+            identity,
+            new CertificateCheck(
+                config.security(), metadata, identity.staticConfig(), incarnation.threads().io()));
     int fetchBytesMax = config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES);
     List<ApiHandler> handlers = new ArrayList<>();
     handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));
@@ -218,12 +222,15 @@ final class Handlers {
     int telemetryBytesMax = config.kafkaInt("telemetry.max.bytes", TELEMETRY_MAX_BYTES);
     handlers.add(new GetTelemetrySubscriptionsHandler(subscriptions, telemetryBytesMax));
     handlers.add(
-        new PushTelemetryHandler(subscriptions, services.clientMetrics(), telemetryBytesMax));
+        new PushTelemetryHandler(
+            subscriptions, services.clientMetrics(), reporters, telemetryBytesMax));
     features.forEach(feature -> handlers.addAll(feature.kafkaApis()));
     handlers.add(
         new ApiVersionsHandler(
             handlers,
-            identity.isControllerOnly() ? Handlers::isOfControllers : subscriptions::advertises,
+            identity.isControllerOnly()
+                ? Handlers::isOfControllers
+                : api -> reporters.hasExporters() || subscriptions.advertises(api),
             () -> UpdateFeaturesHandler.featuresOf(metadata.image()),
             incarnation.clusterIdentity().clusterId().toString(),
             identity.nodeId()));

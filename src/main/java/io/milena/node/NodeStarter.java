@@ -8,6 +8,7 @@ import io.milena.broker.NodeIdentity;
 import io.milena.broker.Policies;
 import io.milena.broker.monitor.Sample;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
+import io.milena.broker.telemetry.MetricReporters;
 import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.KnownNodesUpdater;
 import io.milena.cluster.LoadInfo;
@@ -168,12 +169,16 @@ final class NodeStarter {
     Policies policies = new Policies(services.metadata(), identity, incarnation.plugins());
     List<Feature.Service> extensions = create(features, system, services, access, policies);
 
-    Jmx jmx = stack.add("JMX", new Jmx(config));
+    String clusterId = incarnation.clusterIdentity().clusterId().toString();
+    var reporters =
+        new MetricReporters(
+            identity, clusterId, config.listeners().protocols(), incarnation.plugins());
+    Jmx jmx = stack.add("JMX", new Jmx(config, reporters));
     HttpListener http = new HttpListener(config);
     stack.push("the HTTP port", _ -> http.stop());
     PeerDiscovery discovery = membership.peerDiscovery(cluster, services);
     Handlers handlers = new Handlers(incarnation, services, access, extensions);
-    List<ApiHandler> apis = handlers.kafkaApis(policies);
+    List<ApiHandler> apis = handlers.kafkaApis(policies, reporters);
     services.schemas().readBy(apis);
     KafkaListeners kafka =
         KafkaListeners.bind(
@@ -193,8 +198,7 @@ final class NodeStarter {
 
     followMetadata(cluster, services, server);
     NodeAccess.watchCertificates(config, system, threads.io());
-    access.startAuthorizer(
-        incarnation.clusterIdentity().clusterId().toString(), nodeId, kafka.settings());
+    access.startAuthorizer(clusterId, nodeId, kafka.settings());
     server.accept();
     membership.register(cluster, services.registration(), discovery, kafka);
     membership.completeRotationStep(services);

@@ -5,7 +5,6 @@ import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,7 +29,6 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.server.authorizer.AclCreateResult;
 import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.authorizer.Action;
-import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.apache.kafka.server.authorizer.AuthorizationResult;
 import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
 import org.jspecify.annotations.Nullable;
@@ -63,17 +61,6 @@ public final class PluginAuthorizer implements Authorizer {
       Clock clock,
       AuthorizationFailureLog failureLog,
       AtomicLong nextFailureLogNanos) {}
-
-  private record Context(
-      String listenerName,
-      SecurityProtocol securityProtocol,
-      KafkaPrincipal principal,
-      InetAddress clientAddress,
-      int requestType,
-      int requestVersion,
-      String clientId,
-      int correlationId)
-      implements AuthorizableRequestContext {}
 
   private record ServerInfo(
       ClusterResource clusterResource,
@@ -271,17 +258,15 @@ public final class PluginAuthorizer implements Authorizer {
     }
   }
 
-  private Context context(KafkaPrincipal principal, InetAddress host, AclOperation operation) {
+  private PluginRequestContext context(
+      KafkaPrincipal principal, InetAddress host, AclOperation operation) {
     RequestHeader request = header != null ? header : closestRequest(operation);
-    return new Context(
+    return new PluginRequestContext(
         listener,
         shared.protocols.getOrDefault(listener, SecurityProtocol.PLAINTEXT),
         principal,
         host,
-        request.apiKey().id,
-        request.apiVersion(),
-        Objects.requireNonNullElse(request.clientId(), ""),
-        request.correlationId());
+        request);
   }
 
   /**

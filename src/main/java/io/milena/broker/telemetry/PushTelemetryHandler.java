@@ -32,6 +32,7 @@ public final class PushTelemetryHandler implements ApiHandler {
 
   private final Subscriptions subscriptions;
   private final ClientMetrics store;
+  private final MetricReporters reporters;
   private final int bytesMax;
   private final FairExecutor decoder =
       new FairExecutor(
@@ -42,9 +43,11 @@ public final class PushTelemetryHandler implements ApiHandler {
    *
    * @param bytesMax the node's {@code telemetry.max.bytes}
    */
-  public PushTelemetryHandler(Subscriptions subscriptions, ClientMetrics store, int bytesMax) {
+  public PushTelemetryHandler(
+      Subscriptions subscriptions, ClientMetrics store, MetricReporters reporters, int bytesMax) {
     this.subscriptions = subscriptions;
     this.store = store;
+    this.reporters = reporters;
     this.bytesMax = bytesMax;
   }
 
@@ -73,10 +76,18 @@ public final class PushTelemetryHandler implements ApiHandler {
       return CompletableFuture.completedFuture(response(error));
     }
     String tenant = context.tenant();
+    Runnable export = reporters.export(context, request, requested.intervalMs());
     try {
       // The payload stays in the request's buffer, which counts against the request memory.
       return CompletableFuture.supplyAsync(
-          () -> response(store(tenant, request, client, requested)), decoder.of(tenant));
+          () -> {
+            Errors result = store(tenant, request, client, requested);
+            if (result == Errors.NONE) {
+              export.run();
+            }
+            return response(result);
+          },
+          decoder.of(tenant));
     } catch (RejectedExecutionException full) {
       return CompletableFuture.completedFuture(response(Errors.THROTTLING_QUOTA_EXCEEDED));
     }

@@ -5,6 +5,7 @@ import io.milena.broker.monitor.jmx.FeatureBeans;
 import io.milena.broker.monitor.jmx.JmxAccess;
 import io.milena.broker.monitor.jmx.JmxPort;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
+import io.milena.broker.telemetry.MetricReporters;
 import io.milena.common.Clock;
 import io.milena.network.PeerLog;
 import io.milena.network.sasl.RequestAuthenticator;
@@ -22,6 +23,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +38,7 @@ public final class Jmx implements AutoCloseable {
   private final NodeConfig config;
   private final boolean isAuthenticationRequired;
   private final JmxSettings settings;
+  private final MetricReporters reporters;
   private volatile @Nullable BeanRegistry beans;
   private volatile @Nullable JmxPort port;
 
@@ -43,7 +47,8 @@ public final class Jmx implements AutoCloseable {
    *
    * @throws StartupException if one is invalid
    */
-  public Jmx(NodeConfig config) {
+  public Jmx(NodeConfig config, MetricReporters reporters) {
+    this.reporters = reporters;
     this.config = config;
     this.isAuthenticationRequired = SaslSettings.isAuthenticationRequired(config);
     this.settings = JmxSettings.of(config, isAuthenticationRequired, System.getenv());
@@ -74,9 +79,10 @@ public final class Jmx implements AutoCloseable {
                     + " remove the variable (docs/operations/monitor.md)",
                 JmxSettings.OPTIONS_VARIABLE,
                 reason));
-    if (settings.hasBeans()) {
-      beans =
-          BeanRegistry.start(metrics, features, ManagementFactory.getPlatformMBeanServer(), clock);
+    if (settings.hasBeans() || !reporters.isEmpty()) {
+      Predicate<String> isListed =
+          settings.hasBeans() ? JmxReporter.compilePredicate(config.kafka()) : _ -> false;
+      beans = BeanRegistry.start(metrics, features, isListed, reporters, clock);
     }
     settings
         .address()

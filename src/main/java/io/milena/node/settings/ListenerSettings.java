@@ -334,4 +334,9 @@ public record ListenerSettings(
                             .map(KafkaListener::name)
                             .collect(Collectors.joining(", ")))));
   }
+
+  /** Returns the security protocol of each listener, by name. */
+  public Map<String, SecurityProtocol> protocols() {
+    return all().stream().collect(Collectors.toMap(KafkaListener::name, KafkaListener::protocol));
+  }
 }

@@ -2,17 +2,22 @@ package io.milena.broker.monitor.jmx;
 
 import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.broker.monitor.metrics.BrokerSnapshot;
+import io.milena.broker.telemetry.MetricReporters;
 import io.milena.common.Clock;
+import java.lang.management.ManagementFactory;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
+import org.apache.kafka.common.metrics.KafkaMetric;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +43,7 @@ public final class BeanRegistry implements AutoCloseable {
   private static final class Registered {
     final Object source;
     final MetricBean bean;
+    List<KafkaMetric> reported = List.of();
     long round;
 
     Registered(Object source, MetricBean bean) {
@@ -50,7 +56,9 @@ public final class BeanRegistry implements AutoCloseable {
 
   private final BrokerMetrics metrics;
   private final Consumer<FeatureBeans> features;
-  private final MBeanServer server;
+  private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+  private final Predicate<String> isListed;
+  private final MetricReporters reporters;
   private final Clock clock;
   private final long beansMax = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_BEAN;
   private final ScheduledExecutorService sampler =
@@ -71,19 +79,32 @@ public final class BeanRegistry implements AutoCloseable {
   private boolean hasWarnedOfLimit;
 
   private BeanRegistry(
-      BrokerMetrics metrics, Consumer<FeatureBeans> features, MBeanServer server, Clock clock) {
+      BrokerMetrics metrics,
+      Consumer<FeatureBeans> features,
+      Predicate<String> isListed,
+      MetricReporters reporters,
+      Clock clock) {
     this.metrics = metrics;
     this.features = features;
-    this.server = server;
+    this.isListed = isListed;
+    this.reporters = reporters;
     this.clock = clock;
     this.definitions =
         new KafkaBeans(metrics.sources(), () -> snapshot(SNAPSHOT_NANOS), clock, this::keep);
   }
 
-  /** Registers the beans that exist now, and then follows the node until it is closed. */
+  /**
+   * Registers the beans that exist now, and then follows the node until it is closed.
+   *
+   * @param isListed selects the beans for JMX by name (KIP-544)
+   */
   public static BeanRegistry start(
-      BrokerMetrics metrics, Consumer<FeatureBeans> features, MBeanServer server, Clock clock) {
-    BeanRegistry registry = new BeanRegistry(metrics, features, server, clock);
+      BrokerMetrics metrics,
+      Consumer<FeatureBeans> features,
+      Predicate<String> isListed,
+      MetricReporters reporters,
+      Clock clock) {
+    BeanRegistry registry = new BeanRegistry(metrics, features, isListed, reporters, clock);
     registry.update();
     // The first sample comes early, because an idle ratio of 0 would look like an overload.
     var _ =
@@ -122,17 +143,20 @@ public final class BeanRegistry implements AutoCloseable {
   /** A bean is replaced if its source has changed, as when a topic is deleted and created again. */
   private void keep(String name, Object source, Supplier<MetricBean> factory) {
     Registered registered = beans.get(name);
+    if (registered == null && !isListed.test(name) && !isReported(name)) {
+      return;
+    }
     if (registered == null && beans.size() >= beansMax && name.contains(",topic=")) {
       warnOfLimit();
       return;
     }
     if (registered == null || !registered.source.equals(source)) {
       if (registered != null) {
-        unregister(name);
+        unregister(name, registered);
       }
       registered = new Registered(source, factory.get());
       beans.put(name, registered);
-      register(name, registered.bean);
+      register(name, registered);
     }
     registered.round = round;
   }
@@ -151,23 +175,37 @@ public final class BeanRegistry implements AutoCloseable {
     for (var entries = beans.entrySet().iterator(); entries.hasNext(); ) {
       Map.Entry<String, Registered> entry = entries.next();
       if (entry.getValue().round != round) {
-        unregister(entry.getKey());
+        unregister(entry.getKey(), entry.getValue());
         entries.remove();
       }
     }
   }
 
-  private void register(String name, MetricBean bean) {
+  /** Kafka does not pass its Yammer metrics, which have the key "name", to the reporters. */
+  private boolean isReported(String name) {
+    return !reporters.isEmpty() && !name.contains("name=");
+  }
+
+  private void register(String name, Registered registered) {
     try {
-      server.registerMBean(bean, new ObjectName(name));
+      if (isReported(name)) {
+        registered.reported = registered.bean.toMetrics(new ObjectName(name));
+        reporters.forEach(reporter -> registered.reported.forEach(reporter::metricChange));
+      }
+      if (isListed.test(name)) {
+        server.registerMBean(registered.bean, new ObjectName(name));
+      }
     } catch (JMException failure) {
       LOG.warn("Cannot register the MBean {}: {}", name, failure.toString());
     }
   }
 
-  private void unregister(String name) {
+  private void unregister(String name, Registered registered) {
+    reporters.forEach(reporter -> registered.reported.forEach(reporter::metricRemoval));
     try {
-      server.unregisterMBean(new ObjectName(name));
+      if (isListed.test(name)) {
+        server.unregisterMBean(new ObjectName(name));
+      }
     } catch (JMException failure) {
       LOG.debug("Cannot unregister the MBean {}: {}", name, failure.toString());
     }

@@ -3,7 +3,10 @@ package io.milena.broker.monitor.jmx;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -13,7 +16,13 @@ import javax.management.AttributeNotFoundException;
 import javax.management.DynamicMBean;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanInfo;
+import javax.management.ObjectName;
 import javax.management.ReflectionException;
+import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.metrics.Gauge;
+import org.apache.kafka.common.metrics.KafkaMetric;
+import org.apache.kafka.common.metrics.MetricConfig;
+import org.apache.kafka.common.utils.Time;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only MBean whose attributes are computed when they are read. */
@@ -77,6 +86,26 @@ final class MetricBean implements DynamicMBean {
   /** Updates the bean's moving averages, if it has any. */
   void sample(long nowNanos) {
     sampler.accept(nowNanos);
+  }
+
+  /** Returns each attribute as a metric, whose group is the type in the bean's name. */
+  List<KafkaMetric> toMetrics(ObjectName bean) {
+    Map<String, String> tags = new TreeMap<>(bean.getKeyPropertyList());
+    String group = tags.remove("type");
+    List<KafkaMetric> metrics = new ArrayList<>();
+    for (MBeanAttributeInfo attribute : attributes) {
+      // Kafka reports the attribute CommitId as commit-id.
+      String name = attribute.getName().replaceAll("(?<=.)(?=[A-Z])", "-").toLowerCase(Locale.ROOT);
+      Gauge<Object> value = (_, _) -> Objects.requireNonNull(values.apply(attribute.getName()));
+      metrics.add(
+          new KafkaMetric(
+              new Object(),
+              new MetricName(name, group, "", tags),
+              value,
+              new MetricConfig(),
+              Time.SYSTEM));
+    }
+    return metrics;
   }
 
   @Override

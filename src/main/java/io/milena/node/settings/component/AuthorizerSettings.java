@@ -2,7 +2,6 @@ package io.milena.node.settings.component;
 
 import io.milena.broker.security.TokenHandlers;
 import io.milena.common.Clock;
-import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.ListenerSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.security.AclAuthorizer;
@@ -15,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
@@ -60,12 +58,7 @@ public final class AuthorizerSettings {
     return builtIn.isPresent()
         ? builtIn.get()
         : PluginAuthorizer.create(
-            staticConfig,
-            listeners.all().stream()
-                .collect(Collectors.toMap(KafkaListener::name, KafkaListener::protocol)),
-            listeners.clientListener().name(),
-            plugins,
-            clock);
+            staticConfig, listeners.protocols(), listeners.clientListener().name(), plugins, clock);
   }
 
   private static Set<KafkaPrincipal> superUsers(String setting) {
