@@ -17,8 +17,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.UserScramCredentialRecord;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 
@@ -253,10 +257,22 @@ final class Cluster {
     if (first == null) {
       first = node;
       node.format(features, users);
+      if (Settings.needsTopicPermissions()) {
+        allow(node, ResourceType.TOPIC, "*", AclOperation.ALL);
+        allow(node, ResourceType.CLUSTER, "kafka-cluster", AclOperation.CLUSTER_ACTION);
+      }
       if (CurrentTest.className().endsWith("UncleanLeaderElectionTest")) {
         NodeMetrics.registerUncleanElections(node::uncleanElections);
       }
     }
+  }
+
+  private static void allow(NodeHandle node, ResourceType type, String name, AclOperation operation)
+      throws Exception {
+    byte literal = PatternType.LITERAL.code();
+    byte allow = AclPermissionType.ALLOW.code();
+    node.createAcl(
+        new NodeHandle.Binding(type.code(), name, literal, "User:*", "*", operation.code(), allow));
   }
 
   /** Milena divides the work between brokers and controllers differently, so both get both. */

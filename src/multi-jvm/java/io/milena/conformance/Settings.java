@@ -55,7 +55,11 @@ public final class Settings {
       settings.remove(
           "authorizer.class.name"); // This subclass of Kafka's allows all their requests.
     }
-    if (CurrentTest.matches("api.SslAdmin")) { // Its subclass only records and delays the calls.
+    if (CurrentTest.matches("testJMXFilter")) {
+      settings.put("milena.jmx.beans", "true");
+    }
+    // Their subclasses only record and delay the calls, or deny what ACLs can deny too.
+    if (CurrentTest.matches("api.SslAdmin") || needsTopicPermissions()) {
       settings.put(
           "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     }
@@ -69,10 +73,16 @@ public final class Settings {
     return settings;
   }
 
+  /** Returns whether the setup creates a topic as the user whom the test expects to be denied. */
+  public static boolean needsTopicPermissions() {
+    return CurrentTest.matches("UserScramCredentialsRequestNotAuthorizedTest");
+  }
+
   /** Returns whether the current test depends on new nodes, or on its own log directories. */
   public static boolean needsNewNodes() {
-    return CurrentTest.matches(
-        "Cordoned|LogRecoveryTest|ServerShutdownTest|LogDirFailureTest|EndToEndClusterIdTest");
+    return needsTopicPermissions()
+        || CurrentTest.matches(
+            "Cordoned|LogRecoveryTest|ServerShutdownTest|LogDirFailureTest|EndToEndClusterIdTest");
   }
 
   /** Returns whether the current test needs all controllers that it declares, which is slower. */
