@@ -149,8 +149,7 @@ class RetainedStateIT {
 
   private void assertOthersContinueAndNodeRestarts() throws Exception {
     Await.until(
-        () -> node.output().contains("The largest users are: address " + TENANT),
-        "the log names the tenant");
+        () -> node.output().contains("address " + TENANT + " with "), "the log names the tenant");
     assertThat(SmallHeapIT.sendAndRead(node, "after")).containsExactly("after");
     node.kill();
     node.start();

@@ -74,6 +74,14 @@ public final class SharedBudget {
   /** Adds an amount if the user may take it, and otherwise reports the rejection. */
   public synchronized boolean tryAcquire(String user, long amount) {
     if (!admits(user, amount)) {
+      if (total == 0 && isLogDue()) {
+        LOG.warn(
+            "The limit of {} {} is too small for one request of {} with {}",
+            shares.capacity(),
+            unit,
+            shown(user),
+            amount);
+      }
       reportFull();
       return false;
     }
@@ -121,9 +129,7 @@ public final class SharedBudget {
 
   /** Reports that a user is stopped, which logs the largest users at most once a minute. */
   public synchronized void reportFull() {
-    long nowNanos = clock.monotonicNanos();
-    if (total > 0 && nowNanos - nextLogNanos >= 0) {
-      nextLogNanos = nowNanos + LOG_INTERVAL_NANOS;
+    if (total > 0 && isLogDue()) {
       LOG.warn(
           "The limit of {} {} is reached, so users above their fair share are stopped. The largest"
               + " users are: {}",
@@ -133,6 +139,15 @@ public final class SharedBudget {
               .map(user -> shown(user) + " with " + shares.heldBy(user))
               .collect(Collectors.joining(", ")));
     }
+  }
+
+  private boolean isLogDue() {
+    long nowNanos = clock.monotonicNanos();
+    boolean isDue = nowNanos - nextLogNanos >= 0;
+    if (isDue) {
+      nextLogNanos = nowNanos + LOG_INTERVAL_NANOS;
+    }
+    return isDue;
   }
 
   /** Clients choose the names of groups, which can be long and can contain line breaks. */

@@ -39,6 +39,15 @@ class SharedBudgetTest {
   }
 
   @Test
+  void logNamesAUserWhoseRequestExceedsTheEmptyBudget() {
+    try (LogCapture log = LogCapture.of(SharedBudget.class)) {
+      assertThat(new SharedBudget(100, "gadgets").tryAcquire("user eve", 200)).isFalse();
+      assertThat(log.contains("gadgets is too small for one request of user eve with 200"))
+          .isTrue();
+    }
+  }
+
+  @Test
   void executorRejectsTheLargestUserAndServesUsersInTurn() {
     SharedBudget waiting = new SharedBudget(4, "tasks");
     FairExecutor threads = new FairExecutor("fair", 1, waiting);
