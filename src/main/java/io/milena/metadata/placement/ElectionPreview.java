@@ -60,7 +60,7 @@ public record ElectionPreview(
       parts.add("the records that are corrupt or missing on node " + leader);
     }
     if (parts.isEmpty()) {
-      parts.add("none known");
+      parts.add(uncompared.isEmpty() ? "none known" : "unknown");
     }
     uncompared.forEach(node -> parts.add("node %d may have more records".formatted(node)));
     return String.join("; ", parts);

@@ -91,7 +91,7 @@ class OperatorDecisionsTest {
     startWithoutNode3();
 
     awaitOutput("cluster", "node 3 (fenced) had all committed records", "elect --unclean");
-    awaitOutput("cluster elect --unclean --dry-run", "orders 0 2 3 none known; node 3 may have");
+    awaitOutput("cluster elect --unclean --dry-run", "orders 0 2 3 unknown; node 3 may have");
     TestNode.awaitSameMetadata(nodes.values());
     assertThat(nodes.get(1).image().replicaSets().values())
         .noneMatch(ReplicaSetImage::awaitsUncleanElection);

@@ -14,8 +14,7 @@ class ElectionPreviewTest {
 
   @Test
   void namesTheReplicaThatWasNotCompared() {
-    assertThat(loss(Map.of(1, log(0, 10, 10))))
-        .isEqualTo("none known; node 2 may have more records");
+    assertThat(loss(Map.of(1, log(0, 10, 10)))).isEqualTo("unknown; node 2 may have more records");
   }
 
   @Test
