@@ -31,7 +31,7 @@ record QuarantineReport(Map<Integer, QuarantinedLogs> byNode) {
     byNode.forEach((node, logs) -> {
       if (logs.count() > 0) {
         lines.add(
-            "node %d has %d quarantined log(s), which it neither serves nor deletes; 'bin/milena log dump' prints them, and docs/operations/deletion.md explains how to restore or remove them:"
+            "node %d has %d quarantined log(s), which it neither serves nor deletes; 'bin/milena log dump' prints them, and docs/operations/recovery.md explains how to restore or remove them:"
                 .formatted(node, logs.count()));
         logs.paths().stream().limit(SHOWN_MAX).forEach(path -> lines.add("  " + path));
       }

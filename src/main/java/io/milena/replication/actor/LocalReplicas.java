@@ -1,6 +1,5 @@
 package io.milena.replication.actor;
 
-import io.milena.storage.segment.LogFiles;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorRef;
@@ -38,6 +37,7 @@ import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -189,6 +189,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             scrubbing.peers(),
             cleaner::resume,
             detach,
+            tasks,
             clock,
             threads.repairs());
     corruptions = corruptionRepairs;

@@ -871,6 +871,8 @@ class LocalReplicasTest {
     peer = (_, _, _, _, _) -> new VerifiedBatches(0, 4, 1, true, ByteBuffer.allocate(0));
     recoverCorruptLog(set(0, List.of(1, 2), 2, 4, false));
     awaitTrue(() -> replicas.scrubber().status().unrepaired() == 1);
+    assertThat(failures.current())
+        .anyMatch(it -> it.task().startsWith("The repair of " + PARTITION));
     ReplicaHandle replica = (ReplicaHandle) replicas.find(PARTITION);
 
     int setId = setOfPartition().id();
@@ -879,6 +881,7 @@ class LocalReplicasTest {
     awaitTrue(() -> !replica.isServing());
 
     assertThat(replicas.scrubber().status().unrepaired()).isZero();
+    assertThat(failures.current()).noneMatch(it -> it.task().startsWith("The repair of"));
   }
 
   @Test

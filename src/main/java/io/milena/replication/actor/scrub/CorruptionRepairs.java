@@ -1,6 +1,7 @@
 package io.milena.replication.actor.scrub;
 
 import io.milena.common.Clock;
+import io.milena.common.TaskFailures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.tier.TierPointer;
@@ -71,6 +72,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   private final PeerReader peers;
   private final Consumer<ReplicaHandle> onRepaired;
   private final Consumer<ReplicaHandle> onBlocked;
+  private final TaskFailures failures;
   private final Clock clock;
   private final Executor threads;
   private volatile boolean isStopped;
@@ -82,7 +84,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   private final Map<Request, Attempt> attempts = new HashMap<>();
 
   /** The corrupt ranges that remain, each with the number of times that it was reported. */
-  private final Map<Location, Integer> unrepaired = new HashMap<>();
+  private final Map<Location, Integer> unrepaired = new ConcurrentHashMap<>();
 
   private long corruptions;
   private long repairs;
@@ -99,6 +101,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       PeerReader peers,
       Consumer<ReplicaHandle> onRepaired,
       Consumer<ReplicaHandle> onBlocked,
+      TaskFailures failures,
       Clock clock,
       Executor threads) {
     this.nodeId = nodeId;
@@ -106,6 +109,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     this.peers = peers;
     this.onRepaired = onRepaired;
     this.onBlocked = onBlocked;
+    this.failures = failures;
     this.clock = clock;
     this.threads = threads;
   }
@@ -431,6 +435,14 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       unrepaired.remove(location);
     } else if (!isNew || unrepaired.size() < TRACKED_MAX) {
       unrepaired.merge(location, 1, Integer::sum);
+      var _ =
+          failures.failed(
+              "The repair of %s at offset %d"
+                  .formatted(location.replica().partition(), location.offset()),
+              "corruption: " + corruption.description(),
+              "It is retried automatically. Start any other replicas, or see"
+                  + " docs/operations/scrubbing.md.",
+              () -> unrepaired.containsKey(location) && location.replica().isServing());
       if (isNew) {
         scheduleRetry(location, corruption.isInIndex(), RETRY_MIN);
       }

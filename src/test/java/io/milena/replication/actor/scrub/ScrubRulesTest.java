@@ -91,7 +91,14 @@ class ScrubRulesTest {
         new Scrubber(
             List::of,
             new CorruptionRepairs(
-                1, () -> MetadataImage.EMPTY, noPeers, _ -> {}, _ -> {}, clock, Runnable::run),
+                1,
+                () -> MetadataImage.EMPTY,
+                noPeers,
+                _ -> {},
+                _ -> {},
+                new TaskFailures(clock),
+                clock,
+                Runnable::run),
             new ScrubSettings(Duration.ofDays(14), 1 << 20),
             file,
             new TaskFailures(clock),
@@ -120,7 +127,14 @@ class ScrubRulesTest {
               return List.of();
             },
             new CorruptionRepairs(
-                1, () -> MetadataImage.EMPTY, noPeers, _ -> {}, _ -> {}, clock, Runnable::run),
+                1,
+                () -> MetadataImage.EMPTY,
+                noPeers,
+                _ -> {},
+                _ -> {},
+                new TaskFailures(clock),
+                clock,
+                Runnable::run),
             new ScrubSettings(Duration.ZERO, 1 << 20),
             directory.resolve("cursor"),
             failures,
