@@ -75,7 +75,6 @@ def arguments():
     parser.add_argument('--dir', default=os.path.join(HOME, 'target', 'bench'), help="directory for data, Kafka's jars and logs (default target/bench)")
     parser.add_argument('--out', metavar='FILE', help='file to which results are appended as JSON lines (default DIR/results-TIME.jsonl)')
     parser.add_argument('--lock', metavar='FILE', help='hold a flock on FILE during each measurement, for shared machines')
-    parser.add_argument('--warm-gib', type=float, help='free memory to keep fast for the page cache; default half of the free memory, at most 8, with --quick 2')
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     options = parser.parse_args()
@@ -83,16 +82,16 @@ def arguments():
     if 'outages' in options.only:
         if not options.outages or any(re.search(options.only, name) for name in names(1, False) if not name.startswith('outages')) or options.secure or options.monitored or options.rtt:
             parser.error('--only must select some of the outages workloads in --list and no others, without --secure, --monitored and --rtt')
-        options.nodes, options.passes, options.warm_gib = outages.BROKERS, options.passes or 1, options.warm_gib or 0
+        options.nodes, options.passes = outages.BROKERS, options.passes or 1
     if scaling.NAME in options.only:
         if options.only != scaling.NAME or min(options.sizes) < scaling.REPLICAS or options.nodes > 1 or options.secure or options.previous or options.monitored:
             parser.error('use "--only scaling" with --sizes of at least 3, and without --nodes, --secure, --previous and --monitored')
-        options.sides, options.nodes, options.passes, options.warm_gib = 'milena', max(options.sizes), options.passes or 1, options.warm_gib or 0
+        options.sides, options.nodes, options.passes = 'milena', max(options.sizes), options.passes or 1
     with_default = lambda value, quick, full: value if value is not None else quick if options.quick else full
     options.scale = with_default(options.scale, QUICK_SCALE, 1.0)
     options.starts = with_default(options.starts, 1, 3)
     options.recovery_gib = with_default(options.recovery_gib, QUICK_RECOVERY_GIB, 5.0)
-    options.warm_gib = with_default(options.warm_gib, 2.0, min(8.0, free_gib() / 2))
+    options.warm_gib = min(1.5 * options.scale * options.nodes, free_gib() / 2)  # the largest workload writes 1 GB to each node
     options.passes_max = with_default(options.passes, report.WARM_PASS, PASSES_MAX)
     options.passes = options.passes or report.WARM_PASS
     options.sides = options.sides.split(',')
@@ -196,8 +195,6 @@ class Bench:
         self._write({'kind': 'run', 'at': time.strftime('%Y-%m-%dT%H:%M:%S%z'), 'arguments': sys.argv[1:], 'scale': self.options.scale,
                      'nodes': self.options.nodes, 'secure': self.options.secure, 'previous': self.options.previous, 'monitored': self.options.monitored,
                      'processors': os.cpu_count(), 'memory_gib': round(os.sysconf('SC_PAGE_SIZE') * os.sysconf('SC_PHYS_PAGES') / 2 ** 30, 1)})
-        progress('bench: warming %.1f GiB of memory ...' % self.options.warm_gib)
-        memory = machine.warm_memory(self.options.warm_gib)
         try:
             if self.options.only == 'link':
                 self._link()
@@ -234,7 +231,6 @@ class Bench:
                     self._lifecycle(lifecycle.recovery, side, self.options.recovery_gib, 1)
         finally:
             self._stop_all()
-            memory.close()
         return 1 if self.failures else 0
 
     def _is_selected(self, name):
@@ -299,7 +295,7 @@ class Bench:
                 order = sides if (number + index) % 2 else sides[::-1]
                 with self._locked():
                     for side in order:
-                        if side in self.floors and number != self.options.passes:
+                        if side in self.floors and not 0 <= self.options.passes - number < report.STABLE_PASSES:
                             continue  # the floor needs no warm-up
                         if ('milena' if isinstance(side, Milena) else side.name) in workload.sides:
                             self._run_workload(side, workload, number, {later.reads for later in selected[index + 1:]})
@@ -452,7 +448,7 @@ class Bench:
             self._create(side, topic, workload)
         else:
             wire.await_leaders(side.endpoint, topic, workload.partitions, time.monotonic() + 60)
-        with workload.prepare(self.tools, side, topic) as run:
+        with workload.prepare(self.tools, side, topic) as run, machine.warm_memory(self.options.warm_gib):
             figures = self._cost(side, run)
         self._keep_or_delete(side, workload, topic, read_later)
         return {'kind': 'workload', 'pass': number, 'side': side.name, 'workload': workload.name, **figures}

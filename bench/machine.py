@@ -168,7 +168,7 @@ def set_priority(pid, niceness):
 
 
 def warm_memory(gib):
-    """Keeps that much free memory fast to allocate, until the returned mapping is closed.
+    """Makes that much free memory fast to allocate, until the returned mapping is closed or the kernel compacts its memory.
 
     A virtual machine may return free blocks of 2 MiB to its host within seconds. Writing a file into such memory costs two to three times
     the CPU, which would hide the differences between the systems. A block stays with the machine while one of its pages is in use, and
