@@ -1,18 +1,15 @@
 #!/usr/bin/env python3
 """Plots results for the documentation. Requires matplotlib.
 
-    bench/plot.py ratios OUTPUT.svg RESULTS.jsonl...   the ratio of Milena's CPU time to Kafka's in every workload
+    bench/plot.py ratios OUTPUT.svg PAGE.md            the table of CPU ratios on the performance page
     bench/plot.py passes OUTPUT.svg RESULTS.jsonl      each pass of a cluster benchmark
 """
 import json
+import re
 import sys
 
 import matplotlib.pyplot as plt
 from matplotlib.ticker import NullFormatter, StrMethodFormatter
-
-sys.dont_write_bytecode = True
-
-from report import Results
 
 SIDES = {'milena': ('Milena', '#0b6bcb'), 'kafka': ('Kafka 4.4', '#8a8f98')}
 PANELS = [  # workload, figure, divisor, title, scale
@@ -22,32 +19,27 @@ PANELS = [  # workload, figure, divisor, title, scale
 ]
 
 
-def cpu_ratios(paths):
-    """Yields the ratio, workload and configuration of each comparison. Files of the same configuration are combined."""
-    configurations = {}
-    for path in paths:
-        results = Results([path])
-        if 'kafka' not in results.sides:
-            sys.exit('%s compares Milena with itself: omit this file' % path)
-        nodes = results.header['nodes']
-        label = ('%d nodes' % nodes if nodes > 1 else '1 node') + (', secured' if results.header['secure'] else '')
-        configurations.setdefault(label, []).append(path)
-    for label, own in configurations.items():
-        results = Results(own)
-        yield from ((ratio, name, label) for name in results.names() if (ratio := results.cpu_ratio(name, 'kafka')))
+def cpu_ratios(page_path):
+    """Yields the highest and the lowest ratio, the workload and the cluster size of each cell in the page's first table."""
+    with open(page_path) as page:
+        rows = re.search(r'(?m)(^\|.*\n)+', page.read()).group().splitlines()
+    for row in rows[2:]:
+        name, one, _, three, *_ = (cell.strip() for cell in row.split('|')[1:])
+        for label, cell in ('One node', one), ('Three nodes', three):
+            if ratios := [float(number) for number in re.findall(r'\d\.\d+', cell)]:
+                yield max(ratios), min(ratios), name, label
 
 
-def plot_ratios(paths):
-    bars = sorted(cpu_ratios(paths))
-    if not bars:
-        sys.exit('no workload in these files has results for both Milena and Kafka')
+def plot_ratios(page_path):
+    bars = sorted(cpu_ratios(page_path))
     canvas, panel = plt.subplots(figsize=(9, 1.2 + 0.19 * len(bars)), layout='constrained')
-    for label in sorted({label for _, _, label in bars}):
-        own = {row: ratio for row, (ratio, _, configuration) in enumerate(bars) if configuration == label}
-        panel.bar_label(panel.barh(list(own), list(own.values()), label=label), fmt='%.2f', padding=3)
+    for label in sorted({bar[-1] for bar in bars}):
+        own = {row: bar for row, bar in enumerate(bars) if bar[-1] == label}
+        texts = ['%.2f' % high if low == high else '%.2f to %.2f' % (low, high) for high, low, *_ in own.values()]
+        panel.bar_label(panel.barh(list(own), [bar[0] for bar in own.values()], label=label), texts, padding=3)
     panel.axvline(1, label=SIDES['kafka'][0], color=SIDES['kafka'][1])
-    panel.set_yticks(range(len(bars)), [name for _, name, _ in bars])
-    panel.set(xlabel="Milena's broker CPU time divided by Kafka's (lower is better)", ylim=(-0.7, len(bars) - 0.3))
+    panel.set_yticks(range(len(bars)), [name for _, _, name, _ in bars])
+    panel.set(xlabel="Milena's broker CPU time divided by Kafka's (lower is better)", ylim=(-0.7, len(bars) - 0.3), xlim=(0, 1.15 * bars[-1][0]))
     panel.legend(frameon=False, loc='lower center', bbox_to_anchor=(0.5, 1), ncol=5)
     return canvas
 
@@ -72,8 +64,8 @@ def plot_passes(results_path):
 if __name__ == '__main__':
     plt.rcParams.update({'svg.fonttype': 'none', 'svg.hashsalt': 'milena', 'font.size': 9, 'axes.spines.top': False, 'axes.spines.right': False})
     match sys.argv[1:]:
-        case 'ratios', output, *inputs if inputs:
-            plot_ratios(inputs).savefig(output, metadata={'Date': None})
+        case 'ratios', output, path:
+            plot_ratios(path).savefig(output, metadata={'Date': None})
         case 'passes', output, path:
             plot_passes(path).savefig(output, metadata={'Date': None})
         case _:
