@@ -88,6 +88,7 @@ public final class MetricReporters {
     String nodeId = Integer.toString(node.nodeId());
     Map<String, String> settings = new HashMap<>(node.staticConfig());
     settings.put("broker.id", nodeId);
+    settings.putIfAbsent("process.roles", "broker,controller");
     Map<String, String> labels =
         new HashMap<>(Map.of("kafka.cluster.id", clusterId, "kafka.node.id", nodeId));
     settings.forEach((name, value) -> {
