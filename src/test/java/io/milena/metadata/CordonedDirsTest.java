@@ -62,7 +62,12 @@ class CordonedDirsTest {
   @Test
   void cordoningRequiresTheMetadataVersionOfKafka43() {
     var update = new MetadataCommand.FeatureUpdate("metadata.version", (short) 29, true);
-    cluster.submit(new MetadataCommand.UpdateFeatures(List.of(update), false));
+    var downgrade = new MetadataCommand.UpdateFeatures(List.of(update), false);
+    cordon("2", "*");
+    assertThat(cluster.submit(downgrade).results().getFirst().message())
+        .contains("cordoned log directories, which this cluster uses");
+    cordon("2", "");
+    cluster.submit(downgrade);
     assertThat(cordon("2", "*")).isEqualTo(Errors.INVALID_CONFIG);
   }
 

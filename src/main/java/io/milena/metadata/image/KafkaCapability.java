@@ -2,7 +2,7 @@ package io.milena.metadata.image;
 
 /** What Kafka disables below a level of {@code metadata.version}, and a node therefore does too. */
 public enum KafkaCapability {
-  /** SCRAM credentials can be changed (3.5-IV2). Existing ones work at every level. */
+  /** SCRAM credentials can be changed (3.5-IV2). */
   SCRAM(11, "SCRAM"),
   /** Delegation tokens can be created (3.6-IV2). */
   DELEGATION_TOKENS(14, "delegation tokens"),
@@ -21,7 +21,15 @@ public enum KafkaCapability {
 
   public boolean isEnabled(MetadataImage image) {
     Short level = image.features().get(ClusterFeatures.METADATA_VERSION);
-    return level == null || level >= firstLevel;
+    return level == null || isEnabledAt(level);
+  }
+
+  public boolean isEnabledAt(short level) {
+    return level >= firstLevel;
+  }
+
+  public String description() {
+    return description;
   }
 
   /** Returns the error message for a request that needs this capability while it is disabled. */
