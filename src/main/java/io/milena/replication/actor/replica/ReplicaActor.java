@@ -223,10 +223,8 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     if (role != null) {
       onRole(role);
     }
-    if (handle.hasOthers()) {
-      // These repairs are retried until a replica that has the records is available.
-      opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
-    }
+    // These repairs are listed in Diagnostics, and retried until a replica has the records.
+ opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
   }
 
   private void onRole(ReplicaCommand.Role assigned) {
