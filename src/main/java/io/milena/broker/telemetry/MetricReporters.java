@@ -7,6 +7,7 @@ import io.milena.security.ServerPlugins;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,10 +54,10 @@ public final class MetricReporters {
   private final ServerPlugins plugins;
   private final Map<String, SecurityProtocol> protocols;
   private final List<MetricsReporter> reporters = new ArrayList<>();
-  private final List<ClientTelemetryExporter> exporters = new ArrayList<>();
+  private final Map<MetricsReporter, ClientTelemetryExporter> exporters = new LinkedHashMap<>();
 
   /** The plugins whose failure has been logged. */
-  private final Set<Object> failed = ConcurrentHashMap.newKeySet();
+  private final Set<MetricsReporter> failed = ConcurrentHashMap.newKeySet();
 
   /**
    * Starts the reporters, which are closed with the other plugins.
@@ -104,7 +105,7 @@ public final class MetricReporters {
     }
     ClientTelemetryExporter exporter = exporterOf(reporter);
     if (exporter != null) {
-      exporters.add(exporter);
+      exporters.put(reporter, exporter);
     }
   }
 
@@ -144,23 +145,27 @@ public final class MetricReporters {
             context.principal(),
             context.clientAddress().getAddress(),
             context.header());
-    return () -> {
-      for (ClientTelemetryExporter exporter : exporters) {
-        // A plugin may keep the payload, but the request's buffer is reused.
-        ByteBuffer data =
-            ByteBuffer.allocate(push.metrics().remaining()).put(push.metrics().duplicate()).flip();
-        var payload = new Payload(push.clientInstanceId(), push.terminating(), "OTLP", data);
-        call(exporter, () -> exporter.exportMetrics(new Sender(intervalMs, request), payload));
-      }
-    };
+    return () ->
+        exporters.forEach((reporter, exporter) -> {
+          // A plugin may keep the payload, but the request's buffer is reused.
+          ByteBuffer data =
+              ByteBuffer.allocate(push.metrics().remaining())
+                  .put(push.metrics().duplicate())
+                  .flip();
+          var payload = new Payload(push.clientInstanceId(), push.terminating(), "OTLP", data);
+          call(reporter, () -> exporter.exportMetrics(new Sender(intervalMs, request), payload));
+        });
   }
 
-  private void call(Object plugin, Runnable code) {
+  private void call(MetricsReporter plugin, Runnable code) {
     try {
       var _ = plugins.call(Executors.callable(code));
     } catch (KafkaException failure) {
       if (failed.add(plugin)) {
-        LOG.warn("A metric reporter failed. Its further failures are not logged", failure);
+        LOG.warn(
+            "The metric reporter {} failed. Its further failures are not logged",
+            plugin.getClass().getName(),
+            failure);
       }
     }
   }

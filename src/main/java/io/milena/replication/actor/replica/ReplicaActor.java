@@ -224,7 +224,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       onRole(role);
     }
     // These repairs are listed in Diagnostics, and retried until a replica has the records.
- opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
+    opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
   }
 
   private void onRole(ReplicaCommand.Role assigned) {
