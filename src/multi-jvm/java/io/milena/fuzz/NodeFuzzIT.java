@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A short run of the {@link Fuzzer} on one node. Its seed is fixed, so that it fails only for the
  * change that causes a regression. {@link ClusterFuzzIT} searches with new seeds.
  */
+@Tag("extended")
 class NodeFuzzIT {
 
   private static final long SEED = Long.getLong("milena.seed", 1);
