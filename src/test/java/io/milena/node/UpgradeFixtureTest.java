@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -49,16 +50,17 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Starts this build on the data directory of each supported release. The directories are archived
- * in {@code src/test/resources/upgrade} and must never be changed. Each run writes the archive of
- * the current build to {@code target/upgrade-fixture.zip}, from where the release procedure copies
- * it.
+ * Starts this build on the data directory and the bucket of each supported release. They are
+ * archived in {@code src/test/resources/upgrade} and must never be changed. Each run writes the
+ * archives of the current build to {@code target/upgrade-fixture*.zip}, from where the release
+ * procedure copies them.
  */
 class UpgradeFixtureTest {
 
@@ -83,13 +85,23 @@ class UpgradeFixtureTest {
 
   private static final Path OF_THIS_BUILD = Path.of("target/upgrade-fixture.zip");
 
+  private static final Path BUCKET_OF_THIS_BUILD = Path.of("target/upgrade-fixture-bucket.zip");
+
   @TempDir Path data;
 
   static Stream<Path> releases() throws IOException {
-    Path archives = Path.of("src/test/resources/upgrade");
+    return archives("data", OF_THIS_BUILD);
+  }
+
+  static Stream<Path> buckets() throws IOException {
+    return archives("buckets", BUCKET_OF_THIS_BUILD);
+  }
+
+  private static Stream<Path> archives(String kind, Path ofThisBuild) throws IOException {
+    Path archives = Path.of("src/test/resources/upgrade", kind);
     // The directory is created for the first release whose formats stay supported.
     Stream<Path> released = Files.exists(archives) ? Files.list(archives).sorted() : Stream.empty();
-    return Stream.concat(released, Stream.of(OF_THIS_BUILD));
+    return Stream.concat(released, Stream.of(ofThisBuild));
   }
 
   @ParameterizedTest
@@ -98,17 +110,43 @@ class UpgradeFixtureTest {
     try (FileSystem zip = FileSystems.newFileSystem(archive)) {
       copyContents(zip.getPath("/"), data);
     }
-    verifyDataDirectory();
+    verifyNode(SETTINGS);
+  }
+
+  @Tag("extended")
+  @ParameterizedTest
+  @MethodSource("buckets")
+  void restoresBucketOfRelease(Path archive, @TempDir Path bucket) throws Exception {
+    try (FileSystem zip = FileSystems.newFileSystem(archive)) {
+      copyContents(zip.getPath("/"), bucket);
+    }
+    verifyNode(withBucket("milena.tier.restore.from", bucket));
   }
 
   @BeforeAll
-  static void archiveDataDirectoryOfThisBuild(@TempDir Path original) throws Exception {
+  static void archiveThisBuild(@TempDir Path original, @TempDir Path bucket) throws Exception {
     try (TestNode node = TestNode.start(original, SETTINGS)) {
       populate(node);
     }
-    Files.deleteIfExists(OF_THIS_BUILD);
-    try (FileSystem zip = FileSystems.newFileSystem(OF_THIS_BUILD, Map.of("create", "true"))) {
-      copyContents(original, zip.getPath("/"));
+    archive(original, OF_THIS_BUILD);
+    try (TestNode node = TestNode.start(original, withBucket("milena.tier", bucket))) {
+      Commands.run(0, "tier", "--back-up", "--bootstrap", node.bootstrap());
+    }
+    archive(bucket, BUCKET_OF_THIS_BUILD);
+  }
+
+  private static Map<String, String> withBucket(String setting, Path bucket) {
+    Map<String, String> settings = new HashMap<>(SETTINGS);
+    settings.put(setting, "file:" + bucket);
+    settings.put("milena.tier.all-topics", "true");
+    settings.put("milena.tier.secret", "s".repeat(32));
+    return settings;
+  }
+
+  private static void archive(Path directory, Path archive) throws IOException {
+    Files.deleteIfExists(archive);
+    try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
+      copyContents(directory, zip.getPath("/"));
     }
   }
 
@@ -240,8 +278,8 @@ class UpgradeFixtureTest {
     return worker;
   }
 
-  private void verifyDataDirectory() throws Exception {
-    try (TestNode node = TestNode.start(data, SETTINGS);
+  private void verifyNode(Map<String, String> settings) throws Exception {
+    try (TestNode node = TestNode.start(data, settings);
         Admin admin = node.admin();
         KafkaConsumer<String, String> consumer =
             node.consumer(Map.of("isolation.level", "read_committed"))) {
@@ -265,13 +303,15 @@ class UpgradeFixtureTest {
             .containsEntry(ORDERS, new OffsetAndMetadata(4, "note"));
       }
       assertThat(post(node, "/subjects/orders-value", SCHEMA)).contains("\"id\":1");
-      assertThat(
-              admin
-                  .describeTransactions(List.of("billing"))
-                  .description("billing")
-                  .get()
-                  .producerEpoch())
-          .isPositive();
+      if (!settings.containsKey("milena.tier.restore.from")) { // A restore ends all transactions.
+        assertThat(
+                admin
+                    .describeTransactions(List.of("billing"))
+                    .description("billing")
+                    .get()
+                    .producerEpoch())
+            .isPositive();
+      }
 
       writeTransaction(node, "after upgrade", true);
       consumer.assign(List.of(ORDERS));
