@@ -110,7 +110,8 @@ class StandaloneWorkerIT {
             + "transforms.cast.spec = int32";
     assertThat(put("numbers?dry_run=true", text).body())
         .contains("\"line\":5,\"text\":\"transform cast fails at record 2");
-    put("numbers", text);
+    assertThat(put("numbers", text).body()).contains("transform cast fails at record 2");
+    assertThat(put("numbers", text + "\nmilena.sample = false").statusCode()).isEqualTo(200);
     await(
         "numbers",
         status ->
