@@ -47,7 +47,8 @@ public final class Settings {
     if (CurrentTest.matches("ConsumerProtocolMigrationTest#")) { // It must end within one interval.
       settings.put("group.consumer.assignment.interval.ms", "15000");
     }
-    if (CurrentTest.matches("AlterAndDescribeGroupConfigs")) { // It checks that they are not set.
+    // The first checks that they are not set. The second allows 10 s for two heartbeat intervals.
+    if (CurrentTest.matches("AlterAndDescribeGroupConfigs|WhenGroupPassesMaxSize")) {
       settings.keySet().removeIf(name -> name.endsWith("heartbeat.interval.ms"));
     }
     kafka.forEach((name, value) -> settings.put(name.toString(), text(value)));
