@@ -29,7 +29,7 @@ final class CompatibilityPage {
       counts once. `core-4.0` has the tests that Kafka 4.4 no longer publishes, and 3.9 is the last release that publishes those of Streams.
       `share-4.0` runs the tests of share consumers from 4.0 with the client of 4.4, because their protocol changed in 4.1.
 
-      %d tests have run and need no internal objects, and %d of them pass (%.1f %%). Another %d have not run yet.
+      %d tests have run and need no internal objects, and %d of them pass (%.1f %%).
       """;
   private static final String APIS =
       """
@@ -44,15 +44,13 @@ final class CompatibilityPage {
     Collection<TestStatus> tests = TestStatus.read(TestStatus.LIST).values();
     long passed = count(tests, Kind.PASSES, "");
     long comparable = passed + count(tests, Kind.DIFFERS, "") + count(tests, Kind.FAILS, "");
-    long unrun = count(tests, Kind.UNRUN, "");
+
     List<String> suites = tests.stream().map(TestStatus::suite).distinct().toList();
     List<String> headings = new ArrayList<>(List.of("Status", "Meaning", "Total"));
     headings.addAll(suites);
     try (TestNode node = TestNode.start(directory)) {
       return new Markdown()
-          .block(
-              String.format(
-                  Locale.ROOT, TESTS, comparable, passed, 100.0 * passed / comparable, unrun))
+          .block(String.format(Locale.ROOT, TESTS, comparable, passed, 100.0 * passed / comparable))
           .table(
               Stream.of(Kind.values()).map(kind -> row(kind, suites, tests)).toList(),
               headings.toArray(String[]::new))
