@@ -70,7 +70,6 @@ public final class DynamicSettings implements MetadataService.MetadataListener {
     }
     values = newest;
     try {
-
       parts.cleaner().accept(NodeSettings.cleaner(newest));
       parts.recoveryThreads().accept(NodeSettings.recoveryThreads(newest));
       parts.rates().accept(NodeSettings.rates(newest));
