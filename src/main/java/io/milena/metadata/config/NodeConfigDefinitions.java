@@ -4,11 +4,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
@@ -113,10 +110,7 @@ final class NodeConfigDefinitions {
       String name = columns[0];
       ConfigDef.Type type = ConfigDef.Type.valueOf(columns[1].toUpperCase(Locale.ROOT));
       @Nullable String value = defaultValue(columns[2], type);
-      @Nullable Validator rule =
-          columns[3].equals("regex")
-              ? ConfigDef.LambdaValidator.with(NodeConfigDefinitions::checkRegex, () -> "REGEX")
-              : RULES.get(name);
+      @Nullable Validator rule = RULES.get(name);
       definitions.define(
           name,
           type,
@@ -192,15 +186,6 @@ final class NodeConfigDefinitions {
     ValidList.in(false, "classic", "consumer", "share", "streams").ensureValid(name, value);
     if (!((List<?>) value).contains("classic")) {
       throw new ConfigException(name, value, "The classic protocol cannot be disabled. Add it");
-    }
-  }
-
-  private static void checkRegex(String name, @Nullable Object value) {
-    try {
-      var _ = Pattern.compile(Objects.toString(value, ""));
-    } catch (PatternSyntaxException invalid) {
-      throw new ConfigException(
-          name, value, "It is not a regular expression: " + invalid.getDescription());
     }
   }
 }

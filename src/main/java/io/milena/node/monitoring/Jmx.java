@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,7 @@ public final class Jmx implements AutoCloseable {
   private final boolean isAuthenticationRequired;
   private final JmxSettings settings;
   private final MetricReporters reporters;
+  private final Predicate<String> filter;
   private volatile @Nullable BeanRegistry beans;
   private volatile @Nullable JmxPort port;
 
@@ -52,6 +54,18 @@ public final class Jmx implements AutoCloseable {
     this.config = config;
     this.isAuthenticationRequired = SaslSettings.isAuthenticationRequired(config);
     this.settings = JmxSettings.of(config, isAuthenticationRequired, System.getenv());
+    this.filter = filterOf(config);
+  }
+
+  private static Predicate<String> filterOf(NodeConfig config) {
+    try {
+      return JmxReporter.compilePredicate(config.kafka());
+    } catch (ConfigException invalid) {
+      throw StartupException.wrongConfiguration(
+          "metrics.jmx.include and metrics.jmx.exclude must be regular expressions, such as"
+              + " kafka.log:.*",
+          invalid);
+    }
   }
 
   /** Returns whether {@link #start} opens a port. */
@@ -80,8 +94,7 @@ public final class Jmx implements AutoCloseable {
                 JmxSettings.OPTIONS_VARIABLE,
                 reason));
     if (settings.hasBeans() || !reporters.isEmpty()) {
-      Predicate<String> isListed =
-          settings.hasBeans() ? JmxReporter.compilePredicate(config.kafka()) : _ -> false;
+      Predicate<String> isListed = settings.hasBeans() ? filter : _ -> false;
       beans = BeanRegistry.start(metrics, features, isListed, reporters, clock);
     }
     settings
