@@ -45,7 +45,7 @@ public record NodeConfigCheck(MetadataService metadata, NodeIdentity node, Confi
     if (!node.isControllerOnly() && isCleanerBufferTooSmall(values)) {
       return CompletableFuture.completedStage(
           Optional.of(
-              "%s must exceed 1 MiB for each of the %s."
+              "%s must be greater than 1 MiB for each of the %s."
                   .formatted(CLEANER_BUFFER, CLEANER_THREADS)));
     }
     return next.rejectionReason(changes);
