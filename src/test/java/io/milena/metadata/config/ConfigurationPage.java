@@ -37,7 +37,7 @@ public final class ConfigurationPage {
       later ones take precedence:
 
       1. `config/milena.conf` in the installation directory
-      2. `milena.conf` in the data directory, where the first start [saves the node's identity](../operations/run-a-cluster.md#saved-settings)
+      2. `milena.conf` in the data directory, where the first start [saves the node's identity](../operations/run-a-cluster.md#changing-settings)
       3. the file given with `--config`: HOCON, or a Kafka `server.properties` file
       4. `-o key=value` and the other options of [`bin/milena start`](cli.md#start)
       5. for dynamic settings, the values that AlterConfigs stored for all nodes, and then those for this node
