@@ -74,7 +74,7 @@ class CrowdedConsoleIT {
       visitor.press("Next");
       visitor.sees("51–100 of 10,000", "group-0049");
       visitor.inspect("crowded");
-      visitor.open("/diagnostics", "Diagnostics");
+      visitor.open("/diagnostics", "with causes and remedies");
       visitor.inspect("crowded-diagnostics");
       visitor.open("/cluster", "10,004 of 10,004");
       visitor.inspect("crowded-cluster");
