@@ -53,8 +53,8 @@ class SlowDiskIT {
   private static final Duration DELAY_MAX =
       Duration.ofMillis(Long.getLong("milena.faults.delay.ms", 500));
 
-  /** Large enough that replication sends it from the file and does not copy it. */
-  private static final String LARGE = "x".repeat(12_000);
+  /** Large enough that followers and consumers get it from the file, and not as a copy. */
+  private static final String LARGE = "x".repeat(40_000);
 
   @TempDir Path directory;
 
