@@ -54,7 +54,9 @@ class LibrdkafkaSuiteIT {
    */
   private static final String SHARE_GROUPS =
       """
-      0170 0171 0172 0173 0175 0176 0177 0178 0179 0181 0184 0185
+      0170 0171 0173 0175 0176 0177 0178 0179 0181 0184 0185
+      0172:redelivery 0172:test_ack_ 0172:change_ack 0172:max_delivery 0172:random_ack
+      0172:test_scale 0172:mixed_ack
       0174:test_1p 0174:test_2p 0174:test_4p 0174:test_8p 0174:explicit_ack 0174:staggered
       0174:high_volume 0174:complex 0174:max_concurrent 0174:test_slow
       0180:max_poll_records 0180:fetch_max_bytes_one 0180:fetch_min_bytes
@@ -66,6 +68,13 @@ class LibrdkafkaSuiteIT {
 
   /** These tests run only in librdkafka's scenario without automatic topic creation. */
   private static final List<String> WITHOUT_AUTO_CREATION = List.of("0107");
+
+  /**
+   * This subtest expects each of two members to get some of 400 records. Milena assigns all
+   * partitions to both, so one poll could take all records with the default limit of 500.
+   */
+  private static final Map<String, String> CLIENT_SETTINGS =
+      Map.of("0172:mixed_ack", "max.poll.records=50");
 
   static Stream<String> tests() {
     String all = CONSUMER_GROUPS + SHARE_GROUPS;
@@ -81,9 +90,12 @@ class LibrdkafkaSuiteIT {
     boolean createsTopics = !WITHOUT_AUTO_CREATION.contains(test);
     try {
       start(nodes, ON_THREE_NODES.contains(parts[0]) ? 3 : 1, createsTopics, directory);
-      Files.writeString(
+      Files.write(
           directory.resolve("test.conf"),
-          "bootstrap.servers=" + nodes.getFirst().bootstrap() + "\ntest.timeout.multiplier=5\n");
+          List.of(
+              "bootstrap.servers=" + nodes.getFirst().bootstrap(),
+              "test.timeout.multiplier=5",
+              CLIENT_SETTINGS.getOrDefault(test, "")));
       writeTool(directory, "kafka-acls.sh", "AclCommand");
       writeTool(directory, "kafka-topics.sh", "TopicCommand");
       Path build = runner.getParent().getParent();
