@@ -18,8 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * A view of a node's data directory from another process. It determines whether a node is running
@@ -177,12 +175,9 @@ public final class DataDirectory {
    */
   static Optional<Path> clientPropertiesFor(
       List<InetSocketAddress> addresses, UserPrincipal caller) {
-    Set<String> ports =
-        addresses.stream()
-            .filter(DataDirectory::isOfThisMachine)
-            .map(address -> ":" + address.getPort())
-            .collect(Collectors.toSet());
-    if (ports.isEmpty()) {
+    List<InetSocketAddress> local =
+        addresses.stream().filter(DataDirectory::isOfThisMachine).toList();
+    if (local.isEmpty()) {
       return Optional.empty();
     }
     return ProcessHandle.allProcesses()
@@ -192,7 +187,7 @@ public final class DataDirectory {
                 .filter(node ->
                     ProcessOwnership.areOwnedBy(
                         caller, process, node.directory, node.clientPropertiesFile()))
-                .filter(node -> node.servesAt(ports, process)))
+                .filter(node -> node.servesAt(local, process)))
         .map(DataDirectory::clientPropertiesFile)
         .findFirst();
   }
@@ -211,8 +206,18 @@ public final class DataDirectory {
     }
   }
 
-  private boolean servesAt(Set<String> ports, ProcessHandle node) {
-    return ports.stream().anyMatch(readiness(node).getOrDefault("kafka", "")::endsWith);
+  private boolean servesAt(List<InetSocketAddress> addresses, ProcessHandle node) {
+    String kafka = readiness(node).get("kafka");
+    if (kafka == null) {
+      return false;
+    }
+    InetSocketAddress bound = Connection.parse(kafka);
+    // A node reports a listener without a host, which is bound to all interfaces, as localhost.
+    boolean isWildcard =
+        bound.getHostString().equals("localhost")
+            || (!bound.isUnresolved() && bound.getAddress().isAnyLocalAddress());
+    return addresses.stream()
+        .anyMatch(each -> isWildcard ? each.getPort() == bound.getPort() : each.equals(bound));
   }
 
   static Map<String, String> parse(String text) {

@@ -11,6 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the lookup of a local node's client credentials, using a process that impersonates a node.
@@ -32,9 +34,13 @@ class LocalCredentialsTest {
                 "sh", "-c", "echo; read end", "io.milena.node.Main", "--data", data.toString())
             .start();
     assertThat(process.getInputStream().read()).isEqualTo('\n'); // the process has started
-    Files.writeString(
-        data.resolve("milena.ready"), "pid=%d\nkafka=127.0.0.1:9\n".formatted(process.pid()));
+    listenAt("127.0.0.1:9");
     login = Files.createFile(data.resolve(ImplicitClientSettings.FILE_NAME));
+  }
+
+  private void listenAt(String address) throws Exception {
+    Files.writeString(
+        data.resolve("milena.ready"), "pid=%d\nkafka=%s\n".formatted(process.pid(), address));
   }
 
   @AfterEach
@@ -57,5 +63,23 @@ class LocalCredentialsTest {
     Files.delete(login);
 
     assertThat(DataDirectory.clientPropertiesFor(ADDRESS, ProcessOwnership.caller())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.2:9, true",
+    "127.0.0.1:9, false",
+    "0.0.0.0:9, true",
+    "[::]:9, true",
+    "localhost:9, true",
+    "0.0.0.0:19, false"
+  })
+  void usesCredentialsOnlyOfNodeThatListensAtTheAddress(String listener, boolean isUsed)
+      throws Exception {
+    listenAt(listener);
+    List<InetSocketAddress> address = List.of(new InetSocketAddress("127.0.0.2", 9));
+
+    assertThat(DataDirectory.clientPropertiesFor(address, ProcessOwnership.caller()).isPresent())
+        .isEqualTo(isUsed);
   }
 }
