@@ -85,6 +85,7 @@ class ClusterFuzzIT {
       cluster.start(directory, 1);
       try (Fuzzer fuzzer = new Fuzzer(cluster, cluster.logs(), List.of(), 0)) {
         fuzzer.fuzzKafka(TENANT_PREFIX, 1); // Valid requests create the groups and coordinators.
+        fuzzer.sendCollidingNames(NOBODY); // Other code builds the response to a denied request.
         cluster.allowClusterOperations(TENANT_PREFIX);
         fuzzer.sendCollidingNames(TENANT_PREFIX);
         assertThat(fuzzer.finish()).as("logs in %s", directory).isEmpty();

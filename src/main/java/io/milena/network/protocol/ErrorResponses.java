@@ -32,7 +32,8 @@ public final class ErrorResponses {
    *
    * <p>Kafka's request classes build it. They fill {@link KeyedLists} in cubic time, so in an API
    * that has such lists, only the first 32 entries of each list get a result. The handler of such
-   * an API must not fail a valid request as a whole, unless the response has a top-level error.
+   * an API must not fail a valid request as a whole, unless the response has a top-level error. The
+   * same applies to WriteTxnMarkers, whose class takes quadratic time for colliding topic names.
    */
   public static @Nullable ApiMessage of(RequestHeader header, ApiMessage request, Throwable error) {
     ApiKeys api = header.apiKey();
@@ -41,7 +42,8 @@ public final class ErrorResponses {
     request.unknownTaggedFields().clear();
     try {
       ByteBuffer encoded = MessageUtil.toByteBufferAccessor(request, version).buffer();
-      if (KeyedListReader.hasKeyedList(request.getClass())
+      if (api == ApiKeys.WRITE_TXN_MARKERS
+          || KeyedListReader.hasKeyedList(request.getClass())
           || KeyedListReader.hasKeyedList(api.messageType.newResponse().getClass())) {
         encoded = MessageCodec.shortened(api, version, encoded);
       }

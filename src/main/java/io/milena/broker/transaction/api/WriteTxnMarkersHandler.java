@@ -20,6 +20,9 @@ import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMa
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerTopicResult;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.Resource;
+import org.apache.kafka.common.resource.ResourceType;
 
 /**
  * Handles WriteTxnMarkers. Transaction coordinators on other nodes use it to write markers to local
@@ -51,9 +54,11 @@ public final class WriteTxnMarkersHandler implements ApiHandler {
   @Override
   public CompletionStage<? extends ApiMessage> handle(RequestContext context, ApiMessage message) {
     WriteTxnMarkersRequestData request = (WriteTxnMarkersRequestData) message;
-    if (!context.allowsOnCluster(AclOperation.ALTER)) {
-      context.requireOnCluster(AclOperation.CLUSTER_ACTION);
-    }
+    Errors denial =
+        context.allowsOnCluster(AclOperation.ALTER)
+            ? Errors.NONE
+            : context.check(
+                AclOperation.CLUSTER_ACTION, ResourceType.CLUSTER, Resource.CLUSTER_NAME);
     WriteTxnMarkersResponseData response = new WriteTxnMarkersResponseData();
     List<CompletableFuture<Void>> written = new ArrayList<>();
     for (WritableTxnMarker each : request.markers()) {
@@ -76,6 +81,10 @@ public final class WriteTxnMarkersHandler implements ApiHandler {
           WritableTxnMarkerPartitionResult partition =
               new WritableTxnMarkerPartitionResult().setPartitionIndex(index);
           topicResult.partitions().add(partition);
+          if (denial != Errors.NONE) {
+            partition.setErrorCode(denial.code());
+            continue;
+          }
           written.add(
               markers
                   .write(new TopicPartition(topic.name(), index), marker)
