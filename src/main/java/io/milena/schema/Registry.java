@@ -3,6 +3,7 @@ package io.milena.schema;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.notation.Excerpts;
 import io.milena.schema.payload.Envelope;
 import java.util.Collection;
 import java.util.Comparator;
@@ -459,7 +460,7 @@ public record Registry(
     List<SchemaVersion> versions = versions(subject, withDeleted);
     if (versions.isEmpty()) {
       throw new RegistryException(
-          RegistryException.SUBJECT_NOT_FOUND, "Subject '" + subject + "' not found.");
+          RegistryException.SUBJECT_NOT_FOUND, "Subject '" + Excerpts.of(subject) + "' not found.");
     }
     return versions;
   }

@@ -330,6 +330,13 @@ class SchemaRegistryTest {
   }
 
   @Test
+  void anErrorQuotesOnlyAnExcerptOfTheTargetOfAnAlias() throws Exception {
+    send("PUT", "/config/short", "{\"alias\":\"%s\"}".formatted("x".repeat(500)));
+
+    assertThat(get("/subjects/short/versions")).contains("'" + "x".repeat(100) + "...' not found");
+  }
+
+  @Test
   void aSubjectIsFoundByItsAliasAndInAnotherContextUntilThatIsDeleted() throws Exception {
     send("POST", "/subjects/%3A.eu%3Aa%2Fb/versions", body(V1));
     assertThat(get("/subjects/a%2Fb/versions/1")).contains("\"subject\":\":.eu:a/b\"");

@@ -1,6 +1,7 @@
 package io.milena.network.handler;
 
 import io.milena.common.Principals;
+import io.milena.common.notation.Excerpts;
 import io.milena.security.Authorizer;
 import java.net.InetSocketAddress;
 import org.apache.kafka.common.acl.AclOperation;
@@ -83,7 +84,8 @@ public interface Caller {
     Errors error = check(operation, type, name);
     if (error != Errors.NONE) {
       throw error.exception(
-          "%s is not authorized to %s on %s %s".formatted(principal(), operation, type, name));
+          "%s is not authorized to %s on %s %s"
+              .formatted(principal(), operation, type, Excerpts.of(name)));
     }
   }
 
