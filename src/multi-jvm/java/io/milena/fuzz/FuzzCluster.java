@@ -7,6 +7,7 @@ import io.milena.testing.process.FreePorts;
 import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +46,8 @@ final class FuzzCluster implements AutoCloseable {
 
   /** The password of all three users. */
   static final String PASSWORD = "fuzz-secret";
+
+  private static final int TENANT_PARTITIONS = 3;
 
   private final List<NodeProcess> nodes = new ArrayList<>();
   private final List<Path> logs = new ArrayList<>();
@@ -107,7 +110,9 @@ final class FuzzCluster implements AutoCloseable {
     short replicas = (short) nodes.size();
     var created =
         admin.createTopics(
-            List.of(new NewTopic(TENANT_TOPIC, 3, replicas), new NewTopic(BYSTANDER, 1, replicas)));
+            List.of(
+                new NewTopic(TENANT_TOPIC, TENANT_PARTITIONS, replicas),
+                new NewTopic(BYSTANDER, 1, replicas)));
     created.all().get();
     tenantTopicId = created.topicId(TENANT_TOPIC).get();
     clusterId = admin.describeCluster().clusterId().get();
@@ -146,6 +151,22 @@ final class FuzzCluster implements AutoCloseable {
 
   Uuid tenantTopicId() {
     return tenantTopicId;
+  }
+
+  /** Returns the size of the records in {@link #TENANT_TOPIC}, which grows during a run. */
+  long tenantTopicBytes() throws IOException {
+    long bytes = 0;
+    for (int partition = 0; partition < TENANT_PARTITIONS; partition++) {
+      Path log = nodes.getFirst().data().resolve("partitions", TENANT_TOPIC + "-" + partition);
+      try (Stream<Path> files = Files.isDirectory(log) ? Files.list(log) : Stream.empty()) {
+        bytes +=
+            files
+                .filter(file -> file.toString().endsWith(".log"))
+                .mapToLong(file -> file.toFile().length())
+                .sum();
+      }
+    }
+    return bytes;
   }
 
   String clusterId() {

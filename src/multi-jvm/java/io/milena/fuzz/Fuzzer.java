@@ -45,12 +45,15 @@ import org.apache.kafka.common.protocol.ApiKeys;
  */
 final class Fuzzer implements AutoCloseable {
 
-  /** A limit for one request: a fixed amount, and an amount for each byte of the request. */
+  /**
+   * A limit for one request: a fixed amount, and an amount for each byte of the request and of the
+   * stored records that it reads.
+   */
   private record Budget(String resource, long fixed, long perByte) {
 
-    List<String> check(long spent, FuzzRequest request) {
+    List<String> check(long spent, FuzzRequest request, long storedBytes) {
       int factor = perByte > 0 && request.api().startsWith("POST /query") ? QUERY_FACTOR : 1;
-      return spent <= fixed * factor + perByte * request.sizeBytes()
+      return spent <= fixed * factor + perByte * (request.sizeBytes() + storedBytes)
           ? List.of()
           : List.of("%s: %,d for %,d bytes".formatted(resource, spent, request.sizeBytes()));
     }
@@ -316,10 +319,13 @@ final class Fuzzer implements AutoCloseable {
       errors.put(request.api(), response.error());
     }
     ERROR.matcher(log).results().limit(1).forEach(line -> problems.add("logs: " + line.group()));
-    List<String> excesses = new ArrayList<>(HEAP.check(cost.allocatedBytes(), request));
-    excesses.addAll(CPU.check(cost.cpuNanos(), request));
-    excesses.addAll(RESPONSE.check(response.sizeBytes(), request));
-    excesses.addAll(LOG.check(log.length(), request));
+    long storedBytes =
+        request.api().matches("GET /(log/.*|records)") ? cluster.tenantTopicBytes() : 0;
+    List<String> excesses =
+        new ArrayList<>(HEAP.check(cost.allocatedBytes(), request, storedBytes));
+    excesses.addAll(CPU.check(cost.cpuNanos(), request, storedBytes));
+    excesses.addAll(RESPONSE.check(response.sizeBytes(), request, storedBytes));
+    excesses.addAll(LOG.check(log.length(), request, storedBytes));
     String threads = "; the busiest threads are " + cost.busiestThreads();
     excesses.replaceAll(excess -> excess + threads);
     return excesses;

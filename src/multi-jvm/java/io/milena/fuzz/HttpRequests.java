@@ -160,7 +160,8 @@ final class HttpRequests {
     List<String> problems = new ArrayList<>();
     if (response.statusCode() == 500) {
       problems.add("responds with 500");
-    } else if (response.statusCode() >= 400 && Mutations.quotesLongText(response.body())) {
+    } else if (response.statusCode() >= 400
+        && Mutations.quotesLongText(withoutStatement(response.body()))) {
       problems.add("quotes a long input in a message");
     }
     String error =
@@ -168,6 +169,13 @@ final class HttpRequests {
             ? ""
             : "%d %.200s".formatted(response.statusCode(), new String(response.body(), ISO_8859_1));
     return new Response(response.body().length, error, problems);
+  }
+
+  /** As in ksqlDB, an error of the SQL server returns the whole statement beside its message. */
+  private static byte[] withoutStatement(byte[] body) {
+    return new String(body, ISO_8859_1)
+        .replaceAll("\"statementText\":\"(?:[^\"\\\\]++|\\\\.)*+\"", "")
+        .getBytes(ISO_8859_1);
   }
 
   private String parameterValue(String name, JsonNode schema) {
