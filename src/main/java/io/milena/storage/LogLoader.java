@@ -491,6 +491,9 @@ final class LogLoader implements LogScan.Listener {
         || !manifest.epochs().truncatedToEnd(log.logEndOffset).equals(manifest.epochs())) {
       manifestFile.appendOrDefer(new Truncated(log.logEndOffset));
     }
+    if (report.truncatedBytes > 0) {
+      log.truncations++; // The log flushes the truncation when it is closed.
+    }
     log.recordIdentity();
     LogFailedException.unlessShortage(manifestFile::maintain);
   }

@@ -838,6 +838,11 @@ public final class PartitionLog implements ReplicatedLog {
       }
       log.hasNewSummary = false; // The segments are listed below, after their indexes are written.
       flush(log.logEndOffset);
+      if (log.truncations > 0) {
+        // A truncation may leave no record to flush, but a power failure must not undo it after a
+        // clean shutdown. Recovery would take the restored batches for corruption.
+        active.flush();
+      }
       boolean hasData = log.logEndOffset > 0 || log.manifest.number() > 1;
       if (hasData) {
         log.flushSummaries();

@@ -606,6 +606,34 @@ class LogManifestTest {
   }
 
   @Test
+  void powerFailureAfterACleanShutdownDoesNotUndoATruncation() throws IOException {
+    for (int seed = 0; seed < 20; seed++) {
+      log.flush(8);
+      log.truncateTo(6);
+      log.close();
+      disk.losePower(new Random(seed));
+
+      assertThat(Files.size(segment(6))).isZero();
+      open(new OpenState(6, 0, true));
+      append(3);
+    }
+  }
+
+  @Test
+  void powerFailureAfterACleanShutdownDoesNotRestoreATornWrite() throws IOException {
+    log.truncateTo(6);
+    for (int seed = 0; seed < 20; seed++) {
+      Files.write(segment(6), new byte[] {1, 2, 3});
+      disk.flushAll();
+      open(new OpenState(6, 0, false));
+      log.close();
+      disk.losePower(new Random(seed));
+
+      assertThat(Files.size(segment(6))).isZero();
+    }
+  }
+
+  @Test
   void batchesAfterAMissingOneRetainTheirOffsets() throws IOException {
     int size = (int) Files.size(segment(6));
     for (int i = 0; i < 3; i++) {
