@@ -491,7 +491,8 @@ final class LogLoader implements LogScan.Listener {
         || !manifest.epochs().truncatedToEnd(log.logEndOffset).equals(manifest.epochs())) {
       manifestFile.appendOrDefer(new Truncated(log.logEndOffset));
     }
-    if (report.truncatedBytes > 0) {
+    // A killed process may have left a truncation in the page cache only.
+    if (report.truncatedBytes > 0 || (!state.cleanShutdown() && manifestFile.number() > 1)) {
       log.truncations++; // The log flushes the truncation when it is closed.
     }
     log.recordIdentity();

@@ -620,6 +620,21 @@ class LogManifestTest {
   }
 
   @Test
+  void cleanShutdownFlushesTheTruncationOfAKilledProcess() throws IOException {
+    for (int seed = 0; seed < 20; seed++) {
+      log.flush(8);
+      log.truncateTo(6);
+      open(new OpenState(6, 0, false, false, -1));
+      log.close();
+      disk.losePower(new Random(seed));
+
+      assertThat(Files.size(segment(6))).isZero();
+      open(new OpenState(6, 0, true));
+      append(3);
+    }
+  }
+
+  @Test
   void powerFailureAfterACleanShutdownDoesNotRestoreATornWrite() throws IOException {
     log.truncateTo(6);
     for (int seed = 0; seed < 20; seed++) {
