@@ -68,8 +68,8 @@ class OperationsIT {
         .contains("m-0.m-nodes", "m-1.m-nodes", "m-2.m-nodes", "zone-a");
 
     // The working directory is read-only.
-    assertThat(release.milena("debug bundle")).contains("/tmp/milena-bundle-");
-    release.kubectl("exec m-0 -- bash -c", "test -s /tmp/milena-bundle-*.zip");
+    assertThat(release.milena("debug bundle")).contains("/tmp/milena-1000/milena-bundle-");
+    release.kubectl("exec m-0 -- bash -c", "test -s /tmp/milena-1000/milena-bundle-*.zip");
 
     String nodePort = release.field("pod/m-0", "/status/hostIP") + ":31090";
     assertThat(release.milenaOutside(nodePort, "consume " + load.topic() + " --count 1"))
