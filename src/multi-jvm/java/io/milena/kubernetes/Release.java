@@ -55,8 +55,12 @@ final class Release {
    * rollout.
    */
   void upgradeTo(Path next) throws Exception {
+    String tag = cluster.loadImage(next);
+    if (field("pod/m-0", "/spec/containers/0/image").endsWith(":" + tag)) {
+      kubectl("rollout restart statefulset"); // Helm replaces no pod if the image is the same.
+    }
     checkout = next;
-    set("image.tag=" + cluster.loadImage(next));
+    set("image.tag=" + tag);
   }
 
   /** Changes comma-separated values, and waits for the rollout. */
