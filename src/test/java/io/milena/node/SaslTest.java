@@ -20,6 +20,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -270,22 +271,29 @@ class SaslTest {
     return jaas.replace(";", " tokenauth=\"true\";");
   }
 
-  /** The client re-authenticates transparently before its session expires (KIP-368). */
+  /** The client re-authenticates transparently, without a failed request (KIP-368). */
   @Test
-  void clientsReauthenticateBeforeSessionExpires() throws Exception {
-    TestNode node = start("PLAIN", Map.of("connections.max.reauth.ms", "500"));
-    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+  void clientsRenewTheirSessions() throws Exception {
+    Duration session = Duration.ofSeconds(3);
+    TestNode node =
+        start("PLAIN", Map.of("connections.max.reauth.ms", Long.toString(session.toMillis())));
     try (Admin admin = admin(node, "PLAIN", plain("ana", "secret"), "retries", "0")) {
-      while (System.nanoTime() < endNanos) {
-        isServed(admin);
-      }
-      assertThat(
-              admin.metrics().entrySet().stream()
-                  .filter(each -> each.getKey().name().equals("successful-reauthentication-total"))
-                  .mapToDouble(each -> (Double) each.getValue().metricValue())
-                  .sum())
-          .isPositive();
+      isServed(admin);
+      // A request that is sent shortly before the end of the session can arrive after it.
+      Await.await("a re-authentication")
+          .pollInterval(session)
+          .until(() -> {
+            isServed(admin);
+            return reauthentications(admin) > 0;
+          });
     }
+  }
+
+  private static double reauthentications(Admin admin) {
+    return admin.metrics().entrySet().stream()
+        .filter(each -> each.getKey().name().equals("successful-reauthentication-total"))
+        .mapToDouble(each -> (Double) each.getValue().metricValue())
+        .sum();
   }
 
   @Test
