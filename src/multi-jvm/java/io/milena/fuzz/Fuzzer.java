@@ -95,6 +95,10 @@ final class Fuzzer implements AutoCloseable {
   private static final Pattern ERROR = Pattern.compile("(?m)^.*( ERROR |\\R\\s+at ).*$");
   private static final Pattern APIS = Pattern.compile(System.getProperty("milena.fuzz.apis", ".*"));
 
+  /** The endpoints that can read the whole topic again in each attempt. */
+  private static final Pattern READS_TOPIC =
+      Pattern.compile("GET /(log/.*|records|stream)|POST /records:search");
+
   private final FuzzCluster cluster;
   private final List<Path> logs;
   private final List<Long> servicePids;
@@ -320,7 +324,7 @@ final class Fuzzer implements AutoCloseable {
     }
     ERROR.matcher(log).results().limit(1).forEach(line -> problems.add("logs: " + line.group()));
     long storedBytes =
-        request.api().matches("GET /(log/.*|records)") ? cluster.tenantTopicBytes() : 0;
+        READS_TOPIC.matcher(request.api()).matches() ? cluster.tenantTopicBytes() : 0;
     List<String> excesses =
         new ArrayList<>(HEAP.check(cost.allocatedBytes(), request, storedBytes));
     excesses.addAll(CPU.check(cost.cpuNanos(), request, storedBytes));
