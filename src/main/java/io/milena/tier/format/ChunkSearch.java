@@ -14,9 +14,17 @@ import java.util.Set;
  * Finds the chunks of some offsets without a manifest, in the indexes of the objects of a series.
  *
  * <p>All objects of a series have the same records at the same offsets, even if they were never
- * committed. There are two exceptions: the end of a restore point, and the upload of a deposed
- * leader whose records an unclean election has discarded. The search therefore ignores the former,
- * and prefers the highest leader epoch. The methods block.
+ * committed. There are three exceptions:
+ *
+ * <ul>
+ *   <li>The end of a restore point has batches that the log does not have, so it is ignored.
+ *   <li>An unclean election may have discarded what a deposed leader has uploaded, so the highest
+ *       leader epoch is preferred.
+ *   <li>The offsets at the end of a restore point are uploaded again when they become stable. By
+ *       then, compaction may have removed records in favor of ones that the point does not have.
+ * </ul>
+ *
+ * <p>The methods block.
  */
 public final class ChunkSearch {
   private static final Comparator<Extent> PREFERENCE =
@@ -79,6 +87,9 @@ public final class ChunkSearch {
             id,
             id.indexPosition(),
             id.indexPosition() > 0 ? id.manifestPosition() : id.sizeBytes());
+    if (mayBeCompactedAfterPoint(id, index)) {
+      return;
+    }
     compactedOffset = Math.max(compactedOffset, index.compactedOffset());
     for (Extent chunk : index.entries()) {
       if (chunk.object().equals(id)
@@ -89,6 +100,16 @@ public final class ChunkSearch {
         found.add(chunk);
       }
     }
+  }
+
+  /**
+   * Returns whether the damaged object ends a restore point, and another one may lack records that
+   * were superseded after that point. The point has at least the offsets before the damaged object.
+   */
+  private boolean mayBeCompactedAfterPoint(ObjectId id, Manifest index) {
+    return damaged.leaderEpoch() == ObjectId.SNAPSHOT_EPOCH
+        && !id.equals(damaged)
+        && index.compactedOffset() > damaged.baseOffset();
   }
 
   /** Chooses chunks from the end to the start of the wanted offsets. */
