@@ -53,8 +53,10 @@ public final class TokenHandlers {
    * @param lifetimeMsMax {@code delegation.token.max.lifetime.ms}
    * @param expiryMs {@code delegation.token.expiry.time.ms}: how long a token is valid after its
    *     creation or renewal
+   * @param retentionMs {@code delegation.token.expiry.check.interval.ms}: how long an expired token
+   *     is still listed
    */
-  public record Settings(TokenSecret secret, long lifetimeMsMax, long expiryMs) {}
+  public record Settings(TokenSecret secret, long lifetimeMsMax, long expiryMs, long retentionMs) {}
 
   private TokenHandlers(MetadataService metadata, Settings settings, Clock clock) {
     this.metadata = metadata;
@@ -235,12 +237,16 @@ public final class TokenHandlers {
               (periodMs < 0 ? "removed" : "changed the expiry of")
                   + " delegation token "
                   + token.id());
-          // An expired token is not listed, so it counts as absent. It was removed anyway, because
+          // A token that is no longer listed counts as absent. It was removed anyway, because
           // this node's clock may be wrong.
-          return token.expiresMs() < nowMs
-              ? new Changed(Errors.DELEGATION_TOKEN_NOT_FOUND, 0)
-              : new Changed(Errors.NONE, expiresMs);
+          return isListed(token, nowMs)
+              ? new Changed(Errors.NONE, expiresMs)
+              : new Changed(Errors.DELEGATION_TOKEN_NOT_FOUND, 0);
         });
+  }
+
+  private boolean isListed(DelegationToken token, long nowMs) {
+    return Durations.deadlineMs(token.expiresMs(), settings.retentionMs()) >= nowMs;
   }
 
   private static CompletionStage<Changed> rejected(Errors error, long expiresMs) {
@@ -273,7 +279,7 @@ public final class TokenHandlers {
         error != Errors.NONE
             ? List.of()
             : metadata.image().security().delegationTokens().values().stream()
-                .filter(it -> it.expiresMs() >= clock.wallClockMs())
+                .filter(it -> isListed(it, clock.wallClockMs()))
                 .filter(it ->
                     owners == null || owners.stream().anyMatch(each -> isParticipant(it, each)))
                 .filter(it -> mayDescribe(context, it))
