@@ -98,9 +98,7 @@ class UpgradeFixtureTest {
   }
 
   private static Stream<Path> archives(String kind, Path ofThisBuild) throws IOException {
-    Path archives = Path.of("src/test/resources/upgrade", kind);
-    // The directory is created for the first release whose formats stay supported.
-    Stream<Path> released = Files.exists(archives) ? Files.list(archives).sorted() : Stream.empty();
+    Stream<Path> released = Files.list(Path.of("src/test/resources/upgrade", kind)).sorted();
     return Stream.concat(released, Stream.of(ofThisBuild));
   }
 
