@@ -74,11 +74,23 @@ public final class S3Server implements AutoCloseable {
         jclouds.credential=unused
         """
             .formatted(endpoint(), ACCESS_KEY, SECRET_KEY);
+    // Logback's default level is DEBUG, at which Jetty logs every buffer of an upload.
+    String logging =
+        """
+        <configuration>
+          <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+            <encoder><pattern>%date %level %message%n</pattern></encoder>
+          </appender>
+          <root level="INFO"><appender-ref ref="out"/></root>
+        </configuration>
+        """;
     return List.of(
         ForeignClient.JAVA,
         "-Xmx512m",
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
+        "-Dlogback.configurationFile="
+            + Files.writeString(directory.resolve("logback.xml"), logging),
         "-cp",
         TOOLS + "/s3proxy/*",
         "org.gaul.s3proxy.Main",
