@@ -1,11 +1,13 @@
 package io.milena;
 
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowingConsumer;
 
@@ -18,6 +20,14 @@ public final class CollidingNames {
   /** Returns 2^bits names. */
   public static List<String> of(int bits) {
     return names(bits, "BB");
+  }
+
+  /**
+   * Returns a map with keys that overflow Jackson's table of names. Its hash code ignores the order
+   * of the 32-bit words after the first three.
+   */
+  public static Map<String, String> jacksonMap() {
+    return of(14).stream().collect(toMap(name -> "twelve-bytes" + name, _ -> ""));
   }
 
   /**

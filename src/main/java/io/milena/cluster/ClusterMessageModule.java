@@ -5,7 +5,9 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.deser.std.FromStringDeserializer;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
@@ -53,6 +55,18 @@ public final class ClusterMessageModule extends SimpleModule {
     addDeserializer(Uuid.class, new UuidFormat());
     addSerializer(KafkaPrincipal.class, ToStringSerializer.instance);
     addDeserializer(KafkaPrincipal.class, new PrincipalFormat());
+  }
+
+  /**
+   * Also disables Jackson's shared table of names. It rejects a map whose keys have colliding hash
+   * codes, and clients choose the keys of some maps, such as the names of settings.
+   */
+  @Override
+  @SuppressWarnings("deprecation") // Akka builds the factory, and has no setting for this feature.
+  public void setupModule(SetupContext context) {
+    super.setupModule(context);
+    ObjectMapper mapper = context.getOwner();
+    mapper.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")

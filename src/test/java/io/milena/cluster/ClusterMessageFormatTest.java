@@ -10,6 +10,7 @@ import akka.serialization.jackson.JacksonObjectMapperProvider;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
+import io.milena.CollidingNames;
 import io.milena.metadata.actor.MetadataQuorum;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -60,6 +61,14 @@ class ClusterMessageFormatTest {
     for (Object command : commands) {
       verify(new MetadataQuorum.Forward(member, 5, (MetadataCommand<?>) command, 2));
     }
+  }
+
+  @Test
+  void mapWithCollidingKeysRoundTrips() {
+    Map<String, String> configs = CollidingNames.jacksonMap();
+    var topic = new MetadataCommand.NewTopic("t", 1, 1, Map.of(), configs, false);
+    var command = new MetadataCommand.CreateTopics(List.of(topic), false);
+    verify(new MetadataQuorum.Forward(member, 5, command, 2));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
+import io.milena.CollidingNames;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
@@ -14,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -101,6 +103,16 @@ class RpcHandlerTest {
         .isInstanceOf(MalformedFrameException.class);
 
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).as(attack).isLessThan(32 << 20);
+  }
+
+  @Test
+  void decodesMapWithCollidingKeys() throws Exception {
+    record Settings(Map<String, String> values) {}
+    Settings settings = new Settings(CollidingNames.jacksonMap());
+    ByteBuffer body = ByteBuffer.wrap(Cbor.encode(Settings.class, settings));
+
+    assertThat(Cbor.decode(Settings.class, body.duplicate())).isEqualTo(settings);
+    assertThat(Cbor.decodeUntrusted(Settings.class, body)).isEqualTo(settings);
   }
 
   @Test
