@@ -3,8 +3,8 @@ package io.milena.network.protocol;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.milena.common.notation.Utf8;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,8 @@ final class StrictReader extends ByteBufferAccessor {
     found.textBytesMax = Math.max(found.textBytesMax, length);
     byte[] bytes = readArray(length);
     String text = new String(bytes, UTF_8);
-    if (text.indexOf(REPLACEMENT) < 0 || Utf8.decode(ByteBuffer.wrap(bytes)) != null) {
+    // A strict decoder would create an exception for each invalid string of a long list.
+    if (text.indexOf(REPLACEMENT) < 0 || Arrays.equals(text.getBytes(UTF_8), bytes)) {
       return text;
     }
     String printable = new String(bytes, US_ASCII).replace(REPLACEMENT, '?');

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.milena.Seeds;
 import io.milena.network.handler.MalformedFrameException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
@@ -183,6 +185,21 @@ class MessageCodecTest {
     var response =
         (DescribeGroupsResponseData) ErrorResponses.of(header, decoded.body(), decoded.rejection());
     assertThat(response.groups().getFirst().groupId()).isEqualTo("a" + "?".repeat(30_000));
+  }
+
+  @Test
+  void invalidUtf8NeedsLessHeapThanTheEstimate() throws Exception {
+    var request = new DescribeGroupsRequestData().setGroups(Collections.nCopies(50_000, "~"));
+    String text = ISO_8859_1.decode(encode(request, 0)).toString().replace('~', '\u00ff');
+    ByteBuffer bytes = ISO_8859_1.encode(text);
+    decode(new DescribeGroupsRequestData(), 0); // This loads the classes.
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    DecodedRequest decoded = MessageCodec.body(header(request, 0), bytes, HEAP_BYTES);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(decoded.heapBytes());
+    assertThat(decoded.rejection()).hasMessageContaining("not valid UTF-8");
   }
 
   @Test
