@@ -107,7 +107,10 @@ final class KafkaRequests {
     return encode(api, version, connection, isAuthenticated);
   }
 
-  /** Returns a request with colliding names for each text field and each list that contains it. */
+  /**
+   * Returns a valid and an invalid request with colliding names for each text field and each list
+   * that contains it. Kafka's classes build the response to the invalid one.
+   */
   List<FuzzRequest> withCollidingNames(ApiKeys api, short version, KafkaConnection connection) {
     Map<Kind, List<String>> fields = new EnumMap<>(Kind.class);
     collect("", api.messageType.requestSchemas()[version], fields);
@@ -117,6 +120,8 @@ final class KafkaRequests {
       for (String text : fields.getOrDefault(Kind.TEXT, List.of())) {
         if (text.startsWith(list + "[]")) {
           mutations = new Mutations(list, text);
+          requests.add(encode(api, version, connection, true));
+          mutations.invalidate();
           requests.add(encode(api, version, connection, true));
         }
       }

@@ -111,6 +111,11 @@ final class Mutations {
     keyPath = text;
   }
 
+  /** Gives the request a client ID that is too long, so that it reaches no handler. */
+  void invalidate() {
+    add("client_id", "x".repeat(2_000), "2000 * \"x\"");
+  }
+
   /** Returns whether a field may be the key of the entries of a long list. */
   boolean mayBeKey(String path) {
     return keyPath == null || keyPath.equals(path);

@@ -5,6 +5,7 @@ import io.milena.common.protocol.MessageField;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Collections;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -30,10 +31,10 @@ public final class ErrorResponses {
   /**
    * Returns the API's error response for a failure, or null if there is none for this request.
    *
-   * <p>Kafka's request classes build it. They fill {@link KeyedLists} in cubic time, so in an API
-   * that has such lists, only the first 32 entries of each list get a result. The handler of such
-   * an API must not fail a valid request as a whole, unless the response has a top-level error. The
-   * same applies to WriteTxnMarkers, whose class takes quadratic time for colliding topic names.
+   * <p>Kafka's request classes build it, and colliding keys make several of them take quadratic or
+   * cubic time. Only the first 32 entries of each list therefore get a result if the request is
+   * invalid, or if its API has {@link KeyedLists}. A handler must not fail a valid request with
+   * such lists or with partitions as a whole, unless the response has a top-level error.
    */
   public static @Nullable ApiMessage of(RequestHeader header, ApiMessage request, Throwable error) {
     ApiKeys api = header.apiKey();
@@ -42,7 +43,7 @@ public final class ErrorResponses {
     request.unknownTaggedFields().clear();
     try {
       ByteBuffer encoded = MessageUtil.toByteBufferAccessor(request, version).buffer();
-      if (api == ApiKeys.WRITE_TXN_MARKERS
+      if (error instanceof InvalidRequestException
           || KeyedListReader.hasKeyedList(request.getClass())
           || KeyedListReader.hasKeyedList(api.messageType.newResponse().getClass())) {
         encoded = MessageCodec.shortened(api, version, encoded);

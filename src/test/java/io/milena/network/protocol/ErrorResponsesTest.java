@@ -2,14 +2,21 @@ package io.milena.network.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.CollidingNames;
+import io.milena.common.protocol.KeyedLists;
 import java.util.List;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -60,6 +67,24 @@ class ErrorResponsesTest {
               rejection(ApiKeys.DESCRIBE_ACLS, version, new DescribeAclsRequestData());
       assertThat(response.errorCode()).isEqualTo(DENIED);
     }
+  }
+
+  @Test
+  void onlyAnInvalidRequestLosesTheResultsOfItsLongLists() {
+    var request = new ListOffsetsRequestData();
+    for (String name : CollidingNames.of(6)) {
+      var partitions = List.of(new ListOffsetsPartition());
+      request.topics().add(new ListOffsetsTopic().setName(name).setPartitions(partitions));
+    }
+    var header = new RequestHeader(ApiKeys.LIST_OFFSETS, (short) 4, "test", 1);
+
+    var invalid =
+        (ListOffsetsResponseData)
+            ErrorResponses.of(header, request, new InvalidRequestException("no"));
+    var denied = (ListOffsetsResponseData) rejection(ApiKeys.LIST_OFFSETS, 4, request);
+
+    assertThat(invalid.topics()).hasSize(KeyedLists.SHORT_MAX);
+    assertThat(denied.topics()).hasSameSizeAs(request.topics());
   }
 
   @Test
