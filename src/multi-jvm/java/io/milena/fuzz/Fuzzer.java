@@ -375,8 +375,12 @@ final class Fuzzer implements AutoCloseable {
 
   /** Returns what has been logged since the last call. */
   private String takeLog() throws IOException {
+    return takeLog(logs);
+  }
+
+  private String takeLog(List<Path> files) throws IOException {
     StringBuilder text = new StringBuilder();
-    for (Path log : logs) {
+    for (Path log : files) {
       long position = Math.min(logPositions.getOrDefault(log, 0L), Files.size(log));
       try (InputStream in = Files.newInputStream(log)) {
         in.skipNBytes(position);
@@ -439,8 +443,9 @@ final class Fuzzer implements AutoCloseable {
       report("The shutdown", "fails: exit codes " + exitCodes, "");
     }
     bystander.work();
+    // The services keep running, and rightly log their timeouts while all nodes are down.
     ERROR
-        .matcher(takeLog())
+        .matcher(takeLog(cluster.logs()))
         .results()
         .forEach(e -> report("The restart", "logs: " + e.group(), ""));
     return List.copyOf(findings.values());
