@@ -33,6 +33,7 @@ class TerminalPromptTest {
   @ValueSource(
       strings = {
         "topics delete t",
+        "topics delete-records t --before latest --execute",
         "groups delete g",
         "users delete u",
         "schemas delete s",

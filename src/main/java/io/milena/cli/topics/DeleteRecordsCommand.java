@@ -10,6 +10,7 @@ import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.StartOffsetConverter;
 import io.milena.cli.Table;
+import io.milena.cli.TerminalPrompt;
 import io.milena.cli.groups.AdminGroupAccess;
 import io.milena.common.PartitionOrder;
 import io.milena.common.notation.StartOffset;
@@ -65,11 +66,15 @@ final class DeleteRecordsCommand implements Callable<Integer> {
   @Option(names = "--execute", description = "Delete the records. This cannot be undone.")
   private boolean isExecuted;
 
+  @Mixin private TerminalPrompt prompt = new TerminalPrompt();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() {
+    if (isExecuted) {
+      prompt.confirm("Delete these records of %s? This cannot be undone.".formatted(topic));
+    }
     try (Admin admin = connection.admin()) {
       List<TopicPartition> partitions = partitions(admin);
       GroupAccess access = new AdminGroupAccess(connection, admin, output);
