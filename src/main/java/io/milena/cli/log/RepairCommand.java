@@ -91,6 +91,9 @@ final class RepairCommand implements Callable<Integer> {
     done.forEach(step -> output.line(name + ": " + step));
     if (hasLost) {
       output.line(name + ": lost " + Findings.losses(before));
+      output.warning(
+          "new records may reuse these offsets: before you produce, move each group that has read"
+              + " them with 'bin/milena groups reset-offsets'");
     }
     if (!after.isValid()) {
       Findings.lines(after).forEach(output::line);
