@@ -1,6 +1,7 @@
 package io.milena.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.Spelling;
 import io.milena.common.notation.InputException;
 import io.milena.common.notation.SettingText;
 import java.util.ArrayList;
@@ -10,13 +11,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.IntSupplier;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 
 /** Converts the options {@code --config} and {@code --delete-config} for the Admin API. */
 public final class ConfigOperations {
+
+  private static final int MISSPELLED_LETTERS_MAX = 2;
 
   private ConfigOperations() {}
 
@@ -30,6 +37,53 @@ public final class ConfigOperations {
     deletedConfigs.forEach(key ->
         operations.add(new AlterConfigOp(new ConfigEntry(key, ""), AlterConfigOp.OpType.DELETE)));
     return operations;
+  }
+
+  /**
+   * Applies operations to a resource. As in Kafka, a node ignores the deletion of a setting that is
+   * not set, so this method warns about it.
+   *
+   * @param own the source of the settings that were set for this resource
+   * @param subject the resource as messages name it
+   * @throws CliException without a change if such a name is similar to one that is set
+   */
+  public static void apply(
+      Admin admin,
+      ConfigResource resource,
+      ConfigEntry.ConfigSource own,
+      String subject,
+      List<AlterConfigOp> operations,
+      Output output) {
+    List<String> deleted =
+        operations.stream()
+            .filter(each -> each.opType() == AlterConfigOp.OpType.DELETE)
+            .map(each -> each.configEntry().name())
+            .toList();
+    if (!deleted.isEmpty()) {
+      List<String> set =
+          read(admin, resource, subject).entries().stream()
+              .filter(each -> each.source() == own)
+              .map(ConfigEntry::name)
+              .toList();
+      for (String name : deleted.stream().filter(each -> !set.contains(each)).toList()) {
+        String problem = "--delete-config: %s is not set for %s".formatted(name, subject);
+        Optional<String> similar = Spelling.nearest(name, set, MISSPELLED_LETTERS_MAX);
+        if (similar.isPresent()) {
+          throw CliException.usage(problem + ". Did you mean " + similar.get() + "?");
+        }
+        output.warning(problem);
+      }
+    }
+    Failures.await(
+        admin.incrementalAlterConfigs(Map.of(resource, operations)).all(),
+        "change the configuration of " + subject);
+  }
+
+  /** Returns the settings of a resource, which errors call {@code subject}. */
+  public static Config read(Admin admin, ConfigResource resource, String subject) {
+    return Failures.await(
+        admin.describeConfigs(List.of(resource)).values().get(resource),
+        "read the configuration of " + subject);
   }
 
   /** Converts the values with units, such as {@code retention.ms=3d}. */

@@ -107,18 +107,13 @@ final class ConfigCommand implements Callable<Integer> {
     List<AlterConfigOp> operations = ConfigOperations.of(configs, deletedConfigs);
     if (operations.isEmpty()) {
       ConfigOperations.print(
-          Failures.await(
-                  admin.describeConfigs(List.of(resource)).values().get(resource),
-                  "read the configuration of " + subject)
-              .entries(),
+          ConfigOperations.read(admin, resource, subject).entries(),
           own,
           isDefaultShown,
           report,
           output);
     } else {
-      Failures.await(
-          admin.incrementalAlterConfigs(Map.of(resource, operations)).all(),
-          "change the configuration of " + subject);
+      ConfigOperations.apply(admin, resource, own, subject, operations, output);
       output.either("altered: " + subject, report.put("result", "altered"));
       ConfigOperations.echo(configs, output);
     }

@@ -4,7 +4,6 @@ import io.milena.cli.CliException;
 import io.milena.cli.ConfigOperations;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -73,9 +72,13 @@ public final class ConfigCommand implements Callable<Integer> {
             output);
         return ExitCode.OK;
       }
-      Failures.await(
-          admin.incrementalAlterConfigs(Map.of(resource(group), operations)).all(),
-          "change the configuration of group '" + group + "'");
+      ConfigOperations.apply(
+          admin,
+          resource(group),
+          ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG,
+          "group '" + group + "'",
+          operations,
+          output);
     }
     if (output.isJson()) {
       output.json(Output.object().put("group", group).put("result", "altered"));
@@ -91,8 +94,6 @@ public final class ConfigCommand implements Callable<Integer> {
   }
 
   public static Config read(Admin admin, String group) {
-    return Failures.await(
-        admin.describeConfigs(List.of(resource(group))).values().get(resource(group)),
-        "read the configuration of group '" + group + "'");
+    return ConfigOperations.read(admin, resource(group), "group '" + group + "'");
   }
 }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
@@ -91,10 +92,13 @@ final class AlterCommand implements Callable<Integer> {
         prompt.confirm("Keep only %d replica(s) of %s?".formatted(replicationFactor, topic));
       }
       if (!operations.isEmpty()) {
-        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-        Failures.await(
-            admin.incrementalAlterConfigs(Map.of(resource, operations)).all(),
-            "change the configuration of topic '" + topic + "'");
+        ConfigOperations.apply(
+            admin,
+            new ConfigResource(ConfigResource.Type.TOPIC, topic),
+            ConfigSource.DYNAMIC_TOPIC_CONFIG,
+            "topic '" + topic + "'",
+            operations,
+            output);
         ConfigOperations.warnAboutMinInSync(
             configs,
             topic,
