@@ -214,6 +214,15 @@ public final class Connection {
   }
 
   /**
+   * Returns whether the user has set {@code enable.auto.commit=false}, to read without a commit.
+   */
+  public boolean disablesCommits() {
+    String value =
+        givenProperties(bootstrap()).getProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "");
+    return value.strip().equalsIgnoreCase("false");
+  }
+
+  /**
    * Creates a byte array share consumer. The user's -X options and properties file override {@code
    * settings}.
    */

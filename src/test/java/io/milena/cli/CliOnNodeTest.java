@@ -307,6 +307,17 @@ class CliOnNodeTest {
   }
 
   @Test
+  void consumerInGroupCommitsUnlessAutoCommitIsDisabled() {
+    printed(0, "topics create peeked");
+    printed(0, "produce peeked LINES");
+    printed(0, "groups reset-offsets peeker --topic peeked --to earliest --execute");
+    printed(0, "consume peeked --group peeker -X enable.auto.commit=false --format ");
+    assertThat(printed(0, "groups list")).containsPattern("peeker .* 3\n");
+    printed(0, "consume peeked --group peeker --format ");
+    assertThat(printed(0, "groups list")).containsPattern("peeker .* 0\n");
+  }
+
+  @Test
   void schemasAreRegisteredListedConfiguredAndDeleted() throws Exception {
     Path number = Files.writeString(directory.resolve("number.avsc"), "\"int\"");
     Path text = Files.writeString(directory.resolve("text.avsc"), "\"string\"");
@@ -341,6 +352,10 @@ class CliOnNodeTest {
     "0, topics create lone -c min.insync.replicas=2, has only 1 replica",
     "0, topics alter table -c min.insync.replicas=2, has only 1 replica",
     "1, topics delete-records table --before latest --execute, a compacted topic first needs",
+    "2, topics alter table --delete-config cleanup.policyy, Did you mean cleanup.policy?",
+    "0, topics alter table --delete-config retention.ms, retention.ms is not set for topic",
+    "0, groups config g --delete-config share.filtr, share.filtr is not set for group",
+    "0, cluster config --delete-config retention.ms, retention.ms is not set for all nodes",
     "2, topics create wide --replication-factor 3, This cluster has only 1 node",
     "2, cluster config -c log.retention.hours=1, Set log.retention.ms instead",
   })

@@ -46,8 +46,9 @@ import picocli.CommandLine.Parameters;
       "Print records of a topic to standard output.",
       "Reads to the current end of the topic and exits; --follow waits for new records. With"
           + " --group, it reads its assigned partitions from the group's committed offsets and"
-          + " commits what it has printed. With --share, it takes the jobs that are ready in a"
-          + " share group, and accepts what it has printed."
+          + " commits what it has printed, unless you add -X enable.auto.commit=false. With"
+          + " --share, it takes the jobs that are ready in a share group, and accepts what it has"
+          + " printed."
     },
     footerHeading = "%nExamples:%n",
     footer = {

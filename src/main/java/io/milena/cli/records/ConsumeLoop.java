@@ -48,6 +48,7 @@ final class ConsumeLoop {
   private final long countMax;
   private final boolean isFollowing;
   private final @Nullable Duration idleTimeout;
+  private final boolean commits;
   private final Map<TopicPartition, OffsetAndMetadata> printed = new HashMap<>();
   private long count;
   private long lastRecordNanos = System.nanoTime();
@@ -73,6 +74,7 @@ final class ConsumeLoop {
     this.countMax = countMax;
     this.isFollowing = isFollowing;
     this.idleTimeout = idleTimeout;
+    this.commits = !connection.disablesCommits();
   }
 
   /**
@@ -243,7 +245,7 @@ final class ConsumeLoop {
 
   /** Commits the offsets of the printed records only. */
   private void commit() {
-    if (!printed.isEmpty()) {
+    if (commits && !printed.isEmpty()) {
       consumer.commitSync(Map.copyOf(printed), timeout);
       printed.clear();
     }
