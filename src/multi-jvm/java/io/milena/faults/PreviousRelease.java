@@ -7,27 +7,23 @@ import io.milena.testing.process.NodeJvm;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /** The release from which the tests upgrade. */
 public final class PreviousRelease {
 
-  /**
-   * The last release that can share a cluster with this build. While there is none, the tests
-   * restart the nodes with this build, which still verifies the procedure.
-   */
-  static final Optional<String> VERSION = Optional.empty();
+  /** The last release, which must be able to share a cluster with this build. */
+  static final String VERSION = "0.4.0";
 
   private PreviousRelease() {}
 
   /** Builds the release from the Git history unless it is already built, and returns its JVM. */
   static NodeJvm build() throws IOException, InterruptedException {
-    return VERSION.isPresent() ? NodeProcesses.builtIn(checkout()) : NodeProcesses.thisBuild();
+    return NodeProcesses.builtIn(checkout());
   }
 
   /** Builds the release unless it is already built, and returns its project directory. */
   public static Path checkout() throws IOException, InterruptedException {
-    return VERSION.isPresent() ? checkout(VERSION.get()) : Path.of(".");
+    return checkout(VERSION);
   }
 
   /** Like {@link #checkout()}, for any release. */

@@ -53,8 +53,7 @@ class UpgradeIT {
   @Test
   void upgradesAndRollsBackUnderLoad() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
-    String name =
-        "upgrade from " + PreviousRelease.VERSION.orElse("this build") + ", rollback and upgrade";
+    String name = "upgrade from " + PreviousRelease.VERSION + ", rollback and upgrade";
     try (ExactlyOnceCase chain = ExactlyOnceCase.begin(name, cluster, 1, List.of(Client.JAVA));
         JobCase jobs = new JobCase(name, cluster)) {
       jobs.start(Protocol.SHARE);
