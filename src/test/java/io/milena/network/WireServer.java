@@ -3,6 +3,7 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.MemoryPlan;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
@@ -105,8 +106,7 @@ public final class WireServer implements AutoCloseable {
 
   /** Returns the default configuration with two event loops. */
   static NetworkConfig config() {
-    return config(
-        NetworkConfig.REQUEST_MAX_BYTES_DEFAULT, NetworkConfig.QUEUED_REQUEST_MAX_BYTES_DEFAULT);
+    return config(NetworkConfig.REQUEST_MAX_BYTES_DEFAULT, MemoryPlan.DEFAULT_REQUEST_BUFFER_BYTES);
   }
 
   static NetworkConfig config(int requestMaxBytes, long queuedRequestMaxBytes) {

@@ -1,5 +1,7 @@
 package io.milena.network.settings;
 
+import io.milena.common.budget.MemoryPlan;
+
 /**
  * The settings of the Kafka listeners, under Kafka's names where Kafka has one.
  *
@@ -43,12 +45,6 @@ public record NetworkConfig(
   /** Kafka's default of {@code socket.request.max.bytes}. */
   public static final int REQUEST_MAX_BYTES_DEFAULT = 100 * 1024 * 1024;
 
-  /**
-   * The default of {@code queued.max.request.bytes}, which is unbounded in Kafka. It is enough for
-   * 40 producers with five full batches in flight each.
-   */
-  public static final long QUEUED_REQUEST_MAX_BYTES_DEFAULT = 200L * 1024 * 1024;
-
   /** Kafka's default of {@code connections.max.idle.ms}. */
   public static final long IDLE_MAX_MS_DEFAULT = 600_000;
 
@@ -73,7 +69,7 @@ public record NetworkConfig(
         SOCKET_BUFFER_BYTES_DEFAULT,
         BACKLOG_DEFAULT,
         REQUEST_MAX_BYTES_DEFAULT,
-        QUEUED_REQUEST_MAX_BYTES_DEFAULT,
+        MemoryPlan.DEFAULT_REQUEST_BUFFER_BYTES,
         IDLE_MAX_MS_DEFAULT,
         ConnectionLimits.NONE);
   }
