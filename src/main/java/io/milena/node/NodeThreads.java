@@ -14,8 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * and excess tasks are queued. The queues hold at most a few tasks per partition, because a
  * partition never has two pending tasks of the same kind.
  *
- * @param io runs background work: checkpoints, flushes and file deletion. A stalled disk may delay
- *     this work for the other disks too
+ * @param io runs background work: checkpoints, flushes and file deletion
  * @param openers opens and recovers logs
  * @param flushers flushes logs in fsync mode
  */

@@ -478,15 +478,22 @@ public final class ReplicaCore {
    * @throws io.milena.storage.segment.LogFailedException if the log cannot be written
    */
   public boolean recordAgreedExpiry() {
-    long agreed =
-        progress == null
-            ? 0
-            : Math.min(log.view().justifiedStartOffset(), progress.highestJustifiedStart());
-    if (agreed <= log.view().deletedOffset()) {
+    if (!hasUnrecordedExpiry()) {
       return false;
     }
-    log.advanceLogStartOffset(agreed);
+    log.advanceLogStartOffset(agreedExpiry());
     return true;
+  }
+
+  /** Returns whether {@link #recordAgreedExpiry} would write to the log. */
+  public boolean hasUnrecordedExpiry() {
+    return agreedExpiry() > log.view().deletedOffset();
+  }
+
+  private long agreedExpiry() {
+    return progress == null
+        ? 0
+        : Math.min(log.view().justifiedStartOffset(), progress.highestJustifiedStart());
   }
 
   /** See {@link LeaderProgress#join}. */
@@ -601,6 +608,20 @@ public final class ReplicaCore {
               : truncate(response.diverging(), response, nowMs);
       default -> FollowerAppendResult.Unchanged.UNCHANGED;
     };
+  }
+
+  /**
+   * Returns whether {@link #onLeaderResponse} is likely to wait for a sync, because the response
+   * truncates the log, copies the result of a compaction, or deletes records in fsync mode.
+   */
+  public boolean maySync(LeaderResponse response) {
+    return response.error() == Errors.OFFSET_OUT_OF_RANGE
+        || response.diverging() != null
+        || log.logEndOffset() < response.compaction().compactedOffset()
+        || (isFsync()
+            && (response.deletedOffset() > log.view().deletedOffset()
+                || response.logStartOffset()
+                    > Math.max(log.logStartOffset(), rejectedStartOffset)));
   }
 
   private FollowerAppendResult continueOrRebuild(LeaderResponse response, long nowMs) {

@@ -238,11 +238,13 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
                     .submit(
                         new MetadataCommand.LeaveInSync(nodeId, proposals.nodeEpoch().getAsLong())),
             clock);
+    DirectoryQueues ioQueues = new DirectoryQueues(ReplicaThreads.IO_TASKS_PER_DIRECTORY);
     ReplicaActor.Environment environment =
         new ReplicaActor.Environment(
             nodeId,
             clock,
             io,
+            handle -> ioQueues.executor(handle.directory(), io),
             threads.flushers(),
             checkpoints::writeSoon,
             diskSpace,

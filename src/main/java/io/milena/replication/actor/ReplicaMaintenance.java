@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
 
@@ -19,11 +20,22 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class ReplicaMaintenance {
 
+  /**
+   * The number of replicas of one directory that are maintained at once. A stalled replica occupies
+   * one of these places, and the others continue.
+   */
+  static final int CONCURRENT_REPLICAS = 4;
+
   private final AssignedReplicas replicas;
   private final LogDirectories directories;
   private final ReplicaCheckpoints checkpoints;
   private final TaskFailures tasks;
   private volatile boolean hasStarted;
+
+  private final DirectoryQueues queues = new DirectoryQueues(CONCURRENT_REPLICAS);
+
+  /** The replicas whose maintenance is waiting or in progress. */
+  private final Set<ReplicaHandle> pending = ConcurrentHashMap.newKeySet();
 
   /** Guarded by this. */
   private boolean isStopped;
@@ -55,12 +67,34 @@ final class ReplicaMaintenance {
     hasStarted = true;
   }
 
-  /** Triggers the maintenance of every replica's log. This method is thread-safe. */
+  /**
+   * Starts a pass over all replicas. It skips those that the previous pass has not finished, so a
+   * slow disk builds up no backlog. This method is thread-safe.
+   */
   void maintain() {
     if (!hasStarted) {
       return;
     }
-    replicas.all().forEach(handle -> handle.tell(new ReplicaCommand.Maintain()));
+    replicas.all().forEach(this::maintain);
+  }
+
+  private void maintain(ReplicaHandle handle) {
+    if (!pending.add(handle)) {
+      return;
+    }
+    queues.submit(
+        handle.directory(),
+        onEnded -> {
+          CompletableFuture<Void> done = new CompletableFuture<>();
+          var _ =
+              done.thenRun(() -> {
+                pending.remove(handle);
+                onEnded.run();
+              });
+          if (!handle.isServing() || !handle.tell(new ReplicaCommand.Maintain(done))) {
+            done.complete(null);
+          }
+        });
   }
 
   /**
@@ -140,7 +174,7 @@ final class ReplicaMaintenance {
     for (TopicPartition missing : directory.missingPartitions(expected)) {
       ReplicaHandle handle = replicas.find(missing);
       if (handle != null) {
-        handle.tell(new ReplicaCommand.Maintain());
+        maintain(handle);
       }
     }
   }

@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSupervisor.Command> {
 
-  /** The dispatcher of the replica actors; see {@link CarrierExecutorConfigurator}. */
+  /** The dispatcher of the replica actors; see {@code CarrierExecutorConfigurator}. */
   static final String DISPATCHER = "milena.replica-dispatcher";
 
   private static final Props ON_DISPATCHER = DispatcherSelector.fromConfig(DISPATCHER);

@@ -24,6 +24,12 @@ public record ReplicaThreads(
     Executor repairs,
     Executor elections) {
 
+  /**
+   * The background flushes and deletions of one directory that may occupy {@code io} threads. The
+   * pool has at least twice as many, so a stalled disk leaves threads for the others.
+   */
+  static final int IO_TASKS_PER_DIRECTORY = 8;
+
   /** More than one, so that a slow response of one node does not delay all other work. */
   private static final int POOL_THREADS = 4;
 

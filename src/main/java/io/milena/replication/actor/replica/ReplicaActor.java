@@ -44,8 +44,9 @@ import org.slf4j.LoggerFactory;
  * log, and it outlives every failure and repair of that log.
  *
  * <p>An idle actor runs on the network event loop that sends it a message. It runs there as a disk
- * task, so another thread takes over the loop if a write blocks. Recovery, flushes and file
- * deletions run on other threads.
+ * task, so another thread takes over the loop if a write blocks. It moves to a background thread
+ * for maintenance and for other commands that sync files. Recovery, flushes and file deletions run
+ * outside the actor.
  */
 public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand> {
 
@@ -61,7 +62,9 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * The dependencies that the node provides to the actor.
    *
    * @param nodeId the ID of this node
-   * @param io runs background flushes and file deletions
+   * @param io closes logs
+   * @param pacedIo returns the executor for the background flushes and file deletions of a replica
+   *     in its current directory
    * @param flushers returns the executor for the flushes of one replica in fsync mode
    * @param checkpoints stores a changed recovery point or high watermark
    * @param diskSpace is notified when an append fails on a full disk
@@ -72,6 +75,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       int nodeId,
       Clock clock,
       Executor io,
+      Function<ReplicaHandle, Executor> pacedIo,
       Supplier<Executor> flushers,
       Checkpoints checkpoints,
       DiskSpace diskSpace,
@@ -210,13 +214,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     handle.onLogOpened(log, opened.highWatermark());
     serving =
         new ServingReplica(
-            getContext().getSelf(),
-            handle,
-            log,
-            config,
-            opened.highWatermark(),
-            environment,
-            timers);
+            getContext(), handle, log, config, opened.highWatermark(), environment, timers);
     serving.start();
     handle.state(new Serving());
     environment.supervisor().onServing(handle);

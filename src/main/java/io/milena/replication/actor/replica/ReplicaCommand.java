@@ -145,8 +145,15 @@ public sealed interface ReplicaCommand {
   /** The topic's configuration changed. */
   record Reconfigure(ReplicaConfig config) implements ReplicaCommand {}
 
-  /** Triggers periodic maintenance, such as retention and producer expiration. */
-  record Maintain() implements ReplicaCommand {}
+  /**
+   * Triggers periodic maintenance, such as retention and producer expiration.
+   *
+   * @param done completes normally when it has ended, even if it has failed or was skipped
+   */
+  record Maintain(CompletableFuture<Void> done) implements ReplicaCommand {}
+
+  /** See {@link ReplicaCore#recordAgreedExpiry}. */
+  record RecordAgreedExpiry() implements ReplicaCommand {}
 
   /** A flush that the actor started has completed. */
   record Flushed(PartitionLog.PendingFlush flush) implements ReplicaCommand {}

@@ -23,8 +23,8 @@ final class ReplicaFlushes {
   private boolean running;
   private boolean wanted;
 
-  /** Guarded by this. */
-  private boolean isEnded;
+  /** Written under the lock of this object. */
+  private volatile boolean isEnded;
 
   ReplicaFlushes(
       PartitionLog log, ActorRef<ReplicaCommand> self, TimerScheduler<ReplicaCommand> timers) {
@@ -58,6 +58,9 @@ final class ReplicaFlushes {
     running = true;
     wanted = false;
     threads.execute(() -> {
+      if (isEnded) {
+        return; // The log has been closed, abandoned or deleted while the flush waited.
+      }
       try {
         flush.run();
         report(new ReplicaCommand.Flushed(flush));

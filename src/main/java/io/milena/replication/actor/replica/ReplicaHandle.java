@@ -582,9 +582,7 @@ public final class ReplicaHandle implements Replica {
     if (parked == null || (expectsReply(command) && parked.size() >= PARKED_MAX)) {
       return false;
     }
-    if (!(command instanceof ReplicaCommand.Maintain)) {
-      parked.add(command);
-    }
+    parked.add(command);
     return true;
   }
 
@@ -637,6 +635,7 @@ public final class ReplicaHandle implements Replica {
           close.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Delete delete -> delete.released().complete(Optional.empty());
       case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(List.of());
+      case ReplicaCommand.Maintain(var done) -> done.complete(null);
       case ReplicaCommand.GetProducers(var reply) ->
           reply.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.ExpectTransaction expect ->
@@ -652,7 +651,7 @@ public final class ReplicaHandle implements Replica {
           ReplicaCommand.Review _,
           ReplicaCommand.Isolated _,
           ReplicaCommand.Reconfigure _,
-          ReplicaCommand.Maintain _,
+          ReplicaCommand.RecordAgreedExpiry _,
           ReplicaCommand.Flushed _,
           ReplicaCommand.FlushFailed _,
           ReplicaCommand.FlushDue _,

@@ -1,6 +1,6 @@
 package io.milena.replication.actor.replica;
 
-import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
 import io.milena.common.EventLog;
@@ -14,6 +14,7 @@ import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.dispatch.CarrierMailbox;
 import io.milena.replication.stream.LogEnd;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOutcome;
@@ -45,6 +46,7 @@ final class ServingReplica {
   /** The shortest time between two warnings about rejected batches, which are fetched again. */
   private static final Duration REJECTION_LOG_INTERVAL = Duration.ofMinutes(5);
 
+  private final ActorContext<ReplicaCommand> context;
   private final ReplicaHandle handle;
   private final PartitionLog log;
   private final ReplicaActor.Environment environment;
@@ -52,6 +54,7 @@ final class ServingReplica {
   private final ReplicaCore core;
   private final ReplicaFlushes flushes;
   private final Executor flusher;
+  private final Executor io = this::runPaced;
   private final ExpiredFiles expiredFiles;
   private final EarlyBatches early = new EarlyBatches();
 
@@ -67,7 +70,7 @@ final class ServingReplica {
   private boolean settling;
 
   ServingReplica(
-      ActorRef<ReplicaCommand> self,
+      ActorContext<ReplicaCommand> context,
       ReplicaHandle handle,
       PartitionLog log,
       ReplicaConfig config,
@@ -75,6 +78,7 @@ final class ServingReplica {
       ReplicaActor.Environment environment,
       TimerScheduler<ReplicaCommand> timers) {
 
+    this.context = context;
     this.handle = handle;
     this.log = log;
     this.config = config;
@@ -90,8 +94,8 @@ final class ServingReplica {
             highWatermark,
             environment.inSync().apply(handle));
     this.flusher = environment.flushers().get();
-    this.flushes = new ReplicaFlushes(log, self, timers);
-    this.expiredFiles = new ExpiredFiles(log, environment.clock(), environment.io(), timers);
+    this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
+    this.expiredFiles = new ExpiredFiles(log, environment.clock(), io, timers);
   }
 
   /** Publishes the first view, and starts to flush what recovery has scanned. */
@@ -104,7 +108,27 @@ final class ServingReplica {
     }
   }
 
+  private void runPaced(Runnable task) {
+    environment.pacedIo().apply(handle).execute(task);
+  }
+
+  /** Returns whether a command must stay off the threads that append to other logs. */
+  private boolean isSlow(ReplicaCommand command) {
+    return switch (command) {
+      case ReplicaCommand.LeaderResponded responded -> core.maySync(responded.response());
+      case ReplicaCommand.AppendMirrored mirrored ->
+          core.isFsync() && mirrored.append().logStartOffset() > log.view().deletedOffset();
+      case ReplicaCommand.RecordAgreedExpiry _ -> core.isFsync();
+      case ReplicaCommand.Maintain _, ReplicaCommand.DeleteRecords _, ReplicaCommand.ChangeLog _ ->
+          true;
+      default -> false;
+    };
+  }
+
   void onMessage(ReplicaCommand command) {
+    if (isSlow(command) && CarrierMailbox.moveToBackground(context, command)) {
+      return;
+    }
     switch (command) {
       case ReplicaCommand.Append append -> onAppend(append);
       case ReplicaCommand.AppendMirrored append -> onAppendMirrored(append);
@@ -139,7 +163,14 @@ final class ServingReplica {
           core.review(environment.clock().monotonicNanos(), lagMaxNanos);
       case ReplicaCommand.Isolated _ -> core.rejectPendingAppends();
       case ReplicaCommand.Reconfigure reconfigure -> onReconfigure(reconfigure);
-      case ReplicaCommand.Maintain _ -> onMaintain();
+      case ReplicaCommand.Maintain(var done) -> {
+        try {
+          onMaintain();
+        } finally {
+          done.complete(null);
+        }
+      }
+      case ReplicaCommand.RecordAgreedExpiry _ -> onAgreedExpiry();
       case ReplicaCommand.Flushed flushed -> onFlushed(flushed);
       case ReplicaCommand.FlushFailed failed -> flushes.onFailed(failed.failure());
       case ReplicaCommand.FlushDue _, ReplicaCommand.RetryFlush _ -> onFlushDue();
@@ -335,6 +366,12 @@ final class ServingReplica {
       publish();
       core.acknowledge();
     }
+    if (core.hasUnrecordedExpiry()) {
+      onMessage(new ReplicaCommand.RecordAgreedExpiry());
+    }
+  }
+
+  private void onAgreedExpiry() {
     try {
       if (core.recordAgreedExpiry()) {
         publish();
@@ -560,7 +597,7 @@ final class ServingReplica {
     if (core.isFsync() || core.awaitsFlush()) {
       flushIfAwaited();
     } else {
-      flushes.wantSealed(environment.io());
+      flushes.wantSealed(io);
     }
   }
 
@@ -593,7 +630,7 @@ final class ServingReplica {
 
   private void onFlushDue() {
     if (log.recoveryPoint() < log.logEndOffset()) {
-      flushes.want(log.logEndOffset(), core.isFsync() ? flusher : environment.io());
+      flushes.want(log.logEndOffset(), core.isFsync() ? flusher : io);
     }
   }
 
@@ -658,7 +695,7 @@ final class ServingReplica {
     if (expiryMs != Clock.NO_EXPIRY) {
       log.removeExpiredProducers(expiryMs);
     }
-    flushes.wantSealed(core.isFsync() ? flusher : environment.io());
+    flushes.wantSealed(core.isFsync() ? flusher : io);
     publish();
     expiredFiles.schedule();
   }

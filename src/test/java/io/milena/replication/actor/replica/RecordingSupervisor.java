@@ -20,6 +20,7 @@ public final class RecordingSupervisor implements ReplicaActor.Supervisor {
         1,
         Clock.system(),
         io,
+        _ -> io,
         () -> io,
         () -> {},
         new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
@@ -46,6 +47,11 @@ public final class RecordingSupervisor implements ReplicaActor.Supervisor {
 
   @Override
   public void onServing(ReplicaHandle replica) {}
+
+  /** Puts a replica that has no actor into service. */
+  public static void serve(ReplicaHandle replica) {
+    replica.state(new ReplicaLifecycle.Serving());
+  }
 
   /** Closes a replica that has no actor. */
   public static void close(ReplicaHandle replica) {

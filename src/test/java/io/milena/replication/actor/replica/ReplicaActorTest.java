@@ -561,7 +561,7 @@ class ReplicaActorTest {
     handle.tell(lead(0, List.of(NODE), List.of(NODE)));
     await(append(ACKS_LEADER, "a"));
     Files.move(directory.resolve("t-0"), directory.resolve("elsewhere"));
-    handle.tell(new ReplicaCommand.Maintain());
+    handle.tell(new ReplicaCommand.Maintain(new CompletableFuture<>()));
     assertRejected(await(append(ACKS_LEADER, "b")), Errors.KAFKA_STORAGE_ERROR);
     assertThat(handle.view().role()).isEqualTo(ReplicaRole.OFFLINE);
   }

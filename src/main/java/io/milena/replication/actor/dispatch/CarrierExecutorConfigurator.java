@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.dispatch;
 
 import akka.dispatch.DispatcherPrerequisites;
 import akka.dispatch.ExecutorServiceConfigurator;
@@ -11,6 +11,8 @@ import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /**
  * Configures the executor of the replica and share dispatchers. A mailbox that is scheduled by a
@@ -21,8 +23,13 @@ import java.util.concurrent.TimeUnit;
  * <p>The {@code threads} setting is the size of the pool while no actor is blocked. With {@code
  * only-loops}, other carrier threads use the pool too, so an actor never runs within a call of
  * {@code tell}.
+ *
+ * <p>An actor that has a slow message runs on a second pool; see {@link CarrierMailbox}. Those
+ * threads exist only while they have work, and more are added if they block.
  */
 public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurator {
+
+  private static final int BACKGROUND_THREADS = 4;
 
   private final int threads;
   private final boolean isOnlyOnLoops;
@@ -36,21 +43,43 @@ public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurat
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(
       String id, ThreadFactory threadFactory) {
-    return () -> new CarrierExecutor(new ElasticExecutor(threads, threadFactory), isOnlyOnLoops);
+    return () ->
+        new CarrierExecutor(
+            new ElasticExecutor(threads, threadFactory),
+            backgroundPool(id, threadFactory),
+            isOnlyOnLoops);
+  }
+
+  private static ExecutorService backgroundPool(String id, ThreadFactory threadFactory) {
+    AtomicInteger number = new AtomicInteger();
+    ElasticExecutor pool =
+        new ElasticExecutor(
+            BACKGROUND_THREADS,
+            task -> {
+              Thread thread = threadFactory.newThread(task);
+              thread.setName(id + "-background-" + number.incrementAndGet());
+              return thread;
+            });
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   private static final class CarrierExecutor extends AbstractExecutorService {
     private final ExecutorService pool;
+    private final ExecutorService background;
     private final boolean isOnlyOnLoops;
 
-    CarrierExecutor(ExecutorService pool, boolean isOnlyOnLoops) {
+    CarrierExecutor(ExecutorService pool, ExecutorService background, boolean isOnlyOnLoops) {
+      this.background = background;
       this.pool = pool;
       this.isOnlyOnLoops = isOnlyOnLoops;
     }
 
     @Override
     public void execute(Runnable task) {
-      if (!(Thread.currentThread() instanceof CarrierThread carrier
+      if (CarrierMailbox.schedule(task)) {
+        background.execute(task);
+      } else if (!(Thread.currentThread() instanceof CarrierThread carrier
           && (carrier.isLoop() || !isOnlyOnLoops)
           && carrier.carry(task))) {
         pool.execute(task);
@@ -60,11 +89,12 @@ public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurat
     @Override
     public void shutdown() {
       pool.shutdown();
+      background.shutdown();
     }
 
     @Override
     public List<Runnable> shutdownNow() {
-      return pool.shutdownNow();
+      return Stream.concat(pool.shutdownNow().stream(), background.shutdownNow().stream()).toList();
     }
 
     @Override
@@ -74,12 +104,13 @@ public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurat
 
     @Override
     public boolean isTerminated() {
-      return pool.isTerminated();
+      return pool.isTerminated() && background.isTerminated();
     }
 
     @Override
     public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-      return pool.awaitTermination(timeout, unit);
+      return pool.awaitTermination(timeout / 2, unit)
+          && background.awaitTermination(timeout / 2, unit);
     }
   }
 }

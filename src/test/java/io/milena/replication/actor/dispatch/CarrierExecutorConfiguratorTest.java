@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
