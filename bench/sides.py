@@ -18,6 +18,7 @@ from tools import HOME, KAFKA_JVM_FLAGS
 
 READY_TIMEOUT_S, STOP_TIMEOUT_S = 300, 60
 REPLICATION = ['default.replication.factor=3', 'min.insync.replicas=2']  # as with bin/milena start --nodes 3
+SMALL_HEAP = {'MILENA_HEAP': '512m'}  # as on a small machine, because the nodes share this one with each other and with the clients
 KAFKA_PASSWORD = 'benchmark-password'
 SCRUBBED_RECORDS = 1_000_000  # of 1 KiB, which keep a scrub at 1 MiB/s busy for 16 minutes
 
@@ -248,7 +249,7 @@ class Milena(Side):
             pid_file.unlink(missing_ok=True)  # remove the stale file, so that the pid read below is the new one
         with open(os.path.join(self.directory, 'start.log'), 'ab') as log:
             self._start_processes = [subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
-                                                      env={**os.environ, **self._environment}) for command in self._start_commands(nodes)]
+                                                      env={**SMALL_HEAP, **os.environ, **self._environment}) for command in self._start_commands(nodes)]
         deadline = time.monotonic() + 30
         for node, pid_file in pid_files.items():
             while node not in self.running:

@@ -227,6 +227,25 @@ tests:
       - {series: 'milena_tier_requests_total{instance="n1", operation="fetch"}', values: 0+100x20}
     alert_rule_test: [{alertname: MilenaStoreRequestsFailing, eval_time: 14m, exp_alerts: []}]
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaStoreRequestsFailing", alertstate="firing"})', eval_time: 17m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'jvm_gc_live_data_size_bytes{job="milena", instance="n1"}', values: 70 70 85x15}
+      - {series: 'jvm_gc_max_data_size_bytes{job="milena", instance="n1"}', values: 100x17}
+      - {series: 'jvm_gc_live_data_size_bytes{job="milena", instance="n2"}', values: 90x5 40x11}
+      - {series: 'jvm_gc_max_data_size_bytes{job="milena", instance="n2"}', values: 100x17}
+      - {series: 'jvm_gc_live_data_size_bytes{job="other", instance="n3"}', values: 99x17}
+      - {series: 'jvm_gc_max_data_size_bytes{job="other", instance="n3"}', values: 100x17}
+    alert_rule_test: [{alertname: MilenaHeapNearlyFull, eval_time: 11m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaHeapNearlyFull", alertstate="firing"})', eval_time: 13m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'jvm_gc_pause_seconds_max{job="milena", instance="n1", action="end of major GC"}', values: 0.4x4 1.5 0x25}
+      - {series: 'jvm_gc_pause_seconds_max{job="milena", instance="n1", action="end of minor GC"}', values: 0.1x4 1.1 0x25}
+      - {series: 'jvm_gc_pause_seconds_max{job="other", instance="n2"}', values: 5x30}
+    alert_rule_test:
+      - {alertname: MilenaLongGcPause, eval_time: 4m, exp_alerts: []}
+      - {alertname: MilenaLongGcPause, eval_time: 22m, exp_alerts: []}
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaLongGcPause", alertstate="firing"})', eval_time: 10m, exp_samples: [{value: 1}]}]
   - name: the targets of one cluster disappear, and then those of the other
     interval: 1m
     input_series:

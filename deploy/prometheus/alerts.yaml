@@ -195,6 +195,22 @@ groups:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
           description: "Raise the open file limit (LimitNOFILE), or reduce the number of partitions or connections."
           runbook_url: docs/operations/runbook.md#milenafiledescriptors
+      - alert: MilenaHeapNearlyFull
+        # The live size is measured after a collection of long-lived objects, whereas the used size includes garbage.
+        expr: jvm_gc_live_data_size_bytes{job="milena"} / jvm_gc_max_data_size_bytes{job="milena"} > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Live objects fill {{ $value | humanizePercentage }} of the heap space for long-lived objects on {{ $labels.instance }}"
+          description: "The node spends more time on garbage collection, and will reject new state. Raise MILENA_HEAP or the memory limit."
+          runbook_url: docs/operations/runbook.md#milenaheapnearlyfull
+      - alert: MilenaLongGcPause
+        expr: max by (namespace, milena_cluster, instance) (max_over_time(jvm_gc_pause_seconds_max{job="milena"}[15m])) > 1
+        labels: {severity: warning}
+        annotations:
+          summary: "A garbage collection paused {{ $labels.instance }} for {{ $value | humanizeDuration }}"
+          description: "A node that pauses for 3 s is fenced. logs/gc.log in its data directory shows the cause."
+          runbook_url: docs/operations/runbook.md#milenalonggcpause
       - alert: MilenaHttpErrors
         expr: sum by (namespace, milena_cluster, instance) (rate(milena_http_requests_seconds_count{status=~"5.."}[5m])) > 1
         for: 5m

@@ -11,6 +11,7 @@ x-node: &node
 
 x-settings: &settings
   MILENA_BOOTSTRAP: localhost:9091 # for commands in the container
+  MILENA_HEAP: 512m # The nodes share one machine. By default, each would use up to a quarter of its memory.
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,HOST:PLAINTEXT
   KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
   KAFKA_MILENA_CLUSTER_JOIN: milena-1:9091,milena-2:9091,milena-3:9091

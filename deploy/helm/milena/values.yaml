@@ -19,7 +19,8 @@ image:
 # Write a password as ${env:NAME}, and define NAME in `env` with a secretKeyRef. This also applies to the settings of Connect and SQL.
 config: {}
 
-# The node's maximum heap, such as 2g. By default it depends on the memory limit.
+# The node's maximum heap, such as 2g. By default, it is a quarter of the memory limit, from 512m to 8g. Without a limit, the
+# machine's memory counts. The collector is Serial up to 1g, and G1 above.
 heap: ""
 
 # There is no CPU limit, because a throttled node appears stalled. The page cache counts toward the memory limit but is reclaimable.

@@ -101,10 +101,19 @@ class DebugBundleIT {
     Files.move(log, log.resolveSibling("milena.log.1"));
     Files.writeString(log, "after the rotation\n");
     Files.writeString(log.resolveSibling("milena.out"), "a crash near plantedForAPlugin\n");
+    Files.writeString(log.resolveSibling("gc.log"), "Pause Young\n");
+    Files.writeString(log.resolveSibling("gc.log.0"), "Pause Full\n");
     Map<String, String> stopped = bundle("stopped.zip", data);
 
     assertThat(stopped)
-        .containsOnlyKeys("README.txt", "node/settings.txt", "node/milena.log", "node/milena.out");
+        .containsOnlyKeys(
+            "README.txt",
+            "node/settings.txt",
+            "node/milena.log",
+            "node/milena.out",
+            "node/gc.log",
+            "node/gc.log.0")
+        .containsEntry("node/gc.log.0", "Pause Full\n");
     assertThat(stopped.get("node/milena.log"))
         .containsSubsequence("is ready", "after the rotation");
     assertThat(stopped.get("README.txt")).contains("node/threads.txt: the node is not running");

@@ -67,6 +67,18 @@ public final class DataDirectory {
     return found.isEmpty() ? List.of(this) : found;
   }
 
+  /** Returns the size of the local cluster that this directory belongs to, or else 1. */
+  public int nodesOnMachine() {
+    Path parent = directory.getParent();
+    List<DataDirectory> nodes = parent == null ? List.of() : new DataDirectory(parent).nodes();
+    for (DataDirectory node : nodes) {
+      if (node.directory.equals(directory)) {
+        return nodes.size();
+      }
+    }
+    return 1;
+  }
+
   /** Returns the log file that the node uses in daemon mode. */
   public Path log() {
     return directory.resolve("logs").resolve("milena.log");
@@ -78,6 +90,11 @@ public final class DataDirectory {
    */
   public Path jvmOutput() {
     return log().resolveSibling("milena.out");
+  }
+
+  /** Returns the JVM's current log of garbage collections. Older files add a dot and a digit. */
+  public Path gcLog() {
+    return log().resolveSibling("gc.log");
   }
 
   /** Returns the process of the node that is running on this directory, if any. */

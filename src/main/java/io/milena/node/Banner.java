@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param startMs the startup time in milliseconds
  * @param kafkaAddresses the {@code HOST:PORT} of each Kafka listener
  * @param data the absolute path of the data directory
+ * @param heap the size of the heap and its collector, if {@code milena start} has chosen them
  */
 public record Banner(
     int nodeId,
@@ -27,9 +28,13 @@ public record Banner(
     List<String> kafkaAddresses,
     Optional<String> httpUrl,
     Path data,
+    Optional<String> heap,
     boolean isEncrypted,
     boolean isSecured,
     boolean isControllerOnly) {
+
+  /** The system property with which {@code milena start} describes the heap. */
+  public static final String HEAP_PROPERTY = "milena.banner.heap";
 
   private static final String DEFAULT_BOOTSTRAP = "127.0.0.1:" + ListenerSettings.DEFAULT_PORT;
 
@@ -41,6 +46,7 @@ public record Banner(
         node.kafkaAddresses().stream().map(HostPort::toString).toList(),
         node.httpUrl(),
         node.dataDirectory().toAbsolutePath(),
+        Optional.ofNullable(System.getProperty(HEAP_PROPERTY)),
         node.isEncrypted(),
         node.isSecured(),
         node.isControllerOnly());
@@ -61,6 +67,7 @@ public record Banner(
         List.of(kafka.split(",", -1)),
         Optional.ofNullable(entries.get(BANNER_PREFIX + "http")),
         data,
+        Optional.ofNullable(entries.get(BANNER_PREFIX + "heap")),
         Boolean.parseBoolean(entries.get(BANNER_PREFIX + "encrypted")),
         Boolean.parseBoolean(entries.get(BANNER_PREFIX + "secured")),
         DataDirectory.isControllerOnly(entries));
@@ -72,6 +79,7 @@ public record Banner(
     text.append(BANNER_PREFIX + "start.ms=").append(startMs).append('\n');
     text.append(BANNER_PREFIX + "kafka=").append(String.join(",", kafkaAddresses)).append('\n');
     httpUrl.ifPresent(url -> text.append(BANNER_PREFIX + "http=").append(url).append('\n'));
+    heap.ifPresent(size -> text.append(BANNER_PREFIX + "heap=").append(size).append('\n'));
     text.append(BANNER_PREFIX + "encrypted=").append(isEncrypted).append('\n');
     text.append(BANNER_PREFIX + "secured=").append(isSecured).append('\n');
     if (isControllerOnly) {
@@ -90,6 +98,7 @@ public record Banner(
     text.append("Milena node %d is ready after %d ms (pid %d)\n".formatted(nodeId, startMs, pid));
     text.append("  Kafka  ").append(String.join(", ", kafkaAddresses)).append('\n');
     text.append("  HTTP   ").append(httpUrl.orElse("off")).append('\n');
+    heap.ifPresent(size -> text.append("  heap   ").append(size).append('\n'));
     text.append("  data   ").append(data).append('\n');
     if (!log.isEmpty()) {
       text.append("  log    ").append(log).append('\n');

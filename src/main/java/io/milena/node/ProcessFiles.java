@@ -1,11 +1,14 @@
 package io.milena.node;
 
+import io.milena.cli.DataDirectory;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.node.disks.StartingFile;
 import java.io.IOException;
-import java.nio.file.DirectoryNotEmptyException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The files in the data directory through which scripts find a node's process. {@code milena start}
@@ -69,13 +72,25 @@ final class ProcessFiles {
         Files.deleteIfExists(directory.resolve(PID));
       }
       if (isDirectoryNew) {
-        Files.deleteIfExists(directory.resolve("logs"));
-        Files.deleteIfExists(directory);
+        removeUnusedDirectory();
       }
-    } catch (DirectoryNotEmptyException used) {
-      // The directory contains a log file or data, so it is retained.
-    } catch (IOException ignored) {
+    } catch (IOException | UncheckedIOException ignored) {
       // The files only help scripts find this node, which is exiting anyway.
+    }
+  }
+
+  /** Retains a directory with data or the node's log. The JVM's GC log alone has no value. */
+  private void removeUnusedDirectory() throws IOException {
+    Path gcLog = new DataDirectory(directory).gcLog();
+    List<Path> unused =
+        List.of(gcLog, gcLog.resolveSibling(""), directory.toAbsolutePath().normalize());
+    try (Stream<Path> files = Files.walk(unused.getLast())) {
+      if (!files.allMatch(unused::contains)) {
+        return;
+      }
+    }
+    for (Path file : unused) {
+      Files.deleteIfExists(file);
     }
   }
 

@@ -260,6 +260,42 @@ class StartScriptTest {
   }
 
   @Test
+  void nodeOfLocalClusterKeepsItsSmallHeapWhenStartedAlone() throws Exception {
+    String small = "-Xmx512m -Xms64m -XX:+UseSerialGC";
+    run(0, "unset MILENA_HEAP; start --nodes 2");
+    assertThat(arguments(1)).contains(small);
+    stopNodes();
+    run(
+        0,
+        "unset MILENA_HEAP; rm data/node-2/arguments; bin/milena start --daemon --data"
+            + " data/node-2");
+    assertThat(arguments(2)).contains(small);
+  }
+
+  @Test
+  void environmentOverridesHeapAndCollectorOfOptionsFile() throws Exception {
+    run(0, "MILENA_HEAP=4g start");
+    assertThat(data.resolve("arguments")).content().contains("-Xmx4096m -Xms64m -XX:+UseG1GC");
+    stopNodes();
+    assertThat(run(0, "echo -XX:+UseSerialGC -Xmx512m >> config/jvm.options; MILENA_HEAP=4g start"))
+        .contains("the Serial collector can pause a node with a heap of 4096 MiB");
+    stopNodes();
+    run(0, "unset MILENA_HEAP; MILENA_OPTS=-XX:+UseG1GC start");
+    assertThat(data.resolve("arguments"))
+        .content()
+        .contains("-Xmx512m -Xms64m -XX:-UseSerialGC -XX:+UseG1GC");
+  }
+
+  @Test
+  void nodeStartsWithoutGcLogThatCannotBeWritten() throws Exception {
+    run(0, "start");
+    assertThat(data.resolve("arguments")).content().contains("-Xlog:async", data + "/logs/gc.log");
+    stopNodes();
+    assertThat(run(0, "mkdir data/logs/gc.log; start")).contains("starts without the GC log");
+    assertThat(data.resolve("arguments")).content().doesNotContain("gc.log");
+  }
+
+  @Test
   void startDoesNotTrainMissingCache() throws Exception {
     run(0, "start --http 127.0.0.1:7080 --secure");
     assertThat(Files.readString(data.resolve("arguments"))).doesNotContain("AOTCache");

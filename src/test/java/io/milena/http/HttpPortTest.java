@@ -145,7 +145,8 @@ class HttpPortTest {
         .containsPattern("milena_kafka_request_seconds_count\\{api=\"Produce\"} [1-9]")
         .contains("milena_metadata_leader 1.0")
         .contains("milena_metadata_voter{node=\"1\"} 1.0")
-        .contains("jvm_memory_used_bytes")
+        .contains("jvm_memory_used_bytes", "jvm_gc_live_data_size_bytes")
+        .containsPattern("jvm_gc_max_data_size_bytes [1-9]")
         .contains("process_files_open_files")
         .contains("# HELP milena_partition_log_bytes ");
     assertThat(http.get("/metrics").body())

@@ -36,8 +36,9 @@ import picocli.CommandLine.Model.OptionSpec;
       "  bin/milena start --join broker.example:9092       # add a node to a running cluster",
       "  bin/milena start --secure                         # authentication, ACLs and TLS",
       "",
-      "Environment: MILENA_HEAP (512m), MILENA_OPTS (more JVM flags), MILENA_AOT=off (no",
-      "startup cache), MILENA_TOKEN, JAVA_HOME. The JVM's own flags are in config/jvm.options."
+      "Environment: MILENA_HEAP (by default a quarter of the memory, from 512m to 8g),",
+      "MILENA_OPTS (more JVM flags), MILENA_AOT=off (no startup cache), MILENA_TOKEN,",
+      "JAVA_HOME. The JVM's own flags are in config/jvm.options."
     })
 final class StartCommand implements Callable<Integer> {
   @Override

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.SaslConfigs;
 
@@ -131,9 +132,21 @@ final class LocalNode {
           prefix + "milena.log",
           "the secrets in the settings are unknown, so they could not be removed from it");
     }
+    for (Path file : gcLogs()) {
+      bundle.add(
+          prefix + file.getFileName(),
+          () -> new String(LogTail.lastBytes(file, LOG_BYTES_MAX), StandardCharsets.UTF_8));
+    }
     bundle.add(prefix + "threads.txt", () -> jcmd("Thread.print", connection.timeout()));
     bundle.add(prefix + "heap.txt", () -> jcmd("GC.heap_info", connection.timeout()));
     bundle.add(prefix + "metrics.txt", () -> metrics(connection));
+  }
+
+  /** Includes the rotated files, because each start begins a new one. */
+  private List<Path> gcLogs() {
+    Stream<Path> rotated =
+        IntStream.range(0, 10).mapToObj(digit -> Path.of(data.gcLog() + "." + digit));
+    return Stream.concat(Stream.of(data.gcLog()), rotated).filter(Files::exists).toList();
   }
 
   static String lines(Map<String, String> values) {

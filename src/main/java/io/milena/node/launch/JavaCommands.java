@@ -1,14 +1,19 @@
 package io.milena.node.launch;
 
+import com.sun.management.OperatingSystemMXBean;
+import io.milena.cli.DataDirectory;
 import io.milena.cli.Installation;
 import io.milena.common.files.TemporaryDirectory;
+import io.milena.node.Banner;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringTokenizer;
+import java.util.function.LongSupplier;
 
 /**
  * Builds the command lines of nodes and client commands. They use the class path of this process.
@@ -17,32 +22,23 @@ import java.util.StringTokenizer;
  */
 record JavaCommands(Installation installation, List<String> nodeFlags) {
 
-  private static final long OPTIONS_FILE_INITIAL_HEAP = 64L << 20;
+  private static final String NODE_OPTIONS = "jvm.options";
 
   /** Returns the commands with the flags from {@code MILENA_HEAP} and {@code MILENA_OPTS}. */
   static JavaCommands fromEnvironment() {
-    List<String> flags = new ArrayList<>(heapFlags(environment("MILENA_HEAP")));
+    List<String> flags = new ArrayList<>();
+    String heap = environment("MILENA_HEAP");
+    if (!heap.isEmpty()) {
+      if (JvmFlags.bytesOf(heap) == 0) {
+        throw StartArguments.usage("MILENA_HEAP=" + heap + ": expected a size, such as 512m or 2g");
+      }
+      flags.add("-Xmx".concat(heap));
+    }
     StringTokenizer options = new StringTokenizer(environment("MILENA_OPTS"));
     while (options.hasMoreTokens()) {
       flags.add(options.nextToken());
     }
     return new JavaCommands(Installation.current(), List.copyOf(flags));
-  }
-
-  /** Returns the JVM flags for a heap size such as {@code 2g}, or none for an empty string. */
-  static List<String> heapFlags(String size) {
-    if (size.isEmpty()) {
-      return List.of();
-    }
-    if (!size.matches("[1-9][0-9]{0,17}[kKmMgGtT]?")) {
-      throw StartArguments.usage("MILENA_HEAP=" + size + ": expected a size, such as 512m or 2g");
-    }
-    int unit = "kmgt".indexOf(Character.toLowerCase(size.charAt(size.length() - 1))) + 1;
-    long number = Long.parseLong(unit == 0 ? size : size.substring(0, size.length() - 1));
-    // The JVM rejects an -Xmx below the -Xms in config/jvm.options.
-    return number <= OPTIONS_FILE_INITIAL_HEAP >> (10 * unit)
-        ? List.of("-Xmx".concat(size), "-Xms".concat(size))
-        : List.of("-Xmx".concat(size));
   }
 
   /** Returns these commands with a system property for nodes, given as {@code name=value}. */
@@ -71,27 +67,57 @@ record JavaCommands(Installation installation, List<String> nodeFlags) {
       }
     }
     flags.add("-Dmilena.started=".concat(Long.toString(System.currentTimeMillis())));
-    return nodeWithoutDefaults(flags, arguments);
+    return nodeWithoutDefaults(new DataDirectory(data), flags, arguments);
   }
 
   /** Returns the command line of a node that reads no configuration files and uses no cache. */
-  List<String> nodeWithoutDefaults(List<String> flags, List<String> arguments) {
-    List<String> allFlags = new ArrayList<>(nodeFlags);
+  List<String> nodeWithoutDefaults(DataDirectory data, List<String> flags, List<String> arguments)
+      throws IOException {
+    Heap heap = Heap.choose(userFlags(), new MachineMemory(), data.nodesOnMachine());
+    if (heap.warning().isPresent()) {
+      Progress.report(heap.warning().get());
+    }
+    // These defaults are not in the options file, because an upgrade may keep an older copy of it.
+    List<String> allFlags = new ArrayList<>(GcLog.flags(data.gcLog()));
+    // The JDK calls System.gc(), for example every hour for JMX. G1 would pause throughout.
+    allFlags.add("-XX:+ExplicitGCInvokesConcurrent");
+    allFlags.addAll(List.of(optionsFile(NODE_OPTIONS), TemporaryDirectory.flag()));
+    allFlags.addAll(nodeFlags);
+    allFlags.addAll(heap.flags());
+    allFlags.add(String.join("", "-D", Banner.HEAP_PROPERTY, "=", heap.description()));
     allFlags.addAll(flags);
-    return java("jvm.options", allFlags, "io.milena.node.Main", arguments);
+    return java(allFlags, "io.milena.node.Main", arguments);
+  }
+
+  /** Returns the flags from each source, in the order in which the JVM applies them. */
+  private List<List<String>> userFlags() throws IOException {
+    return List.of(
+        flagsOfVariable("JAVA_TOOL_OPTIONS"),
+        flagsOfVariable("JDK_JAVA_OPTIONS"),
+        JvmFlags.expand(List.of(optionsFile(NODE_OPTIONS))),
+        JvmFlags.expand(nodeFlags),
+        flagsOfVariable("_JAVA_OPTIONS"));
+  }
+
+  private static List<String> flagsOfVariable(String name) throws IOException {
+    return JvmFlags.expand(JvmFlags.parse(environment(name)));
   }
 
   /** Returns the command line of a client command. */
   List<String> cli(List<String> flags, String... arguments) {
-    return java("cli-jvm.options", flags, "io.milena.node.cli.Main", List.of(arguments));
+    List<String> allFlags =
+        new ArrayList<>(List.of(optionsFile("cli-jvm.options"), TemporaryDirectory.flag()));
+    allFlags.addAll(flags);
+    return java(allFlags, "io.milena.node.cli.Main", List.of(arguments));
   }
 
-  private List<String> java(
-      String optionsFile, List<String> flags, String mainClass, List<String> arguments) {
+  private String optionsFile(String name) {
+    return "@".concat(installation.config(name).toString());
+  }
+
+  private List<String> java(List<String> flags, String mainClass, List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(System.getProperty("milena.java", Installation.java().toString()));
-    command.add("@".concat(installation.config(optionsFile).toString()));
-    command.add(TemporaryDirectory.flag());
     command.addAll(flags);
     command.add("-Dmilena.home=".concat(installation.home().toString()));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
@@ -102,5 +128,14 @@ record JavaCommands(Installation installation, List<String> nodeFlags) {
   private static String environment(String name) {
     String value = System.getenv(name);
     return value == null ? "" : value;
+  }
+
+  /** Supplies the memory limit of the container or control group, or else the machine's memory. */
+  private static final class MachineMemory implements LongSupplier {
+    @Override
+    public long getAsLong() {
+      return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
+          .getTotalMemorySize();
+    }
   }
 }

@@ -32,7 +32,8 @@ record StartupCaches(Path prefix) {
   Path node(NodeKind kind, List<String> flags) {
     int hash = 0;
     for (String flag : flags) {
-      // The heap size and system properties do not affect the cache.
+      // The heap size and system properties do not affect the cache. Neither does the collector
+      // that the launcher chooses, because Serial and G1 can use each other's caches.
       if (!flag.startsWith("-Xms") && !flag.startsWith("-Xmx") && !flag.startsWith("-D")) {
         hash = 31 * hash + flag.hashCode();
       }

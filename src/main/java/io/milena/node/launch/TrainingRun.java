@@ -50,6 +50,8 @@ final class TrainingRun implements AutoCloseable {
 
   /** Writes the caches. A cache appears at its path only when it is complete. */
   void train(Path nodeCache, Optional<Path> cliCache) throws IOException, InterruptedException {
+    var _ =
+        DataDirectories.create(data(2).path()); // The first node thereby gets a small heap, too.
     List<String> options = List.of("-o", "default.replication.factor=3", "--http", "off");
     Process trained = startNode(1, recordingFlags(nodeCache), options, Map.of());
     Banner node = awaitReady(1, trained);
@@ -120,7 +122,7 @@ final class TrainingRun implements AutoCloseable {
 
   private Process startPeer(int number, String bootstrap) throws IOException, InterruptedException {
     Map<String, String> environment = Map.of();
-    if (kind.isSecured() && !Files.exists(data(number).path())) {
+    if (kind.isSecured() && !Files.exists(data(number).path().resolve("metadata"))) {
       Path token = directory.resolve("token");
       List<String> command = commands.cli(List.of(), "token", "--bootstrap", bootstrap);
       awaitExit(start(builder(command).redirectOutput(token.toFile())));
@@ -133,7 +135,8 @@ final class TrainingRun implements AutoCloseable {
   private Process startNode(
       int number, List<String> flags, List<String> options, Map<String, String> environment)
       throws IOException {
-    List<String> arguments = new ArrayList<>(List.of("--data", data(number).path().toString()));
+    DataDirectory data = DataDirectories.create(data(number).path());
+    List<String> arguments = new ArrayList<>(List.of("--data", data.path().toString()));
     arguments.addAll(List.of("--kafka", "127.0.0.1:0"));
     if (kind.isSecured()) {
       arguments.addAll(List.of("-o", "milena.secure=true"));
@@ -143,7 +146,7 @@ final class TrainingRun implements AutoCloseable {
     arguments.addAll(options);
     // The node logs as a daemon does, so that the cache includes the classes for that.
     JavaCommands daemon = commands.withProperty("milena.log=" + log);
-    ProcessBuilder builder = builder(daemon.nodeWithoutDefaults(flags, arguments));
+    ProcessBuilder builder = builder(daemon.nodeWithoutDefaults(data, flags, arguments));
     builder.environment().putAll(environment);
     return start(builder);
   }

@@ -21,6 +21,9 @@ public record NodeJvm(Path javaHome, Path config, List<Path> classPath, List<Str
   /** Disables the optimizing compiler, which costs a short-lived node more time than it saves. */
   private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
 
+  /** What {@code bin/milena} chooses for nodes that share a machine. */
+  private static final List<String> SMALL_HEAP = List.of("-XX:+UseSerialGC", "-Xms64m", "-Xmx512m");
+
   /**
    * Returns the JVM for a build of Milena. Its class path has the same order as in {@code
    * bin/milena}, so that both can use the same startup cache.
@@ -50,7 +53,9 @@ public record NodeJvm(Path javaHome, Path config, List<Path> classPath, List<Str
 
   /** Returns the command line of a node, without its arguments. */
   List<String> nodeCommand() {
-    return command("jvm.options", "io.milena.node.Main");
+    List<String> command = command("jvm.options", "io.milena.node.Main");
+    command.addAll(1, SMALL_HEAP); // The options file and the flags override it.
+    return command;
   }
 
   /** Returns the command line of the CLI, without its arguments. */
