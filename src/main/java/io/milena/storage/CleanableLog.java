@@ -10,11 +10,9 @@ import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentSummary;
-import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -148,15 +146,11 @@ public final class CleanableLog {
       return new Result(candidate.firstDirtyOffset(), false, 0, 0);
     }
     flushCommitted(owner);
-    List<TransactionIndex.Entry> aborted = new ArrayList<>();
-    for (Segment segment : view.segments()) {
-      aborted.addAll(segment.abortedTransactions());
-    }
     LogCompactor.Outcome outcome =
         new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)
             .compact(
                 candidate,
-                aborted,
+                view::abortedEntries,
                 producers,
                 purgeLimit,
                 highWatermark,

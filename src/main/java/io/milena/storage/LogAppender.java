@@ -256,7 +256,7 @@ final class LogAppender {
       log.recordIdentity();
       log.logEndOffset = lastOffset + 1;
     } catch (IOException e) {
-      // The transaction index or the identity of the segment could not be written.
+      // An index or the identity of the segment could not be written.
       undo(active, previousSize, previousEnd);
       throw LogFailedException.of(log.directory, "indexing appended batches", e);
     }
@@ -304,7 +304,7 @@ final class LogAppender {
   private void undo(Segment active, int previousSize, long previousEnd) {
     try {
       log.logEndOffset = previousEnd;
-      active.truncate(previousSize, previousEnd);
+      active.truncate(previousSize, previousEnd, log.config.indexIntervalBytes());
       log.truncateProducers();
       removeUnusedEpochs();
     } catch (IOException e) {
@@ -323,8 +323,8 @@ final class LogAppender {
       return false;
     }
     if (size > log.config.segmentBytes() - appendBytes
-        || full(active.offsetIndex())
-        || full(active.timeIndex())) {
+        || full(active.currentIndex(SegmentIndex.Kind.OFFSET))
+        || full(active.currentIndex(SegmentIndex.Kind.TIME))) {
       return true;
     }
     long first = active.firstTimestamp();
@@ -373,10 +373,6 @@ final class LogAppender {
 
   private void rollAt(long baseOffset, long nowMs) throws IOException {
     log.snapshots.take(log.producers, false);
-    if (log.recoveryPoint >= log.logEndOffset) {
-      // Recovery will not scan this segment, so it must not find index files from an earlier run.
-      log.segments.active().deleteIndexFiles();
-    }
     boolean leavesGap = baseOffset > log.segments.active().nextOffset();
     Segment next = Segment.create(log.directory, baseOffset, nowMs);
     log.directoryChanges++;

@@ -29,8 +29,8 @@ import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
+import io.milena.storage.segment.RebuiltIndexes;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentSummary;
 import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.IOException;
@@ -293,8 +293,11 @@ final class LogLoader implements LogScan.Listener {
     report.rebuiltIndexes++;
     report.scannedBytes += segment.sizeBytes();
     try {
-      return LogFailedException.unlessShortage(
-          () -> segment.replaceIndexes(segment.reindexed(config.indexIntervalBytes())));
+      return LogFailedException.unlessShortage(() -> {
+        try (RebuiltIndexes rebuilt = RebuiltIndexes.of(segment, config.indexIntervalBytes())) {
+          segment.replaceIndexes(rebuilt);
+        }
+      });
     } catch (CorruptSegmentException e) {
       return false;
     }
@@ -435,13 +438,7 @@ final class LogLoader implements LogScan.Listener {
   private void openActive() throws IOException {
     if (!segments.isEmpty()) {
       Segment active = segments.lastEntry().getValue();
-      if (active.sizeBytes() == 0) {
-        active.unseal(
-            SegmentIndex.empty(SegmentIndex.Kind.OFFSET),
-            SegmentIndex.empty(SegmentIndex.Kind.TIME));
-      } else {
-        active.unseal(active.offsetIndex(), active.timeIndex());
-      }
+      active.unseal(config.indexIntervalBytes());
       if (active.nextOffset() >= logStartOffset) {
         return;
       }

@@ -19,6 +19,7 @@ import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.Segment;
+import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -155,8 +156,8 @@ final class LogState {
         Math.min(manifest.state().justifiedStartOffset(), logStartOffset),
         logEndOffset,
         active.sizeBytes(),
-        active.heapOffsetIndex(),
-        active.heapTimeIndex(),
+        active.currentIndex(SegmentIndex.Kind.OFFSET),
+        active.currentIndex(SegmentIndex.Kind.TIME),
         epochs(),
         compaction(),
         manifest.state().damage().firstLostOffset(),

@@ -61,7 +61,7 @@ final class LogTruncation {
         log.removeSegments(index, index + 1, 0);
       }
       log.areViewsOutdated.set(true);
-      segments.active().truncate(boundary.position(), end);
+      segments.active().truncate(boundary.position(), end, log.config.indexIntervalBytes());
       log.areViewsOutdated = new AtomicBoolean();
       log.logEndOffset = end;
       log.recoveryPoint = Math.min(log.recoveryPoint, end);

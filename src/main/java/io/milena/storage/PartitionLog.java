@@ -271,6 +271,20 @@ public final class PartitionLog implements ReplicatedLog {
     }
   }
 
+  /**
+   * Moves most of the index entries that are on the heap to their files. A log that is written
+   * slowly then holds little more memory than an idle one.
+   */
+  public void shrinkIndexes() {
+    try {
+      if (log.segments.active().shrinkIndexes()) {
+        log.publish();
+      }
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "writing an index", e);
+    }
+  }
+
   /** Applies a new configuration to subsequent operations. */
   public void updateConfig(LogConfig newConfig) {
     log.config = newConfig;
@@ -937,7 +951,7 @@ public final class PartitionLog implements ReplicatedLog {
         SegmentReader reader = current.reader(i);
         BatchVerifier scanner =
             new BatchVerifier(
-                BatchScanner.verifying(reader.segment().channel(), 0, reader.sizeBytes()),
+                BatchScanner.sharingBuffer(reader.segment().channel(), 0, reader.sizeBytes()),
                 reader.expected(),
                 reader.segment().baseOffset());
         if (scanner.firstFault() != null) {

@@ -22,6 +22,7 @@ import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -302,43 +303,45 @@ final class PublishedView implements LogView {
     for (int i = first; i <= last; i++) {
       bytes += sizeBytes(i);
     }
-    bytes -= estimate(first, from);
-    // Without an index the bound's position is unknown, and too low an estimate delays readers.
-    if (bound < endOffset(last) && offsetsInHeap(last) != null) {
-      bytes -= sizeBytes(last) - estimate(last, bound);
+    bytes -= estimateFloor(first, from);
+    if (bound < endOffset(last)) {
+      bytes -= sizeBytes(last) - estimateCeiling(last, bound);
     }
     return Math.max(1, bytes);
   }
 
-  /**
-   * Estimates the file position of an offset without I/O, from the nearest lower hint or index
-   * entry.
-   */
-  private int estimate(int i, long offset) {
-    Segment segment = segments[i];
-    SegmentIndex offsets = offsetsInHeap(i);
-    int entry = offsets == null ? -1 : offsets.floorByOffset(offset - segment.baseOffset());
-    int position =
-        offsets == null || entry < 0 ? 0 : Math.clamp(offsets.position(entry), 0, sizeBytes(i));
-    PositionHints.Hint hint = segment.hints().floor(offset, sizeBytes(i));
-    return hint == null ? position : Math.max(position, hint.position());
+  /** Returns a position at or before an offset without I/O, from the hints and the index. */
+  private int estimateFloor(int i, long offset) {
+    int position = offsetIndex(i).estimateFloor(offset - segments[i].baseOffset());
+    PositionHints.Hint hint = segments[i].hints().floor(offset, sizeBytes(i));
+    return Math.min(Math.max(position, hint == null ? 0 : hint.position()), sizeBytes(i));
   }
 
-  private @Nullable SegmentIndex offsetsInHeap(int i) {
-    return i == segments.length - 1 ? activeOffsets : segments[i].offsetIndexIfInHeap();
+  /** Estimates the end of a range. It errs upward, because too low an estimate delays readers. */
+  private int estimateCeiling(int i, long offset) {
+    PositionHints.Hint hint = segments[i].hints().floor(offset, sizeBytes(i));
+    if (hint != null && hint.offset() == offset) {
+      return hint.position();
+    }
+    int position = offsetIndex(i).estimateCeiling(offset - segments[i].baseOffset());
+    return Math.min(Math.max(position, hint == null ? 0 : hint.position()), sizeBytes(i));
+  }
+
+  private SegmentIndex offsetIndex(int i) {
+    return i == segments.length - 1
+        ? activeOffsets
+        : segments[i].currentIndex(SegmentIndex.Kind.OFFSET);
   }
 
   @Override
   public Optional<TimestampedOffset> offsetForTimestamp(long timestampMs, long upperBoundOffset)
       throws IOException {
     long bound = Math.min(upperBoundOffset, logEndOffset);
-    for (int i = floor(logStartOffset); i < segments.length; i++) {
-      SegmentReader reader = reader(i);
-      if (segments[i].baseOffset() >= bound) {
-        break;
-      }
-      if (i == segments.length - 1 || newestIndexed(reader) >= timestampMs) {
-        TimestampedOffset found = reader.firstAtOrAfter(timestampMs, logStartOffset, bound);
+    for (int i = floor(logStartOffset);
+        i < segments.length && segments[i].baseOffset() < bound;
+        i++) {
+      if (segments[i].timestampBound() >= timestampMs) {
+        TimestampedOffset found = reader(i).firstAtOrAfter(timestampMs, logStartOffset, bound);
         if (found != null) {
           return Optional.of(found);
         }
@@ -348,25 +351,21 @@ final class PublishedView implements LogView {
     return Optional.empty();
   }
 
-  /** Returns an upper bound of the timestamps. There is none if the index is missing or corrupt. */
-  private static long newestIndexed(SegmentReader sealed) {
-    SegmentIndex times = sealed.times();
-    return times.count() == 0 ? Long.MAX_VALUE : times.timestamp(times.count() - 1);
-  }
-
   @Override
   public Optional<TimestampedOffset> maxTimestamp(long upperBoundOffset) throws IOException {
     long bound = Math.min(upperBoundOffset, logEndOffset);
     long from = logStartOffset;
     Optional<TimestampedOffset> inFirst = Optional.empty();
-    SegmentReader first = reader(floor(from));
-    SegmentReader.Located boundary = first.find(from);
-    if (boundary != null && boundary.header().baseOffset() < from) {
-      // The log starts inside this batch, so its header also covers deleted records.
-      if (boundary.header().lastOffset() < bound) {
-        inFirst = newestRecord(first, boundary);
+    if (from > segments[floor(from)].baseOffset()) {
+      SegmentReader first = reader(floor(from));
+      SegmentReader.Located boundary = first.find(from);
+      if (boundary != null && boundary.header().baseOffset() < from) {
+        // The log starts inside this batch, so its header also covers deleted records.
+        if (boundary.header().lastOffset() < bound) {
+          inFirst = newestRecord(first, boundary);
+        }
+        from = boundary.header().nextOffset();
       }
-      from = boundary.header().nextOffset();
     }
     Optional<TimestampedOffset> inOthers = maxTimestamp(from, bound);
     return inOthers.isEmpty()
@@ -375,25 +374,38 @@ final class PublishedView implements LogView {
         : inOthers;
   }
 
+  /** The best timestamp that a segment has or may have. Of equal ones, the earlier is better. */
+  private record Newest(long timestampMs, int segment) {
+    static final Comparator<Newest> BEST_FIRST =
+        Comparator.comparingLong(Newest::timestampMs).reversed().thenComparingInt(Newest::segment);
+  }
+
+  /** Reads the most promising segments first, so that usually only one is read. */
   private Optional<TimestampedOffset> maxTimestamp(long from, long bound) throws IOException {
-    SegmentReader.Located best = null;
-    SegmentReader holder = null;
+    List<Newest> candidates = new ArrayList<>();
     for (int i = floor(from); i < segments.length && segments[i].baseOffset() < bound; i++) {
       requireNoGapAfter(i, from, bound);
-      SegmentReader reader = reader(i);
-      if (best != null
-          && i < segments.length - 1
-          && newestIndexed(reader) <= best.header().maxTimestamp()) {
-        continue;
+      candidates.add(new Newest(Math.max(-1, segments[i].timestampBound()), i));
+    }
+    candidates.sort(Newest.BEST_FIRST);
+    Newest best = null;
+    SegmentReader.Located bestBatch = null;
+    for (Newest candidate : candidates) {
+      if (best != null && Newest.BEST_FIRST.compare(best, candidate) < 0) {
+        break;
       }
-      SegmentReader.Located batch = reader.maxTimestampBatch(from, bound);
-      if (batch != null
-          && (best == null || batch.header().maxTimestamp() > best.header().maxTimestamp())) {
-        best = batch;
-        holder = reader;
+      SegmentReader.Located batch = reader(candidate.segment()).maxTimestampBatch(from, bound);
+      if (batch != null) {
+        Newest found = new Newest(batch.header().maxTimestamp(), candidate.segment());
+        if (best == null || Newest.BEST_FIRST.compare(found, best) < 0) {
+          best = found;
+          bestBatch = batch;
+        }
       }
     }
-    return best == null || holder == null ? Optional.empty() : newestRecord(holder, best);
+    return best == null || bestBatch == null
+        ? Optional.empty()
+        : newestRecord(reader(best.segment()), bestBatch);
   }
 
   private Optional<TimestampedOffset> newestRecord(
@@ -463,7 +475,18 @@ final class PublishedView implements LogView {
   @Override
   public List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset)
       throws IOException {
-    List<AbortedTransaction> found = new ArrayList<>();
+    List<TransactionIndex.Entry> entries = abortedEntries(startOffset, upperBoundOffset);
+    List<AbortedTransaction> found = new ArrayList<>(entries.size());
+    for (TransactionIndex.Entry entry : entries) {
+      found.add(new AbortedTransaction(entry.producerId(), entry.firstOffset()));
+    }
+    return found;
+  }
+
+  /** Returns the index entries of {@link #abortedTransactions}. */
+  List<TransactionIndex.Entry> abortedEntries(long startOffset, long upperBoundOffset)
+      throws IOException {
+    List<TransactionIndex.Entry> found = new ArrayList<>();
     for (int i = floor(startOffset); i < segments.length; i++) {
       @Nullable TransactionIndex index = segments[i].transactions();
       try {
@@ -474,7 +497,7 @@ final class PublishedView implements LogView {
         throw new CorruptSegmentException(segments[i], corrupt);
       }
     }
-    found.sort(java.util.Comparator.comparingLong(AbortedTransaction::firstOffset));
+    found.sort(Comparator.comparingLong(TransactionIndex.Entry::firstOffset));
     return found;
   }
 
@@ -509,8 +532,8 @@ final class PublishedView implements LogView {
         : new SegmentReader(
             segment,
             segment.sizeBytes(),
-            segment.offsetIndex(),
-            segment.timeIndex(),
+            segment.verifiedIndex(SegmentIndex.Kind.OFFSET),
+            null,
             hints(i),
             expected);
   }

@@ -60,7 +60,7 @@ final class SegmentList {
   }
 
   /** Seals the active segment and makes the given segment active. */
-  void roll(Segment next) throws IOException {
+  void roll(Segment next) {
     active().seal();
     sealedBytes += active().sizeBytes();
     Segment[] grown = Arrays.copyOf(segments, segments.length + 1);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a node that cannot memory-map its indexes. */
+/** Tests that a node needs no memory maps for its logs, of which a process has only 65,530. */
 @Timeout(180)
 @Tag("whole-list")
 class FewMapsIT {
@@ -53,7 +53,7 @@ class FewMapsIT {
       }
       write(client, RECORDS);
       node.terminate();
-      node.start(); // Nothing is mapped yet.
+      node.start();
       disk.fail(FaultyDisk.Operation.MAP, "big", FaultyDisk.ENOMEM);
       TopicPartition partition = new TopicPartition("big", 0);
       try (KafkaConsumer<byte[], byte[]> consumer =
@@ -69,7 +69,7 @@ class FewMapsIT {
         }
       }
       write(client, 1);
-      assertThat(node.output()).contains("Reading indexes into the heap").doesNotContain("ERROR");
+      assertThat(node.output()).doesNotContain("ERROR", "index");
     }
   }
 

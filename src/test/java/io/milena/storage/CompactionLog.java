@@ -1,12 +1,12 @@
 package io.milena.storage;
 
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.compaction.AbortedTransactions;
 import io.milena.storage.compaction.CompactionPlanner;
 import io.milena.storage.compaction.CompactionSource;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompletedTransaction;
 import io.milena.storage.segment.LogFiles;
-import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -112,17 +113,30 @@ public final class CompactionLog {
     return producers.firstUndecidedOffset().orElse(endOffset());
   }
 
+  /** Reads all entries of a transaction index. */
+  public static List<TransactionIndex.Entry> abortedIn(Path file) throws IOException {
+    List<TransactionIndex.Entry> entries = new ArrayList<>();
+    try (TransactionIndex index = TransactionIndex.open(file)) {
+      index.collect(0, Long.MAX_VALUE, entries);
+    }
+    return entries;
+  }
+
   /** Reads the transaction indexes of all segments. */
-  public static List<TransactionIndex.Entry> aborted(Path directory) throws IOException {
+  public static AbortedTransactions aborted(Path directory) throws IOException {
     List<TransactionIndex.Entry> entries = new ArrayList<>();
     for (Path log : logFiles(directory)) {
       long baseOffset = LogFiles.offsetOf(log.getFileName().toString());
       Path index = LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX);
       if (Files.exists(index)) {
-        entries.addAll(TransactionIndex.read(index));
+        entries.addAll(abortedIn(index));
       }
     }
-    return entries;
+    entries.sort(Comparator.comparingLong(TransactionIndex.Entry::firstOffset));
+    return (start, end) ->
+        entries.stream()
+            .filter(each -> each.lastOffset() >= start && each.firstOffset() < end)
+            .toList();
   }
 
   public static CompactionPlanner.Log describe(
@@ -188,11 +202,12 @@ public final class CompactionLog {
     if (!Files.exists(indexFile)) {
       return;
     }
-    SegmentIndex index = SegmentIndex.read(SegmentIndex.Kind.OFFSET, indexFile);
+    ByteBuffer index = ByteBuffer.wrap(Files.readAllBytes(indexFile));
     try (FileRecords records = FileRecords.open(file.toFile(), false)) {
-      for (int i = 0; i < index.count(); i++) {
-        RecordBatch batch = records.batchesFrom(index.position(i)).iterator().next();
-        if (batch.lastOffset() != base + index.relativeOffset(i)) {
+      for (int i = 0; index.hasRemaining(); i++) {
+        long lastOffset = base + index.getInt();
+        RecordBatch batch = records.batchesFrom(index.getInt()).iterator().next();
+        if (batch.lastOffset() != lastOffset) {
           throw new AssertionError(indexFile + ": entry " + i + " points to " + batch);
         }
       }

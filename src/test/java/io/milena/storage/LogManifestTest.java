@@ -491,7 +491,7 @@ class LogManifestTest {
 
     open(OpenState.UNKNOWN);
 
-    assertThat(TransactionIndex.read(file)).isEmpty();
+    assertThat(CompactionLog.abortedIn(file)).isEmpty();
   }
 
   @Test

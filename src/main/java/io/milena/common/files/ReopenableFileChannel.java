@@ -33,12 +33,6 @@ public final class ReopenableFileChannel extends FileChannel {
      * @throws IOException if the file cannot be opened, or if a different file is now at its path
      */
     FileChannel open() throws IOException;
-
-    /**
-     * Called without a lock after the descriptor was released, so that related resources can be
-     * released too.
-     */
-    default void onRelease() {}
   }
 
   private static final int RELEASED = -1;
@@ -147,7 +141,6 @@ public final class ReopenableFileChannel extends FileChannel {
         open.close();
       }
     }
-    source.onRelease();
     return true;
   }
 

@@ -1,8 +1,8 @@
 package io.milena.storage.compaction;
 
-import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.IndexWriter;
 import io.milena.storage.segment.LogFiles;
-import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.TransactionIndex;
 import java.io.Closeable;
 import java.io.IOException;
@@ -26,12 +26,8 @@ public final class CompactedSegmentWriter implements Closeable {
   private final int indexIntervalBytes;
   private final FileChannel channel;
   private final TransactionIndex transactions;
-  private SegmentIndex offsets = SegmentIndex.empty(SegmentIndex.Kind.OFFSET);
-  private SegmentIndex times = SegmentIndex.empty(SegmentIndex.Kind.TIME);
+  private final IndexWriter indexes;
   private long sizeBytes;
-  private int bytesSinceIndexEntry;
-  private long maxTimestampMs = -1;
-  private long maxTimestampOffset;
 
   public CompactedSegmentWriter(Path directory, long baseOffset, int indexIntervalBytes)
       throws IOException {
@@ -42,6 +38,7 @@ public final class CompactedSegmentWriter implements Closeable {
     this.channel =
         FileChannel.open(
             file(LogFiles.LOG), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    this.indexes = new IndexWriter(baseOffset, kind -> file(kind.extension));
     this.transactions = TransactionIndex.create(file(LogFiles.TRANSACTION_INDEX));
   }
 
@@ -52,37 +49,15 @@ public final class CompactedSegmentWriter implements Closeable {
   /** Appends the remaining bytes of the buffer, which must be complete batches. */
   public void append(ByteBuffer batches) throws IOException {
     for (int at = batches.position(); at < batches.limit(); ) {
-      int batchBytes = BatchLayout.sizeBytes(batches, at);
-      indexBatch(batches, at, batchBytes);
-      at += batchBytes;
+      BatchHeader batch = BatchHeader.read(batches, at);
+      if (sizeBytes + batch.sizeBytes() > Integer.MAX_VALUE) {
+        throw new IOException("the compacted segment " + file(LogFiles.LOG) + " exceeds 2 GiB");
+      }
+      indexes.add(batch, (int) sizeBytes, indexIntervalBytes);
+      sizeBytes += batch.sizeBytes();
+      at += batch.sizeBytes();
     }
     LogFiles.writeFully(channel, batches);
-  }
-
-  private void indexBatch(ByteBuffer batches, int at, int batchBytes) throws IOException {
-    if (sizeBytes + batchBytes > Integer.MAX_VALUE) {
-      throw new IOException("the compacted segment " + file(LogFiles.LOG) + " exceeds 2 GiB");
-    }
-    long lastOffset = BatchLayout.lastOffset(batches, at);
-    long timestampMs = BatchLayout.maxTimestamp(batches, at);
-    if (timestampMs > maxTimestampMs) {
-      maxTimestampMs = timestampMs;
-      maxTimestampOffset = lastOffset;
-    }
-    if (bytesSinceIndexEntry > indexIntervalBytes) {
-      offsets = offsets.withOffset((int) (lastOffset - baseOffset), (int) sizeBytes);
-      addTimeEntry();
-      bytesSinceIndexEntry = 0;
-    }
-    bytesSinceIndexEntry += batchBytes;
-    sizeBytes += batchBytes;
-  }
-
-  private void addTimeEntry() {
-    if (maxTimestampMs >= 0
-        && (times.count() == 0 || maxTimestampMs > times.timestamp(times.count() - 1))) {
-      times = times.withTimestamp(maxTimestampMs, (int) (maxTimestampOffset - baseOffset));
-    }
   }
 
   /** Indexes an aborted transaction whose marker is retained in this segment. */
@@ -101,9 +76,8 @@ public final class CompactedSegmentWriter implements Closeable {
    *     records have no timestamps
    */
   public void finish(long lastModifiedMs) throws IOException {
-    addTimeEntry();
-    offsets.writeTo(file(LogFiles.OFFSET_INDEX), true);
-    times.writeTo(file(LogFiles.TIME_INDEX), true);
+    indexes.addTimeEntry();
+    indexes.write(true);
     transactions.flush();
     channel.force(true);
     close();

@@ -1,13 +1,11 @@
 package io.milena.storage.compaction;
 
 import io.milena.storage.segment.TransactionIndex;
+import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -22,21 +20,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompactionTransactions {
 
-  /** The aborted transactions that the scan has not reached yet, ordered by first offset. */
-  private final ArrayDeque<TransactionIndex.Entry> ahead;
+  /**
+   * The range of offsets whose aborted transactions are loaded at once, which bounds their heap.
+   */
+  static final int WINDOW_OFFSETS = 16 * 1024;
+
+  private final AbortedTransactions index;
+
+  /** The loaded transactions that the scan has not reached yet, ordered by first offset. */
+  private final ArrayDeque<TransactionIndex.Entry> ahead = new ArrayDeque<>();
+
+  /** The transactions that begin below this offset have been loaded. */
+  private long loadedOffset = Long.MIN_VALUE;
 
   private final Map<Long, Aborted> openAborted = new HashMap<>();
   private final Set<Long> openCommitted = new HashSet<>();
 
-  /**
-   * Creates a tracker.
-   *
-   * @param aborted all aborted transactions of the segments to be read, in any order
-   */
-  CompactionTransactions(List<TransactionIndex.Entry> aborted) {
-    List<TransactionIndex.Entry> sorted = new ArrayList<>(aborted);
-    sorted.sort(Comparator.comparingLong(TransactionIndex.Entry::firstOffset));
-    this.ahead = new ArrayDeque<>(sorted);
+  /** Creates a tracker. It ignores the transactions that end before its first batch. */
+  CompactionTransactions(AbortedTransactions index) {
+    this.index = index;
   }
 
   private static final class Aborted {
@@ -51,8 +53,8 @@ final class CompactionTransactions {
   /**
    * Processes a data batch. Returns true if it was aborted, so that its records must be dropped.
    */
-  boolean onBatch(RecordBatch batch) {
-    passTo(batch.lastOffset());
+  boolean onBatch(RecordBatch batch) throws IOException {
+    passTo(batch);
     if (!batch.isTransactional()) {
       return false;
     }
@@ -75,8 +77,8 @@ final class CompactionTransactions {
   record Marker(boolean discardable, TransactionIndex.@Nullable Entry aborted) {}
 
   /** Processes a control batch. */
-  Marker onControlBatch(RecordBatch batch) {
-    passTo(batch.lastOffset());
+  Marker onControlBatch(RecordBatch batch) throws IOException {
+    passTo(batch);
     Iterator<Record> records = batch.iterator();
     if (!records.hasNext()) {
       return new Marker(true, null);
@@ -99,7 +101,17 @@ final class CompactionTransactions {
     return !openAborted.isEmpty() || !openCommitted.isEmpty();
   }
 
-  private void passTo(long offset) {
+  private void passTo(RecordBatch batch) throws IOException {
+    long offset = batch.lastOffset();
+    if (offset >= loadedOffset) {
+      for (TransactionIndex.Entry entry :
+          index.overlapping(batch.baseOffset(), offset + WINDOW_OFFSETS)) {
+        if (entry.firstOffset() >= loadedOffset) {
+          ahead.add(entry);
+        }
+      }
+      loadedOffset = offset + WINDOW_OFFSETS;
+    }
     while (!ahead.isEmpty() && ahead.getFirst().firstOffset() <= offset) {
       TransactionIndex.Entry entry = ahead.removeFirst();
       openAborted.putIfAbsent(entry.producerId(), new Aborted(entry));

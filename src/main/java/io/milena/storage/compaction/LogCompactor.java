@@ -113,8 +113,7 @@ public final class LogCompactor {
    * Compacts the cleanable range of a log.
    *
    * @param candidate the log and range that {@link CompactionPlanner} chose
-   * @param aborted the aborted transactions of all segments, because a marker may come long after
-   *     the compacted range
+   * @param aborted the aborted transactions of the log
    * @param producers the last batch of each known producer, captured after the candidate's bounds
    * @param purgeLimit tombstones and markers at and after this offset are retained even if they
    *     expired
@@ -125,7 +124,7 @@ public final class LogCompactor {
    */
   public Outcome compact(
       CompactionPlanner.Candidate candidate,
-      List<TransactionIndex.Entry> aborted,
+      AbortedTransactions aborted,
       Map<Long, ProducerStates.LastBatch> producers,
       long purgeLimit,
       long highWatermark,
@@ -166,7 +165,7 @@ public final class LogCompactor {
     private final Map<Long, ProducerStates.LastBatch> producers;
     private final long purgeLimit;
     private final long nowMs;
-    private final List<TransactionIndex.Entry> aborted;
+    private final AbortedTransactions aborted;
     private final KeyOffsetMap newest = new KeyOffsetMap(dedupeBufferBytes);
 
     private ByteBuffer readBuffer = ByteBuffer.allocate(READ_BYTES);
@@ -199,7 +198,7 @@ public final class LogCompactor {
         Map<Long, ProducerStates.LastBatch> producers,
         long purgeLimit,
         long nowMs,
-        List<TransactionIndex.Entry> aborted) {
+        AbortedTransactions aborted) {
       this.candidate = candidate;
       this.producers = producers;
       // A tombstone that was copied from a leader may have expired already. It must still outlive
@@ -221,7 +220,7 @@ public final class LogCompactor {
 
     /** Records the latest offset of each key in the dirty range, until the map is full. */
     boolean buildMap(List<CompactionSource> sources) throws IOException {
-      CompactionTransactions transactions = null;
+      CompactionTransactions transactions = new CompactionTransactions(aborted);
       for (int i = 0; i < sources.size(); i++) {
         boolean clean =
             i + 1 < sources.size()
@@ -230,14 +229,6 @@ public final class LogCompactor {
           continue;
         }
         CompactionSource source = sources.get(i);
-        if (transactions == null) {
-          // Ignore earlier aborts, which do not apply to later transactions of the same producer.
-          transactions =
-              new CompactionTransactions(
-                  aborted.stream()
-                      .filter(entry -> entry.lastOffset() >= source.baseOffset())
-                      .toList());
-        }
         try (SegmentBatches batches =
             new SegmentBatches(source.logFile(), source.sizeBytes(), readBuffer)) {
           for (ByteBuffer piece = batches.next(); piece != null; piece = batches.next()) {
@@ -265,7 +256,7 @@ public final class LogCompactor {
         }
       }
       endOffset = Math.max(endOffset, candidate.firstUncleanableOffset());
-      endsWithinTransaction = transactions != null && transactions.hasOpen();
+      endsWithinTransaction = transactions.hasOpen();
       return true;
     }
 
@@ -413,14 +404,14 @@ public final class LogCompactor {
       this.writer = writer;
     }
 
-    BatchFilter.Rule ruleFor(RecordBatch batch) {
+    BatchFilter.Rule ruleFor(RecordBatch batch) throws IOException {
       boolean emptyTransaction = false;
       boolean dropsRecords;
       if (batch.isControlBatch()) {
         CompactionTransactions.Marker marker = transactions.onControlBatch(batch);
         TransactionIndex.Entry aborted = marker.aborted();
         if (aborted != null) {
-          keepAborted(aborted);
+          writer.addAborted(aborted);
         }
         emptyTransaction = marker.discardable();
         dropsRecords = marker.discardable() && purge(batch, batch.lastOffset());
@@ -447,14 +438,6 @@ public final class LogCompactor {
         run.purgedOffset = offset + 1;
       }
       return purges;
-    }
-
-    private void keepAborted(TransactionIndex.Entry aborted) {
-      try {
-        writer.addAborted(aborted);
-      } catch (IOException e) {
-        throw new java.io.UncheckedIOException(e);
-      }
     }
 
     private boolean isLastOfProducer(RecordBatch batch) {

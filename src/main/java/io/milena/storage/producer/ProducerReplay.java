@@ -34,9 +34,8 @@ public final class ProducerReplay {
 
   private static void replay(Segment segment, ProducerStates producers, boolean verify)
       throws IOException {
-    SegmentIndex offsets = segment.offsetIndex();
-    int entry = offsets.floorByOffset(producers.endOffset() - segment.baseOffset());
-    int from = entry < 0 ? 0 : offsets.position(entry);
+    SegmentIndex offsets = segment.verifiedIndex(SegmentIndex.Kind.OFFSET);
+    int from = segment.indexedPosition(offsets, segment.sizeBytes(), producers.endOffset(), 0);
     for (DamagedRange range : segment.damage()) {
       if (range.position() >= from) {
         replay(segment, from, range.position(), producers, verify);
@@ -52,7 +51,7 @@ public final class ProducerReplay {
       throws IOException {
     BatchScanner scanner =
         verify
-            ? BatchScanner.verifying(segment.channel(), from, to)
+            ? BatchScanner.sharingBuffer(segment.channel(), from, to)
             : BatchScanner.headers(segment.channel(), from, to);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= producers.endOffset()) {

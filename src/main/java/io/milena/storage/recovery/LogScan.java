@@ -184,9 +184,10 @@ public final class LogScan {
         continue;
       }
       listener.onSegment(base);
-      try (FileChannel channel = FileChannel.open(file.getValue(), StandardOpenOption.READ)) {
+      try (FileChannel channel = FileChannel.open(file.getValue(), StandardOpenOption.READ);
+          Arena memory = Arena.ofConfined()) {
         SegmentSummary skipped = base == start.baseOffset() ? start : SegmentSummary.empty(base);
-        if (!new SegmentScan(channel, skipped, listener).run()) {
+        if (!new SegmentScan(channel, skipped, listener, memory).run()) {
           return;
         }
       }
@@ -205,7 +206,8 @@ public final class LogScan {
     private long headerChecksum;
     private int ranges;
 
-    SegmentScan(FileChannel channel, SegmentSummary skipped, Listener listener) throws IOException {
+    SegmentScan(FileChannel channel, SegmentSummary skipped, Listener listener, Arena memory)
+        throws IOException {
       this.channel = channel;
       this.listener = listener;
       this.base = skipped.baseOffset();
@@ -214,8 +216,11 @@ public final class LogScan {
       this.position = skipped.sizeBytes();
       this.headerChecksum = skipped.headerChecksum();
       this.buffer =
-          ByteBuffer.allocateDirect(
-              Math.clamp((long) sizeBytes - position, BatchLayout.HEADER_BYTES, BUFFER_BYTES_MAX));
+          memory
+              .allocate(
+                  Math.clamp(
+                      (long) sizeBytes - position, BatchLayout.HEADER_BYTES, BUFFER_BYTES_MAX))
+              .asByteBuffer();
       nextOffset = skipped.nextOffset();
     }
 

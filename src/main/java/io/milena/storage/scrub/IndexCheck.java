@@ -1,8 +1,9 @@
 package io.milena.storage.scrub;
 
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.IndexReader;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.SegmentIndex.Entry;
 import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -15,19 +16,20 @@ import org.jspecify.annotations.Nullable;
 final class IndexCheck {
 
   private final Segment segment;
-  private final SegmentIndex offsets;
-  private final SegmentIndex times;
+  private final IndexReader offsets;
+  private final IndexReader times;
 
   // The numbers of entries that have matched a batch. A wrong entry is never passed.
   private int matchedOffsets;
   private int matchedTimes;
 
   private long maxTimestamp = Long.MIN_VALUE;
+  private long maxMatchedTimestamp = Long.MIN_VALUE;
 
-  IndexCheck(SegmentReader reader) {
+  IndexCheck(SegmentReader reader) throws IOException {
     this.segment = reader.segment();
-    this.offsets = reader.offsets();
-    this.times = reader.times();
+    this.offsets = reader.offsetIndex();
+    this.times = reader.timeIndex();
   }
 
   /** Checks the next batch of the segment, which is valid and starts at the given position. */
@@ -35,16 +37,17 @@ final class IndexCheck {
     long first = batch.baseOffset() - segment.baseOffset();
     long last = batch.lastOffset() - segment.baseOffset();
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
-    if (matchedOffsets < offsets.count()
-        && offsets.position(matchedOffsets) == position
-        && offsets.relativeOffset(matchedOffsets) >= first) {
+    Entry offset = offsets.get(matchedOffsets);
+    if (offset != null && offset.position() == position && offset.relativeOffset() >= first) {
       matchedOffsets++;
     }
-    if (matchedTimes < times.count()
-        && times.relativeOffset(matchedTimes) >= first
-        && times.relativeOffset(matchedTimes) <= last
-        && times.timestamp(matchedTimes) == maxTimestamp) {
+    Entry time = times.get(matchedTimes);
+    if (time != null
+        && time.relativeOffset() >= first
+        && time.relativeOffset() <= last
+        && time.value() == maxTimestamp) {
       matchedTimes++;
+      maxMatchedTimestamp = maxTimestamp;
     }
   }
 
@@ -59,8 +62,7 @@ final class IndexCheck {
     if (matchedTimes < times.count()) {
       return "entry " + matchedTimes + " of the time index matches no batch";
     }
-    boolean isComplete =
-        maxTimestamp < 0 || (matchedTimes > 0 && times.timestamp(matchedTimes - 1) == maxTimestamp);
+    boolean isComplete = maxTimestamp < 0 || maxMatchedTimestamp == maxTimestamp;
     return isComplete ? null : "the time index lacks the largest timestamp";
   }
 }

@@ -103,7 +103,7 @@ public final class LogScrub {
       throws IOException, InterruptedException {
     for (int index = firstIndex; ; index++) {
       try {
-        log.segment(index).abortedTransactions();
+        log.segment(index).verifyTransactions();
       } catch (CorruptSegmentException _) {
         return new SegmentRepair(log, index, owner, sources, listener, isOffline)
             .rebuildTransactionIndex(TransactionIndexCheck.WRONG_CHECKSUM);

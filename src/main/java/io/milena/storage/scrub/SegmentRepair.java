@@ -8,6 +8,7 @@ import io.milena.storage.scrub.RepairSources.Source;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.RebuiltIndexes;
 import io.milena.storage.segment.RepairOutcome;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentSummary.DamagedRange;
@@ -134,11 +135,12 @@ final class SegmentRepair {
 
   /** Rebuilds the offset index and the time index of a sealed segment whose batches are valid. */
   void rebuildIndexes(String fault) throws IOException, InterruptedException {
-    Segment reindexed = segment.reindexed(log.indexIntervalBytes());
-    if (writeIfCurrent(_ -> segment.replaceIndexes(reindexed))) {
-      listener.accept(
-          inIndex("the indexes of %s (%s)".formatted(segment.file(), fault)),
-          RepairOutcome.REPAIRED);
+    try (RebuiltIndexes rebuilt = RebuiltIndexes.of(segment, log.indexIntervalBytes())) {
+      if (writeIfCurrent(_ -> segment.replaceIndexes(rebuilt))) {
+        listener.accept(
+            inIndex("the indexes of %s (%s)".formatted(segment.file(), fault)),
+            RepairOutcome.REPAIRED);
+      }
     }
   }
 

@@ -5,8 +5,9 @@ import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
+import io.milena.storage.segment.IndexReader;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentIndex;
+import io.milena.storage.segment.SegmentIndex.Entry;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentSummary;
 import io.milena.storage.segment.SegmentSummary.DamagedRange;
@@ -28,7 +29,7 @@ final class SegmentVerifier implements Closeable {
   private final int index;
   private final SegmentReader reader;
   private final Segment segment;
-  private final SegmentIndex offsets;
+  private final IndexReader offsets;
   private final int sizeBytes;
   private final long endOffset;
   private final @Nullable UncachedFile uncached;
@@ -57,7 +58,7 @@ final class SegmentVerifier implements Closeable {
     this.index = index;
     this.reader = reader;
     this.segment = reader.segment();
-    this.offsets = reader.offsets();
+    this.offsets = reader.offsetIndex();
     this.sizeBytes = reader.sizeBytes();
     this.endOffset = log.endOffset(index);
     this.uncached = uncached;
@@ -83,12 +84,11 @@ final class SegmentVerifier implements Closeable {
 
   /** Moves to the last valid, indexed batch that ends before an offset, if there is one. */
   void seek(long offset) throws IOException {
-    for (int entry = offsets.floorByOffset(offset - 1 - segment.baseOffset());
-        entry >= 0;
-        entry--) {
+    int number = offsets.floorByOffset(offset - 1 - segment.baseOffset());
+    for (Entry entry = offsets.get(number); entry != null; entry = offsets.get(--number)) {
       BatchHeader batch = indexedBatch(entry);
-      if (batch != null) {
-        position = offsets.position(entry);
+      if (batch != null && batch.lastOffset() < offset) {
+        position = entry.position();
         nextOffset = batch.baseOffset();
         reread();
         return;
@@ -245,23 +245,22 @@ final class SegmentVerifier implements Closeable {
         return position + storedSize;
       }
     }
-    int first = Math.max(0, offsets.floorByOffset(nextOffset - segment.baseOffset()));
+    int number = Math.max(0, offsets.floorByOffset(nextOffset - segment.baseOffset()));
     long fileBytes = segment.channel().size();
-    for (int entry = first;
-        entry < offsets.count() && offsets.position(entry) < fileBytes;
-        entry++) {
-      if (offsets.position(entry) > position && indexedBatch(entry) != null) {
-        return offsets.position(entry);
+    for (Entry entry = offsets.get(number);
+        entry != null && entry.position() < fileBytes;
+        entry = offsets.get(++number)) {
+      if (entry.position() > position && indexedBatch(entry) != null) {
+        return entry.position();
       }
     }
     return sizeBytes;
   }
 
   /** Returns the batch of an index entry if it is valid and has the indexed offset. */
-  private @Nullable BatchHeader indexedBatch(int entry) throws IOException {
-    BatchHeader batch = validBatch(offsets.position(entry));
-    return batch != null
-            && batch.lastOffset() == segment.baseOffset() + offsets.relativeOffset(entry)
+  private @Nullable BatchHeader indexedBatch(Entry entry) throws IOException {
+    BatchHeader batch = entry.position() < 0 ? null : validBatch(entry.position());
+    return batch != null && batch.lastOffset() == segment.baseOffset() + entry.relativeOffset()
         ? batch
         : null;
   }

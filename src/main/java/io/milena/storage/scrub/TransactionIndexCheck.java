@@ -3,7 +3,6 @@ package io.milena.storage.scrub;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.MarkerReader;
-import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
@@ -25,8 +24,13 @@ final class TransactionIndexCheck {
   private final Segment segment;
   private final LogView view;
 
-  /** The entries whose marker has not been seen yet, by the marker's offset. */
-  private final Map<Long, TransactionIndex.Entry> unmatched = new HashMap<>();
+  private final long endOffset;
+
+  /** Null if there is no index, or once it has been read to its end. */
+  private TransactionIndex.@Nullable Cursor entries;
+
+  /** The first entry whose marker has not been reached yet. */
+  private TransactionIndex.@Nullable Entry next;
 
   /** The first offset in this segment of each open transaction, by producer ID. */
   private final Map<Long, Long> firstOffsets = new HashMap<>();
@@ -34,22 +38,49 @@ final class TransactionIndexCheck {
   private @Nullable String fault;
 
   /**
-   * Reads the index.
+   * Starts reading the index.
    *
    * @param endOffset the end of the batches to check; the active segment may have grown since
    */
   TransactionIndexCheck(Segment segment, LogView view, long endOffset) throws IOException {
     this.segment = segment;
     this.view = view;
+    this.endOffset = endOffset;
+    TransactionIndex index = segment.transactions();
+    this.entries = index == null ? null : index.cursor();
+    advance();
+  }
+
+  private void advance() throws IOException {
     try {
-      for (TransactionIndex.Entry entry : segment.abortedTransactions()) {
-        if (entry.lastOffset() < endOffset) {
-          unmatched.put(entry.lastOffset(), entry);
-        }
-      }
-    } catch (CorruptSegmentException _) {
+      next = entries == null ? null : entries.next();
+    } catch (TransactionIndex.CorruptIndexException _) {
+      next = null;
       fault = WRONG_CHECKSUM;
     }
+    if (next == null) {
+      entries = null;
+    }
+  }
+
+  /** Passes the entries up to an offset, and returns the one for a marker there, or null. */
+  private TransactionIndex.@Nullable Entry entryAt(long offset) throws IOException {
+    for (TransactionIndex.Entry entry = next;
+        entry != null && entry.lastOffset() <= offset;
+        entry = next) {
+      advance();
+      if (entry.lastOffset() == offset) {
+        return entry;
+      }
+      if (entry.lastOffset() >= view.logStartOffset() && entry.lastOffset() < endOffset) {
+        report("there is no abort marker at offset " + entry.lastOffset());
+      }
+    }
+    return null;
+  }
+
+  private void report(String problem) {
+    fault = fault == null ? problem : fault;
   }
 
   /** Checks the next batch of the segment, which is valid and starts at the given position. */
@@ -71,9 +102,11 @@ final class TransactionIndexCheck {
         MarkerReader.type(
             SegmentReader.readFully(segment.channel(), position, batch.sizeBytes()), 0);
     if (type == ControlRecordType.ABORT
-        && !matches(unmatched.remove(batch.lastOffset()), batch, firstOffset)) {
-      fault =
-          "the entry for the abort marker at offset " + batch.lastOffset() + " is wrong or missing";
+        && !matches(entryAt(batch.lastOffset()), batch, firstOffset)) {
+      report(
+          "the entry for the abort marker at offset "
+              + batch.lastOffset()
+              + " is wrong or missing");
     }
   }
 
@@ -97,13 +130,10 @@ final class TransactionIndexCheck {
   }
 
   /** Returns the problem with the index, or null. All batches must have been checked. */
-  @Nullable String fault() {
-    return fault != null
-        ? fault
-        : unmatched.keySet().stream()
-            .filter(offset -> offset >= view.logStartOffset())
-            .findAny()
-            .map(offset -> "there is no abort marker at offset " + offset)
-            .orElse(null);
+  @Nullable String fault() throws IOException {
+    while (next != null) {
+      var _ = entryAt(Long.MAX_VALUE);
+    }
+    return fault;
   }
 }

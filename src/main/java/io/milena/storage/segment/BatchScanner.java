@@ -21,9 +21,6 @@ public final class BatchScanner {
    */
   private static final int LOOKUP_BUFFER_BYTES = 4 * 1024;
 
-  /** Small enough for the data to stay in the CPU cache between the copy and the checksum. */
-  private static final int VERIFY_BUFFER_BYTES = 512 * 1024;
-
   private static final int SHARED_BUFFER_BYTES = 128 * 1024;
   private static final ThreadLocal<ByteBuffer> SHARED_BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(SHARED_BUFFER_BYTES));
@@ -72,12 +69,6 @@ public final class BatchScanner {
   /** Returns a verifying scanner that may be used until this thread calls this method again. */
   public static BatchScanner sharingBuffer(FileChannel channel, long from, long end) {
     return verifying(channel, from, end, SHARED_BUFFER.get());
-  }
-
-  /** Returns a scanner that reads every byte and verifies the checksums. */
-  public static BatchScanner verifying(FileChannel channel, long from, long end) {
-    int bytes = Math.clamp(end - from, BatchLayout.HEADER_BYTES, VERIFY_BUFFER_BYTES);
-    return verifying(channel, from, end, ByteBuffer.allocateDirect(bytes));
   }
 
   /** Returns a verifying scanner that uses the caller's buffer, which may be reused afterwards. */

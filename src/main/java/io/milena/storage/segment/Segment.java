@@ -6,6 +6,7 @@ import io.milena.common.files.OpenFiles;
 import io.milena.common.files.ReopenableFileChannel;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.SegmentIndex.Kind;
 import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,10 +28,10 @@ import org.slf4j.LoggerFactory;
  * A log segment, which consists of a log file, an offset index and a time index.
  *
  * <p>The log's owner thread appends and truncates, one other thread may flush, and any thread may
- * read the data in a published view. The log file is only open while it is in use, and loaded
- * indexes are released when it is closed. New index entries stay on the heap until a flush, roll or
- * close writes the index files. Those files are only needed below the recovery point, because
- * everything above it is scanned again after a crash.
+ * read the data in a published view. The log file is only open while it is in use. The index files
+ * are written as the segment grows, but are only complete once it is sealed and flushed, or closed.
+ * They are only needed below the recovery point, because everything above it is scanned again after
+ * a crash.
  */
 public final class Segment {
 
@@ -50,12 +51,19 @@ public final class Segment {
 
   private volatile int sizeBytes;
 
-  /** The loaded index files, which are cached until the idle log file is closed. */
-  private volatile @Nullable Indexes read;
+  /** Null once the segment is sealed and its index files are complete. */
+  private volatile @Nullable IndexWriter indexWriter;
 
-  // The indexes with entries that are not written yet, or null if the files are complete.
-  private volatile @Nullable SegmentIndex offsetIndex;
-  private volatile @Nullable SegmentIndex timeIndex;
+  // The results of comparing the complete index files with the summary, before their first use.
+  private volatile IndexCondition offsetIndexCondition = IndexCondition.UNKNOWN;
+  private volatile IndexCondition timeIndexCondition = IndexCondition.UNKNOWN;
+
+  private enum IndexCondition {
+    UNKNOWN,
+    VALID,
+    CORRUPT
+  }
+
   private volatile @Nullable TransactionIndex transactions;
 
   /** The content whose batch headers did not match its summary, or null if there has been none. */
@@ -85,23 +93,13 @@ public final class Segment {
 
   private volatile List<DamagedRange> damage = List.of();
 
+  private volatile long maxTimestamp = Long.MIN_VALUE;
+
   // Confined to the owner thread:
   private long nextOffset;
   private long headerChecksum;
-  private int bytesSinceIndexEntry;
-  private long maxTimestamp = Long.MIN_VALUE;
-  private long offsetOfMaxTimestamp;
   private long firstTimestamp = Long.MIN_VALUE;
   private long createdMs;
-
-  // Guarded by this:
-  private volatile boolean indexesDirty;
-  private boolean corruptionLogged;
-
-  /** The number of times the index files were written, which invalidates cached indexes. */
-  private volatile int written;
-
-  private record Indexes(int written, SegmentIndex offsets, SegmentIndex times) {}
 
   /**
    * The start of the file that was written before the log was opened, and must be verified before
@@ -119,7 +117,6 @@ public final class Segment {
     this.baseOffset = baseOffset;
     this.sizeBytes = sizeBytes;
     this.createdMs = createdMs;
-    this.offsetOfMaxTimestamp = baseOffset;
     this.nextOffset = baseOffset;
   }
 
@@ -194,21 +191,22 @@ public final class Segment {
     if (aborted != null) {
       aborted.retain(stored.aborted().count());
     }
-    SegmentIndex allOffsets = readIndex(SegmentIndex.Kind.OFFSET, LogFiles.OFFSET_INDEX);
-    SegmentIndex allTimes = readIndex(SegmentIndex.Kind.TIME, LogFiles.TIME_INDEX);
-    SegmentIndex offsets = allOffsets.prefix(stored.offsets());
-    SegmentIndex times = allTimes.prefix(stored.times());
-    if (offsets == null
-        || times == null
-        || !abortedSummary().equals(stored.aborted())
-        || isReplaced()) {
+    IndexWriter indexes =
+        IndexWriter.continuing(baseOffset, this::indexFile, this::currentIndex, Long.MAX_VALUE);
+    if (indexes == null || !abortedSummary().equals(stored.aborted()) || isReplaced()) {
       return false;
     }
-    unseal(offsets, times);
-    indexesDirty = offsets.count() < allOffsets.count() || times.count() < allTimes.count();
-    return new SegmentReader(this, sizeBytes, offsets, times, new PositionHints(), expected)
+    indexWriter = indexes;
+    sealed = false;
+    return new SegmentReader(
+                this,
+                sizeBytes,
+                indexes.index(Kind.OFFSET),
+                indexes.index(Kind.TIME),
+                new PositionHints(),
+                expected)
             .hasValidEnd()
-        && restoreCounters() == stored.nextOffset();
+        && indexRemainder(indexes, Integer.MAX_VALUE) == stored.nextOffset();
   }
 
   /** Records that recovery has scanned the segment from a position on. */
@@ -254,23 +252,22 @@ public final class Segment {
     return ranges.isEmpty() ? new DamagedRange(0, 0, baseOffset, baseOffset) : ranges.getLast();
   }
 
-  /** Returns whether the batches that have been indexed so far are those of a summary. */
-  private boolean hasBatchesOf(SegmentSummary stored) {
-    return sizeBytes == stored.sizeBytes()
-        && (stored.headerChecksum() == SegmentSummary.UNKNOWN
-            || (headerChecksum == stored.headerChecksum() && nextOffset == stored.nextOffset()));
-  }
-
   /** Returns whether the segment has bytes that must be verified before they are used. */
   public boolean isInherited() {
     return inherited != null;
   }
 
-  /** Makes readers verify the batches again, because they may have left the page cache. */
+  /**
+   * Makes readers verify the batches again, because they may have left the page cache. A sealed
+   * segment also drops its position hints, so that having been read costs no memory for long.
+   */
   public void expireVerifiedRanges() {
     VerifiedRanges present = verifiedRanges;
     if (present != null) {
       present.expire();
+    }
+    if (sealed) {
+      hints = null;
     }
   }
 
@@ -293,8 +290,8 @@ public final class Segment {
     return !Objects.equals(summary, flushedSummary);
   }
 
-  /** Makes the summary describe the current content. The indexes must be on the heap. */
-  public synchronized void summarize() throws IOException {
+  /** Makes the summary describe the current content. */
+  public synchronized void summarize() {
     summary =
         new SegmentSummary(
             baseOffset,
@@ -303,8 +300,8 @@ public final class Segment {
             headerChecksum,
             identity.crc(),
             maxTimestamp < 0 ? Long.MIN_VALUE : maxTimestamp,
-            offsetIndex().summary(),
-            timeIndex().summary(),
+            currentIndex(Kind.OFFSET).summary(),
+            currentIndex(Kind.TIME).summary(),
             abortedSummary(),
             damage);
   }
@@ -371,33 +368,25 @@ public final class Segment {
   private synchronized ReopenableFileChannel firstChannel() {
     ReopenableFileChannel present = channel;
     if (present == null) {
-      present = OpenFiles.ofProcess().file(new LogFile());
+      present = OpenFiles.ofProcess().file(this::openLogFile);
       channel = present;
     }
     return present;
   }
 
-  private final class LogFile implements ReopenableFileChannel.Source {
-    @Override
-    public FileChannel open() throws IOException {
-      Path file = path(LogFiles.LOG);
-      FileChannel open;
-      try {
-        open = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      } catch (NoSuchFileException e) {
-        throw new MissingLogFileException(file);
-      }
-      if (!LogFiles.has(file, fileId)) {
-        open.close();
-        throw new MissingLogFileException(file);
-      }
-      return open;
+  private FileChannel openLogFile() throws IOException {
+    Path file = path(LogFiles.LOG);
+    FileChannel open;
+    try {
+      open = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    } catch (NoSuchFileException e) {
+      throw new MissingLogFileException(file);
     }
-
-    @Override
-    public void onRelease() {
-      read = null;
+    if (!LogFiles.has(file, fileId)) {
+      open.close();
+      throw new MissingLogFileException(file);
     }
+    return open;
   }
 
   /**
@@ -421,129 +410,129 @@ public final class Segment {
     return suffix.equals(LogFiles.DELETED);
   }
 
-  public SegmentIndex offsetIndex() throws IOException {
-    SegmentIndex index = offsetIndex;
-    return index != null ? index : read().offsets();
-  }
-
-  /** Returns the offset index if using it needs neither a read nor a page fault, and else null. */
-  public @Nullable SegmentIndex offsetIndexIfInHeap() {
-    SegmentIndex index = offsetIndex;
-    Indexes loaded = read;
-    if (index == null && loaded != null && loaded.written == written) {
-      index = loaded.offsets();
+  /** Returns an index as it is now, without I/O. Its file may not have been verified yet. */
+  public SegmentIndex currentIndex(Kind kind) {
+    IndexWriter indexes = indexWriter;
+    if (indexes != null) {
+      return indexes.index(kind);
     }
-    return index == null || index.buffer().isDirect() ? null : index;
-  }
-
-  public SegmentIndex timeIndex() throws IOException {
-    SegmentIndex index = timeIndex;
-    return index != null ? index : read().times();
-  }
-
-  /** Returns whether an index file that has been written is missing or has a wrong checksum. */
-  public synchronized boolean hasCorruptIndexFile() throws IOException {
-    return !indexesDirty
-        && sizeBytes > 0
-        && (Files.notExists(path(LogFiles.OFFSET_INDEX))
-            || Files.notExists(path(LogFiles.TIME_INDEX))
-            || readValidIndexes(written) == null);
+    SegmentSummary stored = summary;
+    return stored == null
+        ? SegmentIndex.empty(kind)
+        : SegmentIndex.stored(kind, stored.index(kind));
   }
 
   /**
-   * Indexes the batches of a sealed segment again, without changing it. Any thread may call this.
-   *
-   * @return a copy of the segment that is only to be passed to {@link #replaceIndexes}
+   * Returns an index for lookups. The first call for a complete file verifies its checksum. If that
+   * is wrong, the indexes of an inherited segment are rebuilt, and otherwise the result is empty.
    */
-  public Segment reindexed(int indexIntervalBytes) throws IOException {
-    Segment copy = new Segment(directory, baseOffset, fileId, 0, createdMs);
-    copy.resetIndexes();
-    BatchScanner scanner = BatchScanner.sharingBuffer(channel(), 0, sizeBytes);
-    for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
-      copy.indexBatch(batch, indexIntervalBytes);
-    }
-    if (scanner.fault() != null) {
-      throw new CorruptSegmentException(this, scanner.fault());
-    }
+  public SegmentIndex verifiedIndex(Kind kind) throws IOException {
     SegmentSummary stored = summary;
-    if (!damage.isEmpty() || (stored != null && !copy.hasBatchesOf(stored))) {
-      throw new CorruptSegmentException(this, "its batches do not match the manifest");
-    }
-    copy.seal();
-    return copy;
-  }
-
-  private Indexes read() throws IOException {
-    Indexes present = read;
-    int now = written;
-    if (present == null || present.written != now) {
-      present = readValidIndexes(now);
-      if (present == null) {
-        present = withoutIndexFiles(now);
+    if (indexWriter == null && stored != null && condition(kind) == IndexCondition.UNKNOWN) {
+      boolean isValid = SegmentIndex.matches(kind, indexFile(kind), stored.index(kind), false);
+      if (recordCondition(kind, stored, isValid) && !isValid) {
+        rebuildCorruptIndexes(kind, stored);
       }
-      read = present;
-      // Cached indexes are released when the idle log file is closed, so make sure that it is open.
-      channel().size();
     }
-    return present;
+    return indexWriter == null && condition(kind) == IndexCondition.CORRUPT
+        ? SegmentIndex.empty(kind)
+        : currentIndex(kind);
   }
 
-  /** Returns null if the files do not match the summary. */
-  private @Nullable Indexes readValidIndexes(int now) throws IOException {
-    SegmentSummary stored = summary;
-    SegmentIndex offsets = readIndex(SegmentIndex.Kind.OFFSET, LogFiles.OFFSET_INDEX);
-    SegmentIndex times = readIndex(SegmentIndex.Kind.TIME, LogFiles.TIME_INDEX);
-    return stored != null
-            && offsets.summary().equals(stored.offsets())
-            && times.summary().equals(stored.times())
-        ? new Indexes(now, offsets, times)
-        : null;
+  /** Returns a reader for an index of this segment. */
+  public IndexReader reader(SegmentIndex index) {
+    return new IndexReader(index, () -> indexFile(index.kind()));
   }
 
-  /** Rebuilds the corrupt indexes of an inherited segment, or else returns empty ones. */
-  private Indexes withoutIndexFiles(int now) throws IOException {
+  /**
+   * Returns the position of the last indexed batch that ends at or before an offset and confirms
+   * its entry. Returns {@code from} if there is none after that position.
+   *
+   * @param endPosition the size of the segment that the index describes
+   */
+  public int indexedPosition(SegmentIndex offsets, int endPosition, long offset, int from)
+      throws IOException {
+    IndexReader index = reader(offsets);
+    for (int number = index.floorByOffset(offset - baseOffset); ; number--) {
+      SegmentIndex.Entry entry = index.get(number);
+      if (entry == null || entry.position() <= from) {
+        return from;
+      }
+      if (entry.relativeOffset() <= offset - baseOffset && confirms(entry, endPosition)) {
+        return entry.position();
+      }
+    }
+  }
+
+  /** Returns whether the batch at the position of an offset index entry has the entry's offset. */
+  boolean confirms(SegmentIndex.Entry entry, int endPosition) throws IOException {
+    BatchHeader batch =
+        entry.position() < 0
+            ? null
+            : BatchScanner.headers(channel(), entry.position(), endPosition).next();
+    return batch != null && batch.lastOffset() == baseOffset + entry.relativeOffset();
+  }
+
+  private Path indexFile(Kind kind) {
+    return path(kind.extension);
+  }
+
+  private IndexCondition condition(Kind kind) {
+    return kind == Kind.OFFSET ? offsetIndexCondition : timeIndexCondition;
+  }
+
+  /** Returns false if the result is outdated, or if another thread has recorded it already. */
+  private synchronized boolean recordCondition(Kind kind, SegmentSummary checked, boolean isValid) {
+    if (!hasIndexFilesOf(checked) || condition(kind) != IndexCondition.UNKNOWN) {
+      return false;
+    }
+    IndexCondition condition = isValid ? IndexCondition.VALID : IndexCondition.CORRUPT;
+    if (kind == Kind.OFFSET) {
+      offsetIndexCondition = condition;
+    } else {
+      timeIndexCondition = condition;
+    }
+    return true;
+  }
+
+  private boolean hasIndexFilesOf(SegmentSummary checked) {
+    return indexWriter == null && !isDisposed && !isRemoved() && checked.equals(summary);
+  }
+
+  private void rebuildCorruptIndexes(Kind kind, SegmentSummary checked) {
     Inherited old = inherited;
-    if (!isDisposed && summary != null && isFirstIndexFault()) {
-      try {
-        if (old != null) {
-          Segment reindexed = reindexed(old.indexIntervalBytes());
-          replaceIndexesUnlessChanged(reindexed, now);
-          LOG.warn("Rebuilt the indexes of {}, because they did not match their checksums", this);
-          return new Indexes(now, reindexed.offsetIndex(), reindexed.timeIndex());
+    if (old != null) {
+      try (RebuiltIndexes rebuilt = RebuiltIndexes.of(this, old.indexIntervalBytes())) {
+        synchronized (this) {
+          if (hasIndexFilesOf(checked)) {
+            replaceIndexes(rebuilt);
+          }
         }
+        LOG.warn("Rebuilt the indexes of {}, because they did not match their checksums", this);
+        return;
       } catch (IOException e) {
         LOG.debug("Failed to rebuild the indexes of {}", this, e);
       }
-      LOG.warn(
-          "An index of {} is corrupt. Reads continue without it, but are slower. The next scrub"
-              + " pass rebuilds it; to start one, run 'bin/milena scrub --start'",
-          this);
     }
-    return new Indexes(
-        now,
-        SegmentIndex.empty(SegmentIndex.Kind.OFFSET),
-        SegmentIndex.empty(SegmentIndex.Kind.TIME));
+    LOG.warn(
+        "An index of {} is corrupt: {}. Reads continue without it, but are slower. The next scrub"
+            + " pass rebuilds it; to start one, run 'bin/milena scrub --start'",
+        this,
+        indexFile(kind).getFileName());
   }
 
-  private synchronized boolean isFirstIndexFault() {
-    boolean isFirst = !corruptionLogged;
-    corruptionLogged = true;
-    return isFirst;
-  }
-
-  private synchronized void replaceIndexesUnlessChanged(Segment reindexed, int now)
-      throws IOException {
-    if (sealed && !isDisposed && written == now && offsetIndex == null) {
-      replaceIndexes(reindexed);
+  /** Returns whether an index file that has been completed is missing or has a wrong checksum. */
+  public synchronized boolean hasCorruptIndexFile() throws IOException {
+    if (hasUnwrittenIndexes() || sizeBytes == 0) {
+      return false;
     }
-  }
-
-  private SegmentIndex readIndex(SegmentIndex.Kind kind, String extension) throws IOException {
-    try {
-      return SegmentIndex.read(kind, path(extension));
-    } catch (NoSuchFileException e) {
-      return SegmentIndex.empty(kind);
+    for (Kind kind : Kind.values()) {
+      if (Files.notExists(indexFile(kind))
+          || !SegmentIndex.matches(kind, indexFile(kind), currentIndex(kind).summary(), false)) {
+        return true;
+      }
     }
+    return false;
   }
 
   /** Returns the index of the transactions aborted in this segment, or null if there is none. */
@@ -552,14 +541,16 @@ public final class Segment {
   }
 
   /**
-   * Returns the transactions that were aborted in this segment, in marker order.
+   * Reads the whole transaction index, if there is one.
    *
-   * @throws CorruptSegmentException if the transaction index is corrupt
+   * @throws CorruptSegmentException if it is corrupt
    */
-  public List<TransactionIndex.Entry> abortedTransactions() throws IOException {
+  public void verifyTransactions() throws IOException {
     TransactionIndex index = transactions;
     try {
-      return index == null ? List.of() : index.entries();
+      if (index != null) {
+        index.verify();
+      }
     } catch (TransactionIndex.CorruptIndexException corrupt) {
       throw new CorruptSegmentException(this, corrupt);
     }
@@ -604,18 +595,6 @@ public final class Segment {
     }
   }
 
-  /** Returns the offset index of the active segment. */
-  public SegmentIndex heapOffsetIndex() {
-    SegmentIndex index = offsetIndex;
-    return index == null ? SegmentIndex.empty(SegmentIndex.Kind.OFFSET) : index;
-  }
-
-  /** Returns the time index of the active segment. */
-  public SegmentIndex heapTimeIndex() {
-    SegmentIndex index = timeIndex;
-    return index == null ? SegmentIndex.empty(SegmentIndex.Kind.TIME) : index;
-  }
-
   // ---- methods for the owner thread
 
   /** Adds an aborted transaction whose marker has been appended here. */
@@ -650,7 +629,10 @@ public final class Segment {
       if (BatchLayout.maxTimestamp(batches, at) > maxTimestamp) {
         // Recovery has skipped this batch, so retention would delete it too early.
         maxTimestamp = BatchLayout.maxTimestamp(batches, at);
-        offsetOfMaxTimestamp = Math.max(offsetOfMaxTimestamp, endOffset - 1);
+        IndexWriter indexes = indexWriter;
+        if (indexes != null) {
+          indexes.onTimestamp(maxTimestamp, endOffset - 1);
+        }
       }
     }
     List<DamagedRange> remaining = damageWithout(position, end, endOffset);
@@ -681,18 +663,24 @@ public final class Segment {
     return overwrites;
   }
 
-  /** Replaces the indexes of a sealed segment with those of {@link #reindexed}, and syncs them. */
-  public synchronized void replaceIndexes(Segment reindexed) throws IOException {
-    offsetIndex = reindexed.offsetIndex;
-    timeIndex = reindexed.timeIndex;
-    maxTimestamp = reindexed.maxTimestamp;
-    offsetOfMaxTimestamp = reindexed.offsetOfMaxTimestamp;
+  /** Replaces the indexes of a sealed segment. */
+  public synchronized void replaceIndexes(RebuiltIndexes rebuilt) throws IOException {
+    for (Kind kind : Kind.values()) {
+      Files.move(rebuilt.file(kind), indexFile(kind), StandardCopyOption.ATOMIC_MOVE);
+    }
+    indexWriter = rebuilt.writer();
+    maxTimestamp = rebuilt.writer().maxTimestampMs();
     boolean wasFlushed = !hasUnflushedSummary();
     summarize();
     flushedSummary = wasFlushed ? summary : flushedSummary;
     clearPositionCaches();
-    deleteIndexFiles(); // Readers may have mapped the old files, so these must not be truncated.
-    writeIndexes(true);
+    releaseIndexWriter(IndexCondition.VALID);
+  }
+
+  private void releaseIndexWriter(IndexCondition ofFiles) {
+    offsetIndexCondition = ofFiles;
+    timeIndexCondition = ofFiles;
+    indexWriter = null;
   }
 
   /** Truncates any bytes that a failed write left after the end of the segment. */
@@ -713,13 +701,8 @@ public final class Segment {
     }
     if (batch.maxTimestamp() > maxTimestamp) {
       maxTimestamp = batch.maxTimestamp();
-      offsetOfMaxTimestamp = batch.lastOffset();
     }
-    if (bytesSinceIndexEntry > indexIntervalBytes) {
-      addIndexEntry(batch.lastOffset());
-      bytesSinceIndexEntry = 0;
-    }
-    bytesSinceIndexEntry += batch.sizeBytes();
+    requireNonNull(indexWriter).add(batch, sizeBytes, indexIntervalBytes);
     nextOffset = batch.nextOffset();
     if (headerChecksum != SegmentSummary.UNKNOWN) {
       headerChecksum += SegmentSummary.checksumOf(batch);
@@ -728,45 +711,48 @@ public final class Segment {
     sizeBytes = before + batch.sizeBytes();
   }
 
-  private synchronized void addIndexEntry(long lastOffset) throws IOException {
-    offsetIndex = offsetIndex().withOffset((int) (lastOffset - baseOffset), sizeBytes);
-    indexesDirty = true;
-    addTimeEntry();
+  /** Moves most recent index entries to their files. Returns whether that has freed memory. */
+  public boolean shrinkIndexes() throws IOException {
+    IndexWriter indexes = indexWriter;
+    return indexes != null && indexes.shrink();
   }
 
-  /** Indexes the largest timestamp so far, unless it is already indexed. Entries only increase. */
-  private synchronized void addTimeEntry() throws IOException {
-    SegmentIndex times = timeIndex();
-    if (maxTimestamp >= 0
-        && (times.count() == 0 || maxTimestamp > times.timestamp(times.count() - 1))) {
-      timeIndex = times.withTimestamp(maxTimestamp, (int) (offsetOfMaxTimestamp - baseOffset));
-      indexesDirty = true;
-    }
-  }
-
-  /** Ends appends and adds the final time index entry. The next flush writes the indexes. */
-  public void seal() throws IOException {
-    addTimeEntry();
-    summarize();
+  /** Ends appends and adds the final time index entry. The next flush completes the indexes. */
+  public void seal() {
+    beforeClosing();
+    requireNonNull(indexWriter).markDirty(); // The files may be complete, but not synced.
     sealed = true;
   }
 
-  /** Makes the segment writable again after opening or truncation, using the given heap indexes. */
-  public synchronized void unseal(SegmentIndex offsets, SegmentIndex times) {
-    offsetIndex = offsets;
-    timeIndex = times;
+  /** Makes the segment writable at its end after recovery, unless it is already. */
+  public synchronized void unseal(int indexIntervalBytes) throws IOException {
+    if (sizeBytes == 0) {
+      resetIndexes();
+    } else if (indexWriter == null) {
+      IndexWriter indexes = continuedIndexes(Long.MAX_VALUE);
+      indexWriter = indexes;
+      indexRemainder(indexes, indexIntervalBytes);
+    }
     sealed = false;
   }
 
+  /** Returns a writer with the index entries below an offset, or with none if a file is corrupt. */
+  private IndexWriter continuedIndexes(long endOffset) throws IOException {
+    IndexWriter indexes =
+        IndexWriter.continuing(baseOffset, this::indexFile, this::currentIndex, endOffset);
+    if (indexes == null) {
+      LOG.warn("Rebuilding the indexes of {}, because they do not match their checksums", this);
+      indexes = new IndexWriter(baseOffset, this::indexFile);
+    }
+    indexes.markDirty();
+    return indexes;
+  }
+
   /** Clears both indexes, so that {@link #indexBatch} can rebuild them. */
-  synchronized void resetIndexes() {
-    offsetIndex = SegmentIndex.empty(SegmentIndex.Kind.OFFSET);
-    timeIndex = SegmentIndex.empty(SegmentIndex.Kind.TIME);
-    bytesSinceIndexEntry = 0;
+  private synchronized void resetIndexes() {
+    indexWriter = new IndexWriter(baseOffset, this::indexFile);
     maxTimestamp = Long.MIN_VALUE;
-    offsetOfMaxTimestamp = baseOffset;
     firstTimestamp = Long.MIN_VALUE;
-    indexesDirty = true;
   }
 
   /** Resets the size and all indexes, including the transaction index, for a rescan. */
@@ -799,21 +785,14 @@ public final class Segment {
   }
 
   /**
-   * Truncates the segment and its indexes at a batch. Earlier views retain their index entries.
+   * Truncates the segment and its indexes at a batch.
    *
    * @param position the position of the first batch to remove
    * @param offset the base offset of that batch
    */
-  public synchronized void truncate(int position, long offset) throws IOException {
-    SegmentIndex offsets = offsetIndex();
-    SegmentIndex times = timeIndex();
-    int retainedOffsets = offsets.floorByOffset(offset - 1 - baseOffset) + 1;
-    int retainedTimes = times.count();
-    while (retainedTimes > 0 && times.relativeOffset(retainedTimes - 1) >= offset - baseOffset) {
-      retainedTimes--;
-    }
-    SegmentIndex newOffsets = offsets.truncated(retainedOffsets);
-    SegmentIndex newTimes = times.truncated(retainedTimes);
+  public synchronized void truncate(int position, long offset, int indexIntervalBytes)
+      throws IOException {
+    IndexWriter indexes = continuedIndexes(offset);
     clearPositionCaches();
     precedesPermanentGap = false;
     damage = damage().stream().filter(range -> range.position() < position).toList();
@@ -824,9 +803,9 @@ public final class Segment {
     if (aborted != null) {
       aborted.truncateTo(offset);
     }
-    unseal(newOffsets, newTimes);
-    indexesDirty = true;
-    nextOffset = restoreCounters();
+    indexWriter = indexes;
+    sealed = false;
+    nextOffset = indexRemainder(indexes, indexIntervalBytes);
     channel().truncate(position);
     clearPositionCaches(); // Until now, a reader could still verify the removed batches.
   }
@@ -850,37 +829,24 @@ public final class Segment {
   }
 
   /**
-   * Restores the largest timestamp and the bytes since the last index entry, from the indexes and
-   * the batch headers after their last entries.
+   * Adds the batches from the last index entry on to a writer that continues the indexes, which
+   * also restores the largest timestamp.
    *
    * @return the offset after the last batch, or the base offset if the segment is empty
    */
-  private long restoreCounters() throws IOException {
-    SegmentIndex offsets = offsetIndex();
-    SegmentIndex times = timeIndex();
-    maxTimestamp = times.count() == 0 ? Long.MIN_VALUE : times.timestamp(times.count() - 1);
-    offsetOfMaxTimestamp =
-        baseOffset + (times.count() == 0 ? 0 : times.relativeOffset(times.count() - 1));
-    firstTimestamp = Long.MIN_VALUE;
-    bytesSinceIndexEntry = 0;
-    if (sizeBytes == 0) {
-      return baseOffset;
-    }
-    int from = offsets.count() == 0 ? 0 : offsets.position(offsets.count() - 1);
+  private long indexRemainder(IndexWriter indexes, int indexIntervalBytes) throws IOException {
+    int from = Math.max(indexes.lastPosition(), lastDamage().endPosition());
     long endOffset = lastDamage().nextOffset();
-    BatchScanner scanner =
-        BatchScanner.headers(channel(), Math.max(from, lastDamage().endPosition()), sizeBytes);
+    BatchScanner scanner = BatchScanner.headers(channel(), from, sizeBytes);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
-      if (batch.maxTimestamp() > maxTimestamp) {
-        maxTimestamp = batch.maxTimestamp();
-        offsetOfMaxTimestamp = batch.lastOffset();
-      }
-      bytesSinceIndexEntry += batch.sizeBytes();
+      indexes.add(batch, (int) scanner.position(), indexIntervalBytes);
       endOffset = batch.nextOffset();
     }
     if (scanner.fault() != null) {
       throw new CorruptSegmentException(this, scanner.fault());
     }
+    maxTimestamp = indexes.maxTimestampMs();
+    firstTimestamp = Long.MIN_VALUE;
     return endOffset;
   }
 
@@ -906,10 +872,13 @@ public final class Segment {
   }
 
   /**
-   * Returns the largest timestamp of the active segment, or {@code Long.MIN_VALUE} if it has none.
+   * Returns an upper bound of the timestamps, without I/O. Any thread may call this.
+   *
+   * @return {@code Long.MAX_VALUE} if only damaged batches could have a timestamp
    */
-  public long maxTimestampSoFar() {
-    return maxTimestamp;
+  public long timestampBound() {
+    long largest = maxTimestamp;
+    return largest < 0 && !damage.isEmpty() ? Long.MAX_VALUE : largest;
   }
 
   /** Returns the largest record timestamp, or the file's modification time if no record has one. */
@@ -976,39 +945,31 @@ public final class Segment {
   }
 
   /**
-   * Writes the index files if they are out of date, and releases a sealed segment's heap indexes.
-   * No files are created for empty segments, of which there may be thousands.
+   * Completes the index files if they are out of date, after which a sealed segment has no index
+   * entries on the heap. No files are created for empty segments, of which there may be thousands.
    */
   public synchronized void writeIndexes(boolean force) throws IOException {
-    if (indexesDirty
+    IndexWriter indexes = indexWriter;
+    if (indexes != null
+        && indexes.isDirty()
         && !isDisposed
-        && (sizeBytes > 0 || Files.exists(path(LogFiles.OFFSET_INDEX)))) {
-      offsetIndex().writeTo(path(LogFiles.OFFSET_INDEX), force);
-      timeIndex().writeTo(path(LogFiles.TIME_INDEX), force);
-      indexesDirty = false;
-      written++; // guarded by this
+        && (sizeBytes > 0 || Files.exists(indexFile(Kind.OFFSET)))) {
+      indexes.write(force);
       if (sealed) {
-        offsetIndex = null;
-        timeIndex = null;
+        releaseIndexWriter(IndexCondition.UNKNOWN); // Their first entries may be days old.
       }
     }
   }
 
   /** Returns whether the index files are out of date. */
   public boolean hasUnwrittenIndexes() {
-    return indexesDirty;
-  }
-
-  /** Deletes the offset and time index files, until {@link #writeIndexes} writes them again. */
-  public synchronized void deleteIndexFiles() throws IOException {
-    indexesDirty = true;
-    Files.deleteIfExists(path(LogFiles.OFFSET_INDEX));
-    Files.deleteIfExists(path(LogFiles.TIME_INDEX));
+    IndexWriter indexes = indexWriter;
+    return indexes != null && indexes.isDirty();
   }
 
   /** Adds the final time index entry and summarizes the active segment before it is closed. */
-  public void beforeClosing() throws IOException {
-    addTimeEntry();
+  public void beforeClosing() {
+    requireNonNull(indexWriter).addTimeEntry();
     summarize();
   }
 

@@ -1,221 +1,415 @@
 package io.milena.storage.segment;
 
-import io.milena.common.files.ResourceShortage;
+import io.milena.storage.segment.SegmentSummary.Entries;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The entries of a segment's offset or time index, in Kafka's format. Instances are immutable
- * values: adding an entry returns a new {@code SegmentIndex} that shares the buffer, so a reader
- * only sees the entries that its own instance counts.
+ * A segment's offset or time index at one point in time. Its entries have Kafka's format:
  *
  * <pre>
  * .index      relative offset (4) | position in the log file (4)
  * .timeindex  timestamp (8)       | relative offset (4)
  * </pre>
  *
- * <p>The entries of an active segment are on the heap, and are written to the file when the segment
- * is flushed, rolled or closed. The indexes of older segments are loaded on demand, and
- * memory-mapped if they are large.
+ * <p>The first entries are <em>stored</em> in the index file, where an {@link IndexReader} searches
+ * them. Only the <em>recent</em> entries after them are on the heap, so the heap that an index uses
+ * does not depend on the size of its segment.
+ *
+ * <p>Instances are immutable values. Adding an entry returns a new instance that may share the
+ * buffer, and a reader only sees the entries that its own instance counts.
  */
-public record SegmentIndex(Kind kind, ByteBuffer buffer, int count) {
+public final class SegmentIndex {
 
-  /** The type of an index, which determines the size of its entries. */
+  /** The type of an index, which determines the layout of its entries. */
   public enum Kind {
-    OFFSET(8),
-    TIME(12);
+    OFFSET(8, LogFiles.OFFSET_INDEX),
+    TIME(12, LogFiles.TIME_INDEX);
 
     public final int entryBytes;
+    public final String extension;
 
-    Kind(int entryBytes) {
+    Kind(int entryBytes, String extension) {
       this.entryBytes = entryBytes;
+      this.extension = extension;
+    }
+
+    Entry entry(ByteBuffer entries, int number) {
+      int at = number * entryBytes;
+      return this == OFFSET
+          ? new Entry(entries.getInt(at), entries.getInt(at + Integer.BYTES))
+          : new Entry(entries.getInt(at + Long.BYTES), entries.getLong(at));
+    }
+
+    private void put(ByteBuffer entries, int number, Entry entry) {
+      int at = number * entryBytes;
+      if (this == OFFSET) {
+        entries.putInt(at, entry.relativeOffset()).putInt(at + Integer.BYTES, entry.position());
+      } else {
+        entries.putLong(at, entry.value()).putInt(at + Long.BYTES, entry.relativeOffset());
+      }
     }
   }
 
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentIndex.class);
-  private static final AtomicBoolean IS_SHORT = new AtomicBoolean();
-
-  private static final int FIRST_ENTRIES = 16;
-
   /**
-   * Indexes up to this size are read instead of mapped, because a process may have only 65,530
-   * memory maps and each remains until it is garbage collected. With default settings this size
-   * indexes 8 MiB of records, so a node needs hundreds of GiB in small segments to approach the
-   * limit.
+   * An entry of either index.
+   *
+   * @param relativeOffset the last offset of a batch, minus the base offset of the segment
+   * @param value in the offset index, the position of that batch. In the time index, its timestamp,
+   *     which no earlier batch exceeds.
    */
-  static final int READ_BYTES_MAX = 16 << 10;
+  public record Entry(int relativeOffset, long value) {
+
+    /** Returns the file position of an offset index entry. */
+    public int position() {
+      return (int) value;
+    }
+  }
+
+  /** The most recent entries. A busy segment writes each index file once per this many entries. */
+  static final int RECENT_MAX = 128;
+
+  /** The entries that remain recent after a write, for the readers near the end of the log. */
+  private static final int RECENT_MIN = 8;
+
+  /** The smallest buffer, which is the only one that a quiet segment retains. */
+  private static final int CAPACITY_MIN = 2 * RECENT_MIN;
+
+  private static final int SAMPLE_DISTANCE_BYTES_MIN = 64 * 1024;
+  private static final int CHUNK_ENTRIES = 8 * 1024;
 
   private static final ByteBuffer NO_ENTRIES = ByteBuffer.allocate(0);
-  private static final SegmentIndex NO_OFFSETS = new SegmentIndex(Kind.OFFSET, NO_ENTRIES, 0);
-  private static final SegmentIndex NO_TIMES = new SegmentIndex(Kind.TIME, NO_ENTRIES, 0);
+  private static final long[] NO_SAMPLES = {};
+  private static final SegmentIndex NO_OFFSETS = stored(Kind.OFFSET, Entries.NONE);
+  private static final SegmentIndex NO_TIMES = stored(Kind.TIME, Entries.NONE);
+
+  private final Kind kind;
+  private final Entries stored;
+  private final ByteBuffer recent;
+  private final int recentCount;
+
+  /**
+   * A few dozen stored entries of an offset index at most, which allow estimates without I/O. Each
+   * has the relative offset in its upper half and the position in its lower half.
+   */
+  private final long[] samples;
+
+  private SegmentIndex(
+      Kind kind, Entries stored, ByteBuffer recent, int recentCount, long[] samples) {
+    this.kind = kind;
+    this.stored = stored;
+    this.recent = recent;
+    this.recentCount = recentCount;
+    this.samples = samples;
+  }
 
   /** Returns an empty index, which allocates no memory until an entry is added. */
   public static SegmentIndex empty(Kind kind) {
     return kind == Kind.OFFSET ? NO_OFFSETS : NO_TIMES;
   }
 
-  /** Loads an index file. */
-  public static SegmentIndex read(Kind kind, Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      int count = (int) (channel.size() / kind.entryBytes);
-      int bytes = count * kind.entryBytes;
-      if (count == 0) {
-        return empty(kind);
-      }
-      return new SegmentIndex(kind, entries(channel, bytes), count);
-    }
+  /** Returns an index whose entries are all in its file. */
+  static SegmentIndex stored(Kind kind, Entries entries) {
+    return new SegmentIndex(kind, entries, NO_ENTRIES, 0, NO_SAMPLES);
   }
 
-  /**
-   * Maps a large index. Reads a small one, or any index if the process has run out of memory maps.
-   */
-  static ByteBuffer entries(FileChannel channel, int bytes) throws IOException {
-    if (bytes > READ_BYTES_MAX) {
-      try {
-        return channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes);
-      } catch (IOException failure) {
-        if (ResourceShortage.of(failure) != ResourceShortage.MEMORY) {
-          throw failure;
-        }
-        if (!IS_SHORT.getAndSet(true)) {
-          LOG.warn(
-              "Reading indexes into the heap because they cannot be memory-mapped: {}",
-              ResourceShortage.MEMORY.remedy());
-        }
-      }
-    }
-    return SegmentReader.readFully(channel, 0, bytes);
+  public Kind kind() {
+    return kind;
   }
 
-  /** Returns the relative offset of an entry of an offset or time index. */
-  public int relativeOffset(int entry) {
-    return kind == Kind.OFFSET
-        ? buffer.getInt(entry * kind.entryBytes)
-        : buffer.getInt(entry * kind.entryBytes + Long.BYTES);
-  }
-
-  /** Returns the file position of an offset index entry. */
-  public int position(int entry) {
-    return buffer.getInt(entry * kind.entryBytes + Integer.BYTES);
-  }
-
-  /** Returns the timestamp of a time index entry. */
-  public long timestamp(int entry) {
-    return buffer.getLong(entry * kind.entryBytes);
-  }
-
-  /** Returns the last entry whose relative offset is at most the given one, or -1. */
-  public int floorByOffset(long relativeOffset) {
-    int low = 0;
-    int high = count - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      if (relativeOffset(middle) <= relativeOffset) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return high;
-  }
-
-  /** Returns the last time index entry whose timestamp is below the given one, or -1. */
-  int lastBelowTimestamp(long timestampMs) {
-    int low = 0;
-    int high = count - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      if (timestamp(middle) < timestampMs) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return high;
-  }
-
-  /** Returns an offset index with one more entry. It shares the buffer if that has capacity. */
-  public SegmentIndex withOffset(int relativeOffset, int position) {
-    ByteBuffer target = ensureCapacity();
-    target.putInt(count * kind.entryBytes, relativeOffset);
-    target.putInt(count * kind.entryBytes + Integer.BYTES, position);
-    return new SegmentIndex(kind, target, count + 1);
-  }
-
-  /** Returns a time index with one more entry. It shares the buffer if that has capacity. */
-  public SegmentIndex withTimestamp(long timestampMs, int relativeOffset) {
-    ByteBuffer target = ensureCapacity();
-    target.putLong(count * kind.entryBytes, timestampMs);
-    target.putInt(count * kind.entryBytes + Long.BYTES, relativeOffset);
-    return new SegmentIndex(kind, target, count + 1);
-  }
-
-  /**
-   * Returns the first entries in a new buffer, so that entries added to the result do not affect
-   * the readers of this instance.
-   */
-  SegmentIndex truncated(int entries) {
-    ByteBuffer copy = ByteBuffer.allocate(entries * kind.entryBytes);
-    copy.put(0, buffer, 0, entries * kind.entryBytes);
-    return new SegmentIndex(kind, copy, entries);
-  }
-
-  /** Returns the same entries in a writable heap buffer. */
-  private SegmentIndex onHeap() {
-    return buffer.isReadOnly() ? truncated(count) : this;
+  /** Returns the number of all entries. */
+  public int count() {
+    return stored.count() + recentCount;
   }
 
   public int sizeBytes() {
-    return count * kind.entryBytes;
+    return count() * kind.entryBytes;
   }
 
-  /** Returns the number of entries and their checksum. */
-  public SegmentSummary.Entries summary() {
-    CRC32C crc = new CRC32C();
-    crc.update(buffer.duplicate().clear().limit(sizeBytes()));
-    return new SegmentSummary.Entries(count, (int) crc.getValue());
+  /** Returns the number of entries that must be read from the file. */
+  int storedCount() {
+    return stored.count();
   }
 
-  /** Returns the first entries on the heap if they match a summary, and else null. */
-  @Nullable SegmentIndex prefix(SegmentSummary.Entries expected) {
-    if (count < expected.count()) {
-      return null;
+  /** Returns an entry whose number is at least {@link #storedCount}. */
+  Entry recent(int number) {
+    return kind.entry(recent, number - stored.count());
+  }
+
+  /** Returns the last entry, or null if no entry is recent. */
+  @Nullable Entry last() {
+    return recentCount == 0 ? null : recent(count() - 1);
+  }
+
+  /**
+   * Returns the number of the last recent entry that satisfies a condition, or of the last stored
+   * entry if none does. The entries that satisfy it must precede all others.
+   */
+  int lastRecent(Predicate<Entry> condition) {
+    return stored.count() + countWhile(kind, recent, recentCount, condition) - 1;
+  }
+
+  /** Returns how many of the first entries of a buffer satisfy a condition, by binary search. */
+  static int countWhile(Kind kind, ByteBuffer entries, int count, Predicate<Entry> condition) {
+    int low = 0;
+    for (int high = count; low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (condition.test(kind.entry(entries, middle))) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
     }
-    SegmentIndex prefix = count == expected.count() ? onHeap() : truncated(expected.count());
-    return prefix.summary().equals(expected) ? prefix : null;
+    return low;
   }
 
-  /** Replaces the contents of a file with the entries, and syncs it if {@code force} is true. */
-  public void writeTo(Path file, boolean force) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(
-            file,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
-      LogFiles.writeFully(channel, buffer.duplicate().clear().limit(sizeBytes()));
+  /**
+   * Returns a position at or before the batch with an offset, without I/O. In a segment that this
+   * process has written, the error is at most half of the distance to the end of the segment, or
+   * one index interval, or 64 KiB.
+   */
+  public int estimateFloor(long relativeOffset) {
+    int number = lastRecent(entry -> entry.relativeOffset() <= relativeOffset);
+    if (number >= stored.count()) {
+      return recent(number).position();
+    }
+    int count = samplesUpTo(relativeOffset);
+    return count == 0 ? 0 : (int) samples[count - 1];
+  }
+
+  /**
+   * Like {@link #estimateFloor}, but the result is less than one index interval too low.
+   *
+   * @return {@link Integer#MAX_VALUE} if nothing is known about the offset
+   */
+  public int estimateCeiling(long relativeOffset) {
+    if (stored.count() == 0
+        || lastRecent(entry -> entry.relativeOffset() <= relativeOffset) >= stored.count()) {
+      return estimateFloor(relativeOffset);
+    }
+    int count = samplesUpTo(relativeOffset - 1);
+    if (count < samples.length) {
+      return (int) samples[count];
+    }
+    return recentCount == 0 ? Integer.MAX_VALUE : recent(stored.count()).position();
+  }
+
+  private int samplesUpTo(long relativeOffset) {
+    int count = samples.length;
+    while (count > 0 && samples[count - 1] >> Integer.SIZE > relativeOffset) {
+      count--;
+    }
+    return count;
+  }
+
+  /** Returns an index with one more recent entry. It shares the buffer if that has capacity. */
+  SegmentIndex with(Entry entry) {
+    ByteBuffer target = recent;
+    if (target.capacity() == recentCount * kind.entryBytes) {
+      target = ByteBuffer.allocate(Math.max(CAPACITY_MIN, 2 * recentCount) * kind.entryBytes);
+      target.put(0, recent, 0, recentCount * kind.entryBytes);
+    }
+    kind.put(target, recentCount, entry);
+    return new SegmentIndex(kind, stored, target, recentCount + 1, samples);
+  }
+
+  /** Returns whether {@link #spilled} must be called before another entry is added. */
+  boolean isFull() {
+    return recentCount >= RECENT_MAX;
+  }
+
+  /** Returns whether {@link #spilled} would free memory. */
+  boolean canShrink() {
+    return recentCount > CAPACITY_MIN;
+  }
+
+  /** Writes the recent entries to the file, and returns an index that retains only a few. */
+  SegmentIndex spilled(Path file) throws IOException {
+    try (FileChannel channel = openForWriting(file)) {
+      writeRecent(channel);
+    }
+    return retaining(kind, stored, recent, recentCount, sampled());
+  }
+
+  /** Makes the file contain exactly the entries, and syncs it if {@code force} is true. */
+  void writeTo(Path file, boolean force) throws IOException {
+    try (FileChannel channel = openForWriting(file)) {
+      writeRecent(channel);
+      channel.truncate(sizeBytes());
       if (force) {
         channel.force(true);
       }
     }
   }
 
-  private ByteBuffer ensureCapacity() {
-    int needed = (count + 1) * kind.entryBytes;
-    if (!buffer.isReadOnly() && buffer.capacity() >= needed) {
-      return buffer;
+  private static FileChannel openForWriting(Path file) throws IOException {
+    return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  private void writeRecent(FileChannel channel) throws IOException {
+    ByteBuffer bytes = recent.slice(0, recentCount * kind.entryBytes);
+    while (bytes.hasRemaining()) {
+      channel.write(bytes, (long) stored.count() * kind.entryBytes + bytes.position());
     }
-    ByteBuffer larger =
-        ByteBuffer.allocate(Math.max(FIRST_ENTRIES * kind.entryBytes, buffer.capacity() * 2));
-    larger.put(0, buffer, 0, sizeBytes());
-    return larger;
+  }
+
+  /**
+   * Returns an index of the entries of a file, of which only the last few are recent.
+   *
+   * @param entries the last {@code count} entries, which follow those that {@code before} describes
+   */
+  private static SegmentIndex retaining(
+      Kind kind, Entries before, ByteBuffer entries, int count, long[] samples) {
+    int dropped = Math.max(0, count - RECENT_MIN);
+    ByteBuffer retained = ByteBuffer.allocate(CAPACITY_MIN * kind.entryBytes);
+    retained.put(0, entries, dropped * kind.entryBytes, (count - dropped) * kind.entryBytes);
+    return new SegmentIndex(
+        kind, extended(kind, before, entries, dropped), retained, count - dropped, samples);
+  }
+
+  /** Adds the entries that a spill drops to the samples, and thins them out toward the start. */
+  private long[] sampled() {
+    if (kind == Kind.TIME) {
+      return NO_SAMPLES;
+    }
+    long[] all = Arrays.copyOf(samples, samples.length + recentCount - RECENT_MIN);
+    for (int i = samples.length; i < all.length; i++) {
+      all[i] = recent.getLong((i - samples.length) * kind.entryBytes);
+    }
+    int end = recent(count() - 1).position();
+    int following = recent(count() - RECENT_MIN).position();
+    int firstRetained = all.length;
+    for (int i = all.length - 1; i >= 0; i--) {
+      int preceding = i == 0 ? 0 : (int) all[i - 1];
+      if (following - preceding > Math.max(SAMPLE_DISTANCE_BYTES_MIN, (end - following) / 2)) {
+        following = (int) all[i];
+        all[--firstRetained] = all[i];
+      }
+    }
+    return Arrays.copyOfRange(all, firstRetained, all.length);
+  }
+
+  /**
+   * Returns the entries below a relative offset, of which the last is recent. The file is read only
+   * if no recent entry remains. It is not changed.
+   *
+   * @return null if the file does not have the stored entries
+   */
+  @Nullable SegmentIndex truncated(Path file, long relativeOffset) throws IOException {
+    Predicate<Entry> isRetained = entry -> entry.relativeOffset() < relativeOffset;
+    long[] earlier = Arrays.copyOf(samples, samplesUpTo(relativeOffset - 1));
+    int count = countWhile(kind, recent, recentCount, isRetained);
+    if (count > 0 || stored.count() == 0) {
+      // Entries that are added to the result must not affect the readers of this instance.
+      ByteBuffer copy = ByteBuffer.wrap(Arrays.copyOf(recent.array(), count * kind.entryBytes));
+      return count() == 0 ? this : new SegmentIndex(kind, stored, copy, count, earlier);
+    }
+    AtomicReference<SegmentIndex> result = new AtomicReference<>(empty(kind));
+    Entries found =
+        scan(
+            kind,
+            file,
+            stored.count(),
+            (before, chunk) -> {
+              int retained = countWhile(kind, chunk, chunk.limit() / kind.entryBytes, isRetained);
+              if (retained > 0) {
+                result.set(retaining(kind, before, chunk, retained, earlier));
+              }
+            });
+    return found.equals(stored) ? result.get() : null;
+  }
+
+  /**
+   * Returns whether a file has the summarized entries.
+   *
+   * @param mayHaveGrown whether the file may have further entries
+   */
+  static boolean matches(Kind kind, Path file, Entries expected, boolean mayHaveGrown)
+      throws IOException {
+    int countMax = mayHaveGrown ? expected.count() : Integer.MAX_VALUE;
+    return scan(kind, file, countMax, (_, _) -> {}).equals(expected);
+  }
+
+  /** Returns the summary of all entries of a file. */
+  static Entries summaryOf(Kind kind, Path file) throws IOException {
+    return scan(kind, file, Integer.MAX_VALUE, (_, _) -> {});
+  }
+
+  /**
+   * Reads the first entries of a file in chunks, and returns their summary. A missing file has no
+   * entries.
+   *
+   * @param onChunk receives the summary of the preceding entries, and a chunk
+   */
+  private static Entries scan(
+      Kind kind, Path file, int countMax, BiConsumer<Entries, ByteBuffer> onChunk)
+      throws IOException {
+    Entries found = Entries.NONE;
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      int count = (int) Math.min(countMax, channel.size() / kind.entryBytes);
+      ByteBuffer chunk = ByteBuffer.allocate(Math.min(count, CHUNK_ENTRIES) * kind.entryBytes);
+      while (found.count() < count) {
+        int entries = Math.min(count - found.count(), CHUNK_ENTRIES);
+        if (!read(kind, channel, found.count(), entries, chunk)) {
+          break;
+        }
+        onChunk.accept(found, chunk.slice(0, entries * kind.entryBytes));
+        found = extended(kind, found, chunk, entries);
+      }
+      return found;
+    } catch (NoSuchFileException _) {
+      return Entries.NONE;
+    }
+  }
+
+  /** Returns the number of complete entries in a file, or 0 if it is missing. */
+  static long countIn(Kind kind, Path file) throws IOException {
+    try {
+      return Files.size(file) / kind.entryBytes;
+    } catch (NoSuchFileException _) {
+      return 0;
+    }
+  }
+
+  /** Reads entries into the start of a buffer. Returns false if the file ends before them. */
+  static boolean read(Kind kind, FileChannel channel, int first, int count, ByteBuffer target)
+      throws IOException {
+    ByteBuffer bytes = target.slice(0, count * kind.entryBytes);
+    while (bytes.hasRemaining()) {
+      if (channel.read(bytes, (long) first * kind.entryBytes + bytes.position()) < 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the number of entries and their CRC-32C. */
+  public Entries summary() {
+    return extended(kind, stored, recent, recentCount);
+  }
+
+  /** Returns the summary of the entries that another one describes, and the first of a buffer. */
+  private static Entries extended(Kind kind, Entries before, ByteBuffer entries, int count) {
+    if (count == 0) {
+      return before;
+    }
+    // CRC32C cannot start from a given value. A CRC is linear, so combining that value with the
+    // first four bytes has the same effect.
+    int start = entries.getInt(0) ^ Integer.reverseBytes(before.checksum());
+    CRC32C crc = new CRC32C();
+    crc.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, start));
+    crc.update(entries.slice(Integer.BYTES, count * kind.entryBytes - Integer.BYTES));
+    return new Entries(before.count() + count, (int) crc.getValue());
   }
 }

@@ -2,6 +2,7 @@ package io.milena.storage.segment;
 
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchReader;
+import io.milena.storage.segment.SegmentIndex.Entry;
 import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.EOFException;
 import java.io.IOException;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Performs lookups in one segment as of a view. This lightweight value is created for each lookup.
  *
  * @param sizeBytes the size of the segment in the view
+ * @param activeTimes the time index if the segment is the active one of the view, and else null,
+ *     because most lookups do not need that file
  * @param hints the cached positions, to which lookups add
  * @param expected what the batches are verified against
  */
@@ -21,7 +24,7 @@ public record SegmentReader(
     Segment segment,
     int sizeBytes,
     SegmentIndex offsets,
-    SegmentIndex times,
+    @Nullable SegmentIndex activeTimes,
     PositionHints hints,
     BatchVerifier.Expected expected) {
 
@@ -50,7 +53,9 @@ public record SegmentReader(
     if (from < uncheckedBytes && !segment.verifiedRanges().contains(from, from + 1)) {
       from = 0; // Nothing confirms the offset of the batch there.
     }
-    from = Math.max(from, indexedPosition(offsets.floorByOffset(offset - baseOffset()), from));
+    if (hint == null || hint.offset() != offset || from != hint.position()) {
+      from = indexedPosition(offset, from);
+    }
     for (DamagedRange range : segment.damage()) {
       if (range.nextOffset() <= offset) {
         from = Math.max(from, range.endPosition());
@@ -107,7 +112,7 @@ public record SegmentReader(
 
   /** Returns the position of the last indexed batch, or the end of a later damaged range. */
   private int lastKnownPosition() throws IOException {
-    return indexedPosition(offsets.count() - 1, segment.lastDamage().endPosition());
+    return indexedPosition(Long.MAX_VALUE, segment.lastDamage().endPosition());
   }
 
   private long baseOffset() {
@@ -154,19 +159,19 @@ public record SegmentReader(
     return !inherited.equals(segment.inherited()) && hasOriginalHeaders();
   }
 
-  /**
-   * Returns the position of the last batch, up to an index entry, that has the offsets that its
-   * entry gives it. Returns {@code from} if there is none after that position.
-   */
-  private int indexedPosition(int lastEntry, int from) throws IOException {
-    for (int entry = lastEntry; entry >= 0 && offsets.position(entry) > from; entry--) {
-      int position = offsets.position(entry);
-      BatchHeader batch = BatchScanner.headers(segment.channel(), position, sizeBytes).next();
-      if (batch != null && batch.lastOffset() == baseOffset() + offsets.relativeOffset(entry)) {
-        return position;
-      }
-    }
-    return from;
+  /** Returns a reader for the offset index. */
+  public IndexReader offsetIndex() {
+    return segment.reader(offsets);
+  }
+
+  /** Returns a reader for the time index. */
+  public IndexReader timeIndex() throws IOException {
+    return segment.reader(
+        activeTimes != null ? activeTimes : segment.verifiedIndex(SegmentIndex.Kind.TIME));
+  }
+
+  private int indexedPosition(long offset, int from) throws IOException {
+    return segment.indexedPosition(offsets, sizeBytes, offset, from);
   }
 
   /** Returns whether the batches from the last index entry on are valid. */
@@ -205,13 +210,11 @@ public record SegmentReader(
    */
   public LogView.@Nullable TimestampedOffset firstAtOrAfter(
       long timestampMs, long startOffset, long upperBoundOffset) throws IOException {
-    int entry = times.lastBelowTimestamp(timestampMs);
+    IndexReader times = timeIndex();
     // No record up to an index entry has a larger timestamp than the entry.
-    long from =
-        entry < 0
-            ? startOffset
-            : Math.max(startOffset, segment.baseOffset() + times.relativeOffset(entry));
-    Located first = find(from);
+    Located indexed =
+        batchOf(times.get(times.last(entry -> entry.value() < timestampMs)), startOffset);
+    Located first = indexed != null ? indexed : find(startOffset);
     if (first == null) {
       return null;
     }
@@ -238,26 +241,33 @@ public record SegmentReader(
     return null;
   }
 
+  /** Returns the batch of a time index entry, if it confirms the entry and reaches an offset. */
+  private @Nullable Located batchOf(@Nullable Entry time, long startOffset) throws IOException {
+    if (time == null || baseOffset() + time.relativeOffset() < startOffset) {
+      return null;
+    }
+    Located batch = find(baseOffset() + time.relativeOffset());
+    return batch != null
+            && batch.header().lastOffset() == baseOffset() + time.relativeOffset()
+            && batch.header().maxTimestamp() == time.value()
+        ? batch
+        : null;
+  }
+
   /** Returns the first batch with the largest timestamp in an offset range, or null. */
   public @Nullable Located maxTimestampBatch(long startOffset, long upperBoundOffset)
       throws IOException {
-    Located best = null;
-    int entry =
-        Math.min(
-            times.floorByOffset(upperBoundOffset - 1 - segment.baseOffset()), times.count() - 1);
-    long from = startOffset;
-    if (entry >= 0 && segment.baseOffset() + times.relativeOffset(entry) >= startOffset) {
-      best = find(segment.baseOffset() + times.relativeOffset(entry));
-      if (best != null) {
-        requireValid(best, best.positionBytes() + best.header().sizeBytes());
-      }
-      if (best != null && best.header().recordCount() == 0) {
-        // Compaction has emptied the indexed batch, so any earlier batch may be the newest.
-        best = null;
-      } else {
-        from = segment.baseOffset() + times.relativeOffset(entry) + 1;
-      }
+    IndexReader times = timeIndex();
+    Located best =
+        batchOf(times.get(times.floorByOffset(upperBoundOffset - 1 - baseOffset())), startOffset);
+    if (best != null) {
+      requireValid(best, best.positionBytes() + best.header().sizeBytes());
     }
+    if (best != null && best.header().recordCount() == 0) {
+      best =
+          null; // Compaction has emptied the indexed batch, so any earlier one may be the newest.
+    }
+    long from = best == null ? startOffset : best.header().nextOffset();
     Located first = find(from);
     if (first == null) {
       return best;
@@ -398,11 +408,12 @@ public record SegmentReader(
       requireOriginalFile();
       return;
     }
-    int entry = firstEntryAfter(from) - 1;
+    IndexReader index = offsetIndex();
+    Entry entry = index.get(index.last(each -> each.position() <= from));
     long offset =
-        entry < 0
+        entry == null || !segment.confirms(entry, sizeBytes)
             ? firstOffset
-            : Math.max(firstOffset, baseOffset() + offsets.relativeOffset(entry));
+            : Math.max(firstOffset, baseOffset() + entry.relativeOffset());
     Located first = find(offset);
     if (first == null || first.positionBytes() > from) {
       throw new CorruptSegmentException(
@@ -411,25 +422,13 @@ public record SegmentReader(
     requireValid(first, to, sizeBytes);
   }
 
-  /** Returns an exclusive upper bound of the offsets before a position, without reading a batch. */
-  public long offsetBoundAt(int position) {
-    int entry = firstEntryAfter(position);
-    return entry == offsets.count()
-        ? expected.endOffset()
-        : baseOffset() + offsets.relativeOffset(entry);
-  }
-
-  private int firstEntryAfter(int position) {
-    int low = 0;
-    for (int high = offsets.count(); low < high; ) {
-      int middle = (low + high) >>> 1;
-      if (offsets.position(middle) <= position) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+  /** Returns an exclusive upper bound of the offsets before a position. */
+  public long offsetBoundAt(int position) throws IOException {
+    IndexReader index = offsetIndex();
+    Entry next = index.get(index.last(entry -> entry.position() <= position) + 1);
+    return next != null && next.position() > position && segment.confirms(next, sizeBytes)
+        ? baseOffset() + next.relativeOffset()
+        : expected.endOffset();
   }
 
   /**

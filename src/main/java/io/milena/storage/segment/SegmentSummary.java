@@ -3,9 +3,9 @@ package io.milena.storage.segment;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.segment.SegmentIndex.Kind;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -71,6 +71,11 @@ public record SegmentSummary(
         List.of());
   }
 
+  /** Returns the summary of the offset index or of the time index. */
+  Entries index(Kind kind) {
+    return kind == Kind.OFFSET ? offsets : times;
+  }
+
   /** Encodes the summary for the manifest. */
   public void write(BytesWriter out) {
     LongStream.of(baseOffset, nextOffset, sizeBytes, headerChecksum, firstBatchCrc, maxTimestampMs)
@@ -133,9 +138,6 @@ public record SegmentSummary(
       if (scanner.fault() != null) {
         throw new IOException(log + ": " + scanner.fault());
       }
-      Path offsets = cleaned(directory, baseOffset, LogFiles.OFFSET_INDEX);
-      Path times = cleaned(directory, baseOffset, LogFiles.TIME_INDEX);
-      Path aborted = cleaned(directory, baseOffset, LogFiles.TRANSACTION_INDEX);
       return new SegmentSummary(
           baseOffset,
           nextOffset,
@@ -143,11 +145,11 @@ public record SegmentSummary(
           checksum,
           identity.crc(),
           maxTimestampMs,
-          SegmentIndex.read(SegmentIndex.Kind.OFFSET, offsets).summary(),
-          SegmentIndex.read(SegmentIndex.Kind.TIME, times).summary(),
-          Files.exists(aborted)
-              ? TransactionIndex.summaryOf(TransactionIndex.read(aborted))
-              : Entries.NONE,
+          SegmentIndex.summaryOf(
+              Kind.OFFSET, cleaned(directory, baseOffset, LogFiles.OFFSET_INDEX)),
+          SegmentIndex.summaryOf(Kind.TIME, cleaned(directory, baseOffset, LogFiles.TIME_INDEX)),
+          TransactionIndex.summaryOf(
+              cleaned(directory, baseOffset, LogFiles.TRANSACTION_INDEX), Integer.MAX_VALUE),
           List.of());
     }
   }
@@ -164,23 +166,15 @@ public record SegmentSummary(
    */
   public List<Path> wrongIndexes(Path directory, boolean mayHaveGrown) throws IOException {
     List<Path> wrong = new ArrayList<>();
-    for (SegmentIndex.Kind kind : SegmentIndex.Kind.values()) {
-      boolean isOffsets = kind == SegmentIndex.Kind.OFFSET;
-      Path file =
-          LogFiles.file(
-              directory, baseOffset, isOffsets ? LogFiles.OFFSET_INDEX : LogFiles.TIME_INDEX);
-      SegmentIndex index =
-          Files.exists(file) ? SegmentIndex.read(kind, file) : SegmentIndex.empty(kind);
-      Entries listed = isOffsets ? offsets : times;
-      if (mayHaveGrown ? index.prefix(listed) == null : !index.summary().equals(listed)) {
+    for (Kind kind : Kind.values()) {
+      Path file = LogFiles.file(directory, baseOffset, kind.extension);
+      if (!SegmentIndex.matches(kind, file, index(kind), mayHaveGrown)) {
         wrong.add(file);
       }
     }
     Path file = LogFiles.file(directory, baseOffset, LogFiles.TRANSACTION_INDEX);
-    List<TransactionIndex.Entry> entries =
-        Files.exists(file) ? TransactionIndex.read(file) : List.of();
-    int count = mayHaveGrown ? Math.min(entries.size(), aborted.count()) : entries.size();
-    if (!TransactionIndex.summaryOf(entries.subList(0, count)).equals(aborted)) {
+    int count = mayHaveGrown ? aborted.count() : Integer.MAX_VALUE;
+    if (!TransactionIndex.summaryOf(file, count).equals(aborted)) {
       wrong.add(file);
     }
     return wrong;

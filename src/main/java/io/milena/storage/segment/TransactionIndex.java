@@ -2,7 +2,7 @@ package io.milena.storage.segment;
 
 import io.milena.common.files.OpenFiles;
 import io.milena.common.files.ReopenableFileChannel;
-import io.milena.storage.segment.LogView.AbortedTransaction;
+import io.milena.storage.segment.SegmentSummary.Entries;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * 26 last stable offset int64  when the marker was written
  * </pre>
  *
+ * <p>Every read is verified, because a lost entry would make the records of an aborted transaction
+ * appear committed. The entries are therefore divided into a limited number of blocks. The heap has
+ * a checksum and the offset range of each, so a lookup reads only the blocks that overlap it.
+ *
  * <p>One thread writes, and any thread may read the complete entries. This corresponds to Kafka's
  * TransactionIndex and AbortedTxn.
  */
@@ -38,13 +43,17 @@ public final class TransactionIndex implements Closeable {
   private static final short VERSION = 0;
   private static final int ENTRY_BYTES = 34;
 
-  /** The number of entries per read. */
-  private static final int READ_CHUNK_ENTRIES = 128;
+  /** The number of entries per read, and of the smallest complete block. */
+  static final int BLOCK_ENTRIES = 256;
+
+  /** Beyond this number of blocks, neighbors are merged. */
+  static final int BLOCKS_MAX = 32;
 
   private volatile Path file;
   private @Nullable ReopenableFileChannel channel;
-  private volatile Content content = Content.EMPTY;
-  private long lastEntryOffset = -1;
+
+  /** The blocks of all entries that have been written. The list is immutable. */
+  private volatile List<Block> blocks = List.of();
 
   /** The number of changes to the file, and how many of them are known to be on disk. */
   private final AtomicLong changes = new AtomicLong();
@@ -64,16 +73,41 @@ public final class TransactionIndex implements Closeable {
    * @param lastStableOffset the LSO after the abort; a read that ends at or below it needs no later
    *     entries
    */
-  public record Entry(long producerId, long firstOffset, long lastOffset, long lastStableOffset) {
+  public record Entry(long producerId, long firstOffset, long lastOffset, long lastStableOffset) {}
 
-    AbortedTransaction toAbortedTransaction() {
-      return new AbortedTransaction(producerId, firstOffset);
+  /**
+   * Describes consecutive entries.
+   *
+   * @param end the number of entries up to the end of this block
+   * @param hash the hash of all those entries
+   * @param firstOffset the smallest first offset in this block
+   * @param lastOffset the offset of its last marker
+   * @param lastStableOffset its largest last stable offset
+   */
+  private record Block(
+      int end, long hash, long firstOffset, long lastOffset, long lastStableOffset) {
+
+    /** Precedes the first block. */
+    static final Block NONE = new Block(0, 0, Long.MAX_VALUE, -1, -1);
+
+    /** Returns the block of one entry that follows this block. */
+    Block next(Entry entry) {
+      return new Block(
+          end + 1,
+          hashOf(hash, entry),
+          entry.firstOffset(),
+          entry.lastOffset(),
+          entry.lastStableOffset());
     }
-  }
 
-  /** The number of entries that have been written, and their hash. */
-  private record Content(int count, long hash) {
-    static final Content EMPTY = new Content(0, 0);
+    Block mergedWith(Block next) {
+      return new Block(
+          next.end,
+          next.hash,
+          Math.min(firstOffset, next.firstOffset),
+          next.lastOffset,
+          Math.max(lastStableOffset, next.lastStableOffset));
+    }
   }
 
   /** Thrown if the file no longer contains the entries that were written to it. */
@@ -90,44 +124,83 @@ public final class TransactionIndex implements Closeable {
 
   /** Opens an existing file without changing it. An incomplete last entry is ignored. */
   public static TransactionIndex open(Path file) throws IOException {
+    return open(file, Integer.MAX_VALUE);
+  }
+
+  private static TransactionIndex open(Path file, int countMax) throws IOException {
     TransactionIndex index = new TransactionIndex(file);
-    index.setEntryCount((int) (Files.size(file) / ENTRY_BYTES));
+    List<Block> found = new ArrayList<>();
+    int count = (int) Math.min(countMax, Files.size(file) / ENTRY_BYTES);
+    Cursor cursor = index.new Cursor(Block.NONE, count, null);
+    for (Entry entry = cursor.next(); entry != null; entry = cursor.next()) {
+      add(found, entry);
+    }
+    index.blocks = List.copyOf(found);
     return index;
   }
 
-  /** Reads all entries of an existing index file and closes it again. */
-  public static List<Entry> read(Path file) throws IOException {
-    try (TransactionIndex index = new TransactionIndex(file)) {
-      return index.readEntries((int) (Files.size(file) / ENTRY_BYTES));
-    }
-  }
-
   /** Returns the number of entries and their checksum. */
-  SegmentSummary.Entries summary() {
-    Content written = content;
-    return new SegmentSummary.Entries(written.count(), (int) written.hash());
+  Entries summary() {
+    Block last = last(blocks);
+    return new Entries(last.end(), (int) last.hash());
   }
 
-  static SegmentSummary.Entries summaryOf(List<Entry> entries) {
-    return new SegmentSummary.Entries(entries.size(), (int) hashOf(0, entries));
-  }
-
-  private static long hashOf(long before, List<Entry> entries) {
-    long result = before;
-    for (Entry entry : entries) {
-      result = SegmentSummary.mix(result, entry.producerId());
-      result = SegmentSummary.mix(result, entry.firstOffset());
-      result = SegmentSummary.mix(result, entry.lastOffset());
-      result = SegmentSummary.mix(result, entry.lastStableOffset());
+  /** Returns the summary of the first entries of a file. A missing file has no entries. */
+  static Entries summaryOf(Path file, int countMax) throws IOException {
+    if (Files.notExists(file)) {
+      return Entries.NONE;
     }
-    return result;
+    try (TransactionIndex index = open(file, countMax)) {
+      return index.summary();
+    }
+  }
+
+  private static long hashOf(long before, Entry entry) {
+    long hash = SegmentSummary.mix(before, entry.producerId());
+    hash = SegmentSummary.mix(hash, entry.firstOffset());
+    hash = SegmentSummary.mix(hash, entry.lastOffset());
+    return SegmentSummary.mix(hash, entry.lastStableOffset());
+  }
+
+  private static Block last(List<Block> blocks) {
+    return before(blocks, blocks.size());
+  }
+
+  private static Block before(List<Block> blocks, int index) {
+    return index == 0 ? Block.NONE : blocks.get(index - 1);
+  }
+
+  /** Adds an entry to the last block, or to a new one. The newest blocks remain the smallest. */
+  private static void add(List<Block> blocks, Entry entry) {
+    Block added = last(blocks).next(entry);
+    int last = blocks.size() - 1;
+    if (last >= 0 && countIn(blocks, last, last) < BLOCK_ENTRIES) {
+      blocks.set(last, blocks.get(last).mergedWith(added));
+      return;
+    }
+    if (blocks.size() == BLOCKS_MAX) {
+      int smallest = 0;
+      for (int i = 1; i < last; i++) {
+        if (countIn(blocks, i, i + 1) < countIn(blocks, smallest, smallest + 1)) {
+          smallest = i;
+        }
+      }
+      Block removed = blocks.remove(smallest);
+      blocks.set(smallest, removed.mergedWith(blocks.get(smallest)));
+    }
+    blocks.add(added);
+  }
+
+  private static int countIn(List<Block> blocks, int first, int last) {
+    return blocks.get(last).end() - before(blocks, first).end();
   }
 
   /** Appends a transaction. Markers must be added in offset order. */
   public void append(Entry entry) throws IOException {
-    if (entry.lastOffset() <= lastEntryOffset) {
+    Block last = last(blocks);
+    if (entry.lastOffset() <= last.lastOffset()) {
       throw new IllegalArgumentException(
-          entry + " is not past the last marker in " + file + ", at " + lastEntryOffset);
+          entry + " is not past the last marker in " + file + ", at " + last.lastOffset());
     }
     ByteBuffer bytes = ByteBuffer.allocate(ENTRY_BYTES);
     bytes
@@ -137,14 +210,14 @@ public final class TransactionIndex implements Closeable {
         .putLong(entry.lastOffset())
         .putLong(entry.lastStableOffset())
         .flip();
-    Content before = content;
-    long position = (long) before.count() * ENTRY_BYTES;
+    long position = (long) last.end() * ENTRY_BYTES;
     FileChannel target = channel();
     while (bytes.hasRemaining()) {
       position += target.write(bytes, position);
     }
-    lastEntryOffset = entry.lastOffset();
-    content = new Content(before.count() + 1, hashOf(before.hash(), List.of(entry)));
+    List<Block> extended = new ArrayList<>(blocks);
+    add(extended, entry);
+    blocks = List.copyOf(extended);
     changes.incrementAndGet();
   }
 
@@ -154,14 +227,36 @@ public final class TransactionIndex implements Closeable {
    * @param startOffset the inclusive start of the range
    * @param upperBoundOffset the exclusive end of the range
    * @return true if later segments need not be searched
+   * @throws CorruptIndexException if the file has been changed, truncated or deleted
    */
-  public boolean collect(long startOffset, long upperBoundOffset, List<AbortedTransaction> found)
+  public boolean collect(long startOffset, long upperBoundOffset, List<Entry> found)
       throws IOException {
-    for (Entry entry : entries()) {
-      if (entry.lastOffset() >= startOffset && entry.firstOffset() < upperBoundOffset) {
-        found.add(entry.toAbortedTransaction());
+    int sizeBefore = found.size();
+    while (true) {
+      List<Block> written = blocks;
+      try {
+        return collect(written, startOffset, upperBoundOffset, found);
+      } catch (CorruptIndexException corrupt) {
+        requireTruncated(written, corrupt);
+        found.subList(sizeBefore, found.size()).clear();
       }
-      if (entry.lastStableOffset() >= upperBoundOffset) {
+    }
+  }
+
+  private boolean collect(
+      List<Block> written, long startOffset, long upperBoundOffset, List<Entry> found)
+      throws IOException {
+    for (int i = 0; i < written.size(); i++) {
+      Block block = written.get(i);
+      if (block.lastOffset() >= startOffset && block.firstOffset() < upperBoundOffset) {
+        Cursor cursor = new Cursor(before(written, i), block.end(), block);
+        for (Entry entry = cursor.next(); entry != null; entry = cursor.next()) {
+          if (entry.lastOffset() >= startOffset && entry.firstOffset() < upperBoundOffset) {
+            found.add(entry);
+          }
+        }
+      }
+      if (block.lastStableOffset() >= upperBoundOffset) {
         return true;
       }
     }
@@ -169,85 +264,133 @@ public final class TransactionIndex implements Closeable {
   }
 
   /**
-   * Returns all entries in order. Every read is verified, because a lost entry would make the
-   * records of an aborted transaction appear committed.
+   * Reads all entries.
    *
    * @throws CorruptIndexException if the file has been changed, truncated or deleted
    */
-  public List<Entry> entries() throws IOException {
+  void verify() throws IOException {
     while (true) {
-      Content written = content;
-      List<Entry> entries = readEntries(written.count());
-      if (written.equals(new Content(entries.size(), hashOf(0, entries)))) {
-        return entries;
-      }
-      // A concurrent truncation publishes the new content before it shortens the file.
-      if (written.equals(content)) {
-        throw new CorruptIndexException(file);
+      List<Block> written = blocks;
+      try {
+        Cursor cursor = cursor(written);
+        while (cursor.next() != null) {}
+        return;
+      } catch (CorruptIndexException corrupt) {
+        requireTruncated(written, corrupt);
       }
     }
   }
 
-  /** Reads the first entries without verifying them. Returns fewer if the file is too short. */
-  private List<Entry> readEntries(int count) throws IOException {
-    List<Entry> entries = new ArrayList<>(count);
-    if (count == 0) {
-      return entries;
+  /** A concurrent truncation publishes the new blocks before it shortens the file. */
+  private void requireTruncated(List<Block> read, CorruptIndexException corrupt)
+      throws CorruptIndexException {
+    if (read.equals(blocks)) {
+      throw corrupt;
     }
-    FileChannel source = channel();
-    ByteBuffer chunk = ByteBuffer.allocate(Math.min(count, READ_CHUNK_ENTRIES) * ENTRY_BYTES);
-    while (entries.size() < count) {
-      chunk.clear();
-      chunk.limit(Math.min(chunk.capacity(), (count - entries.size()) * ENTRY_BYTES));
-      long position = (long) entries.size() * ENTRY_BYTES;
+  }
+
+  /** Returns a cursor over the present entries. A concurrent truncation makes it fail. */
+  public Cursor cursor() {
+    return cursor(blocks);
+  }
+
+  private Cursor cursor(List<Block> written) {
+    return new Cursor(Block.NONE, last(written).end(), last(written));
+  }
+
+  /** Reads entries in order. They are only known to be valid once the cursor has returned null. */
+  public final class Cursor {
+    private final int end;
+    private final @Nullable Block expected;
+    private final ByteBuffer chunk;
+    private int number;
+    private long hash;
+
+    /**
+     * @param expected the block that the last entry completes, or null to verify nothing
+     */
+    private Cursor(Block preceding, int end, @Nullable Block expected) {
+      this.number = preceding.end();
+      this.hash = preceding.hash();
+      this.end = end;
+      this.expected = expected;
+      this.chunk = ByteBuffer.allocate(Math.min(end - number, BLOCK_ENTRIES) * ENTRY_BYTES).flip();
+    }
+
+    /**
+     * Returns the next entry, or null after the last.
+     *
+     * @throws CorruptIndexException if the file has been changed, truncated or deleted
+     */
+    public @Nullable Entry next() throws IOException {
+      if (number == end) {
+        if (expected != null && hash != expected.hash()) {
+          throw new CorruptIndexException(file);
+        }
+        return null;
+      }
+      if (!chunk.hasRemaining()) {
+        fill();
+      }
+      chunk.getShort(); // Skip the version; only one exists.
+      Entry entry = new Entry(chunk.getLong(), chunk.getLong(), chunk.getLong(), chunk.getLong());
+      hash = hashOf(hash, entry);
+      number++;
+      return entry;
+    }
+
+    private void fill() throws IOException {
+      chunk.clear().limit(Math.min(end - number, BLOCK_ENTRIES) * ENTRY_BYTES);
       while (chunk.hasRemaining()) {
-        int read = source.read(chunk, position + chunk.position());
-        if (read < 0) {
-          return entries;
+        if (channel().read(chunk, (long) number * ENTRY_BYTES + chunk.position()) < 0) {
+          chunk.limit(0);
+          throw new CorruptIndexException(file);
         }
       }
       chunk.flip();
-      while (chunk.hasRemaining()) {
-        chunk.getShort(); // Skip the version; only one exists.
-        entries.add(new Entry(chunk.getLong(), chunk.getLong(), chunk.getLong(), chunk.getLong()));
-      }
     }
-    return entries;
   }
 
   public boolean isEmpty() {
-    return content.count() == 0;
+    return blocks.isEmpty();
   }
 
   /** Removes the transactions whose marker is at or after an offset. */
   public void truncateTo(long offset) throws IOException {
-    if (lastEntryOffset < offset) {
-      return;
+    if (last(blocks).lastOffset() >= offset) {
+      retainWhile(block -> block.lastOffset() < offset);
     }
-    int retained = 0;
-    for (Entry entry : entries()) {
-      if (entry.lastOffset() >= offset) {
-        break;
-      }
-      retained++;
-    }
-    retain(retained);
   }
 
   /** Removes everything after the given number of entries, if the index has that many. */
   void retain(int entries) throws IOException {
-    long sizeBytes = (long) entries * ENTRY_BYTES;
+    if (entries == 0) {
+      blocks = List.of(); // This also works if the file is corrupt.
+    }
+    retainWhile(block -> block.end() <= entries);
+  }
+
+  /** Retains the leading entries that satisfy a condition. At most one block is read. */
+  private void retainWhile(Predicate<Block> isRetained) throws IOException {
+    List<Block> written = blocks;
+    List<Block> retained = new ArrayList<>(written.stream().takeWhile(isRetained).toList());
+    if (retained.size() < written.size()) {
+      Block split = written.get(retained.size());
+      Cursor cursor = new Cursor(last(retained), split.end(), split);
+      boolean isCut = false;
+      for (Entry entry = cursor.next(); entry != null; entry = cursor.next()) {
+        isCut = isCut || !isRetained.test(last(retained).next(entry));
+        if (!isCut) {
+          add(retained, entry);
+        }
+      }
+      blocks = List.copyOf(retained);
+    }
+    long sizeBytes = (long) last(retained).end() * ENTRY_BYTES;
     if (channel().size() > sizeBytes) {
-      setEntryCount(entries);
       channel().truncate(sizeBytes);
       changes.incrementAndGet();
     }
-  }
-
-  private void setEntryCount(int entries) throws IOException {
-    List<Entry> all = readEntries(entries);
-    lastEntryOffset = all.isEmpty() ? -1 : all.getLast().lastOffset();
-    content = new Content(all.size(), hashOf(0, all));
   }
 
   /** Syncs the file if it has changed since the last flush. */
@@ -275,8 +418,7 @@ public final class TransactionIndex implements Closeable {
   void delete() throws IOException {
     close();
     Files.deleteIfExists(file);
-    content = Content.EMPTY;
-    lastEntryOffset = -1;
+    blocks = List.of();
   }
 
   private synchronized ReopenableFileChannel channel() {

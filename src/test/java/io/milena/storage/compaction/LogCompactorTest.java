@@ -205,7 +205,7 @@ class LogCompactorTest {
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(directory, "*" + LogFiles.TRANSACTION_INDEX)) {
       for (Path file : files) {
-        entries.addAll(TransactionIndex.read(file));
+        entries.addAll(CompactionLog.abortedIn(file));
       }
     }
     for (long offset : stillAborted) {
@@ -427,7 +427,7 @@ class LogCompactorTest {
         new LogCompactor(log.directory, CONFIG, 1 << 20, _ -> false)
             .compact(
                 candidate,
-                List.of(),
+                (_, _) -> List.of(),
                 Map.of(),
                 Long.MAX_VALUE,
                 log.endOffset(),

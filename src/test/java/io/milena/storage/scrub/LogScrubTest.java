@@ -499,7 +499,7 @@ class LogScrubTest {
     byte[] original = Files.readAllBytes(index);
     Files.write(index, corrupt);
     local.reopen(new OpenState(6, 0, true));
-    local.log.view().read(0, 1, 6, true);
+    local.log.view().offsetForTimestamp(0, 6); // This lookup uses both indexes.
     assertThat(index).as("rebuilt when it is first used").hasBinaryContent(original);
     Files.write(index, corrupt);
     assertThat(local.scrub(sources)).containsExactly(REPAIRED);
@@ -621,6 +621,7 @@ class LogScrubTest {
     }
     assertThatThrownBy(() -> local.log.view().abortedTransactions(0, 4))
         .isInstanceOf(CorruptSegmentException.class);
+    local.log.roll(1);
     CleanableLog cleanable = CleanableLog.snapshot(local.log, 4, 4, 1);
     assertThatThrownBy(() -> cleanable.compact(1 << 12, _ -> true, 1, local))
         .isInstanceOf(CorruptSegmentException.class);

@@ -670,6 +670,7 @@ final class ServingReplica {
     expiredFiles.remove();
     log.checkFiles();
     log.expireVerifiedRanges();
+    log.shrinkIndexes();
     long now = environment.clock().wallClockMs();
     long expiryMs = environment.clock().expiryTimeMs();
     TierPointer tier = handle.tierPointer();

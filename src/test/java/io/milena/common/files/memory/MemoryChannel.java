@@ -63,6 +63,7 @@ final class MemoryChannel extends FileChannel {
     }
     int count = Math.min(target.remaining(), file.size() - (int) from);
     target.put(file.array(), (int) from, count);
+    disk.onRead(count);
     return count;
   }
 

@@ -52,6 +52,7 @@ public final class MemoryDisk {
   private long changesUntilCrash = Long.MAX_VALUE;
   private BooleanSupplier isFull = () -> false;
   private boolean failsNextFlush;
+  private long readBytes;
 
   /** Creates an empty disk whose clock reads 0. */
   public MemoryDisk() {
@@ -78,6 +79,15 @@ public final class MemoryDisk {
    */
   public void fillWhen(BooleanSupplier condition) {
     isFull = condition;
+  }
+
+  /** Returns the number of bytes that have been read from all files. */
+  public long readBytes() {
+    return readBytes;
+  }
+
+  void onRead(int bytes) {
+    readBytes += bytes;
   }
 
   /** Makes the next flush fail with EIO. Later ones succeed, as they do on Linux. */
