@@ -9,6 +9,7 @@ import io.milena.common.StallDetector;
 import io.milena.common.budget.SharedBudget;
 import io.milena.common.files.FileBudget;
 import io.milena.common.notation.Excerpts;
+import io.milena.common.threads.ThreadScratch;
 import io.milena.network.handler.ConnectionContext.TimerTask;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
@@ -117,8 +118,7 @@ public final class NetworkLoop implements Executor {
   final DiskTasks diskTasks;
 
   /** Memory for TLS. It belongs to a thread, because disk tasks also encrypt. */
-  private static final ThreadLocal<TlsBuffers> TLS_BUFFERS =
-      ThreadLocal.withInitial(TlsBuffers::new);
+  private static final ThreadScratch<TlsBuffers> TLS_BUFFERS = new ThreadScratch<>(TlsBuffers::new);
 
   private final Clock clock;
   private final String name;

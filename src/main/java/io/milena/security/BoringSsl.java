@@ -1,5 +1,6 @@
 package io.milena.security;
 
+import io.milena.common.threads.ThreadScratch;
 import java.nio.ByteBuffer;
 import java.security.Provider;
 import java.util.Optional;
@@ -52,9 +53,8 @@ public final class BoringSsl {
    * connection would retain its own 16 KiB.
    */
   private static final class ThreadLocalAllocator extends BufferAllocator {
-    private final ThreadLocal<ByteBuffer> buffer =
-        ThreadLocal.withInitial(
-            () -> ByteBuffer.allocateDirect(Conscrypt.maxEncryptedPacketLength()));
+    private final ThreadScratch<ByteBuffer> buffer =
+        new ThreadScratch<>(() -> ByteBuffer.allocateDirect(Conscrypt.maxEncryptedPacketLength()));
 
     @Override
     public AllocatedBuffer allocateDirectBuffer(int capacity) {

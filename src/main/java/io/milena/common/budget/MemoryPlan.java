@@ -28,7 +28,9 @@ public record MemoryPlan(long heapBytes, long requestBufferBytes) {
    */
   static final int STATE_RESERVES = 8;
 
-  private static final long FREE_BUFFER_BYTES = 32L << 20;
+  /** The native memory that a process retains in free request buffers while it is idle. */
+  public static final long FREE_BUFFER_BYTES = 32L << 20;
+
   private static final long JVM_BYTES = 300L << 20;
 
   /** Returns the plan for a heap of this size, with the default request buffers. */
@@ -109,19 +111,14 @@ public record MemoryPlan(long heapBytes, long requestBufferBytes) {
 
   // ---- native memory
 
-  /** Returns the native memory that the cache of free request buffers may retain. */
-  public long freeBufferBytes() {
-    return FREE_BUFFER_BYTES;
-  }
-
   /** Returns the allowance for the JVM: classes, compiled code, stacks and collector tables. */
   public long jvmBytes() {
-    return JVM_BYTES;
+    return JVM_BYTES + heapBytes / 16;
   }
 
   /** Returns the memory outside the heap, including the reserve of the request buffers. */
   public long nativeBytes() {
-    return withReserve(requestBufferBytes) + freeBufferBytes() + jvmBytes();
+    return withReserve(requestBufferBytes) + FREE_BUFFER_BYTES + jvmBytes();
   }
 
   /** Returns the most resident memory of the process, without the page cache. */

@@ -3,6 +3,7 @@ package io.milena.http.transport;
 import akka.util.ByteString;
 import io.milena.common.Clock;
 import io.milena.common.Durations;
+import io.milena.common.threads.ThreadScratch;
 import io.milena.network.PeerLog;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.NoTlsException;
@@ -72,8 +73,8 @@ public final class HttpSocket {
    */
   private static final int TLS_RECORDS = 2;
 
-  private static final ThreadLocal<TlsBuffers> TLS_BUFFERS =
-      ThreadLocal.withInitial(() -> new TlsBuffers(TLS_RECORDS));
+  private static final ThreadScratch<TlsBuffers> TLS_BUFFERS =
+      new ThreadScratch<>(() -> new TlsBuffers(TLS_RECORDS, ByteBuffer::allocateDirect));
 
   /** The pool needs no limit, because both connections and their buffers are bounded. */
   private static final BufferPool TLS_POOL = new BufferPool(Long.MAX_VALUE);
@@ -92,8 +93,8 @@ public final class HttpSocket {
   private static final Duration LINGERING = Duration.ofSeconds(2);
 
   /** One buffer per thread, so that idle connections hold none. */
-  private static final ThreadLocal<ByteBuffer> READ_BUFFER =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(READ_BYTES));
+  private static final ThreadScratch<ByteBuffer> READ_BUFFER =
+      new ThreadScratch<>(() -> ByteBuffer.allocateDirect(READ_BYTES));
 
   private final SocketChannel channel;
   private final InetSocketAddress peer;
@@ -176,8 +177,7 @@ public final class HttpSocket {
     this.tls =
         encryption == null
             ? null
-            : TlsTransport.accepted(
-                channel, peer.getAddress(), encryption, TLS_POOL, TLS_BUFFERS::get);
+            : TlsTransport.accepted(channel, peer.getAddress(), encryption, TLS_POOL, TLS_BUFFERS);
     this.transport = tls == null ? new PlainTransport(channel) : tls;
     this.memory = budget.share(() -> evict(log));
   }

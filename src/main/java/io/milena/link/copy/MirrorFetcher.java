@@ -65,6 +65,11 @@ final class MirrorFetcher extends BrokerTransfer {
   }
 
   @Override
+  protected void onStopped() {
+    buffer.free();
+  }
+
+  @Override
   long transfer(List<LedPartition> partitions, long bytesMax) {
     Map<TopicPartition, Pending> pending = new LinkedHashMap<>();
     for (LedPartition partition : partitions) {
@@ -118,10 +123,18 @@ final class MirrorFetcher extends BrokerTransfer {
   }
 
   private void awaitAll(List<Appending> appends) {
-    for (Appending append : appends) {
-      if (!attempt(append.partition(), () -> LocalBrokers.await(append.done().copy()))
-          && !append.done().isDone()) {
-        buffer.abandon();
+    try {
+      for (Appending append : appends) {
+        attempt(append.partition(), () -> LocalBrokers.await(append.done().copy()));
+      }
+    } finally {
+      CompletableFuture<?>[] running =
+          appends.stream()
+              .map(Appending::done)
+              .filter(done -> !done.isDone())
+              .toArray(CompletableFuture<?>[]::new);
+      if (running.length > 0) {
+        buffer.freeAfter(CompletableFuture.allOf(running));
       }
     }
   }

@@ -16,6 +16,8 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -57,6 +59,8 @@ public final class BlockingPeerConnection implements Closeable {
   /** Not those of the thread, which other connections would use while this one is blocked. */
   private @Nullable TlsBuffers tlsBuffers;
 
+  private final List<PooledBuffer> tlsMemory = new ArrayList<>();
+
   BlockingPeerConnection(
       PrivateClient client, SocketChannel channel, InetSocketAddress node, int responseBytesMax)
       throws IOException {
@@ -67,9 +71,14 @@ public final class BlockingPeerConnection implements Closeable {
 
   private TlsBuffers tlsBuffers() {
     if (tlsBuffers == null) {
-      tlsBuffers = new TlsBuffers(TLS_RECORDS);
+      tlsBuffers = new TlsBuffers(TLS_RECORDS, this::allocateForTls);
     }
     return tlsBuffers;
+  }
+
+  private ByteBuffer allocateForTls(int sizeBytes) {
+    tlsMemory.add(POOL.acquire(sizeBytes));
+    return tlsMemory.getLast().bytes.slice(0, sizeBytes);
   }
 
   /** Returns the deadline that is a number of milliseconds from now. */
@@ -247,7 +256,14 @@ public final class BlockingPeerConnection implements Closeable {
   /** Closes the socket first, because sending the TLS close_notify alert could block. */
   private void abort() {
     closeSocket();
+    closeConnection();
+  }
+
+  private void closeConnection() {
     connection.close();
+    tlsBuffers = null;
+    tlsMemory.forEach(PooledBuffer::release);
+    tlsMemory.clear();
   }
 
   private void closeSocket() {
@@ -269,7 +285,7 @@ public final class BlockingPeerConnection implements Closeable {
       return false;
     }
     try {
-      connection.close();
+      closeConnection();
       return true;
     } finally {
       lock.unlock();

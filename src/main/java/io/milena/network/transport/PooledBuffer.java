@@ -1,6 +1,5 @@
 package io.milena.network.transport;
 
-import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -11,16 +10,14 @@ import org.jspecify.annotations.Nullable;
  * accessed only on the network thread.
  */
 public final class PooledBuffer implements ReceivedBytes {
+
+  /** Has no remaining bytes after the last release, because the memory then has another owner. */
   public final ByteBuffer bytes;
 
-  /**
-   * The arena of a buffer that is too large to pool. It is closed on the last release, which frees
-   * the memory.
-   */
-  public final @Nullable Arena arena;
+  final NativeMemory.Block block;
 
-  /** Whether it counts against the pool's budget; guarded by the pool. */
-  public boolean charged;
+  /** Whether it counts against the pool's budget. */
+  boolean isCharged;
 
   /**
    * The tenant whose requests it holds, or null. It must not change while the buffer is charged.
@@ -30,15 +27,15 @@ public final class PooledBuffer implements ReceivedBytes {
   private final BufferPool pool;
   private final AtomicInteger holders = new AtomicInteger(1);
 
-  public PooledBuffer(BufferPool pool, ByteBuffer bytes, @Nullable Arena arena) {
+  PooledBuffer(BufferPool pool, NativeMemory.Block block) {
     this.pool = pool;
-    this.bytes = bytes;
-    this.arena = arena;
+    this.block = block;
+    this.bytes = block.view();
   }
 
   @Override
   public PooledBuffer retain() {
-    if (holders.getAndIncrement() <= 0) {
+    if (holders.getAndUpdate(count -> count > 0 ? count + 1 : count) <= 0) {
       throw new IllegalStateException("Cannot retain a buffer that has already been released");
     }
     return this;
@@ -48,6 +45,7 @@ public final class PooledBuffer implements ReceivedBytes {
   public void release() {
     int left = holders.decrementAndGet();
     if (left == 0) {
+      bytes.limit(0);
       pool.recycle(this);
     } else if (left < 0) {
       throw new IllegalStateException("Released more often than retained");

@@ -1,6 +1,7 @@
 package io.milena.network.transport;
 
 import java.nio.ByteBuffer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ public final class TlsBuffers {
   /** The ciphertext buffers for both directions. */
   record Packets(ByteBuffer received, ByteBuffer toSend) {}
 
+  private final IntFunction<ByteBuffer> allocator;
   private final int plainBytes;
   private final int packetsBytes;
   private @Nullable ByteBuffer plain;
@@ -29,7 +31,7 @@ public final class TlsBuffers {
   private @Nullable Packets direct;
 
   public TlsBuffers() {
-    this(RECORDS);
+    this(RECORDS, ByteBuffer::allocateDirect);
   }
 
   /**
@@ -37,8 +39,10 @@ public final class TlsBuffers {
    *
    * @param records the number of records that are encrypted for one write. A connection whose peer
    *     stops reading retains this much.
+   * @param allocator returns a direct buffer with exactly the given capacity
    */
-  public TlsBuffers(int records) {
+  public TlsBuffers(int records, IntFunction<ByteBuffer> allocator) {
+    this.allocator = allocator;
     packetsBytes = records * PACKET_BYTES_MAX;
     plainBytes = records * RECORD_BYTES;
   }
@@ -46,7 +50,7 @@ public final class TlsBuffers {
   /** Returns the buffer for plaintext that is about to be encrypted. */
   ByteBuffer plain() {
     if (plain == null) {
-      plain = ByteBuffer.allocateDirect(plainBytes);
+      plain = allocator.apply(plainBytes);
     }
     return plain;
   }
@@ -65,9 +69,7 @@ public final class TlsBuffers {
   /** Returns direct buffers for BoringSSL, which cannot access the heap. */
   Packets direct() {
     if (direct == null) {
-      direct =
-          new Packets(
-              ByteBuffer.allocateDirect(packetsBytes), ByteBuffer.allocateDirect(packetsBytes));
+      direct = new Packets(allocator.apply(packetsBytes), allocator.apply(packetsBytes));
     }
     return direct;
   }

@@ -20,8 +20,14 @@ import java.util.function.LongSupplier;
  * @param collector the collector's name, as in {@code -XX:+UseNAMEGC}
  * @param overridden the other collectors that the user's flags select. They must be deselected,
  *     because the JVM does not start with two collectors.
+ * @param isReduced whether the memory is too small for the smallest default heap
  */
-record Heap(long maxBytes, long initialBytes, String collector, List<String> overridden) {
+record Heap(
+    long maxBytes,
+    long initialBytes,
+    String collector,
+    List<String> overridden,
+    boolean isReduced) {
 
   private static final long MIB = 1L << 20;
   private static final long DEFAULT_BYTES_MIN = 512 * MIB;
@@ -58,7 +64,8 @@ record Heap(long maxBytes, long initialBytes, String collector, List<String> ove
       max = size(flags, "-Xmx", "Max", memoryBytes).orElse(max);
       initial = size(flags, "-Xms", "Initial", memoryBytes).orElse(initial);
     }
-    if (max == 0) {
+    boolean isDefault = max == 0;
+    if (isDefault) {
       max = Math.max(initial, defaultBytes(memoryBytes.getAsLong(), nodes));
     }
     initial = Math.min(max, initial == 0 ? DEFAULT_INITIAL_BYTES : initial);
@@ -79,7 +86,8 @@ record Heap(long maxBytes, long initialBytes, String collector, List<String> ove
         deselected.contains(G1) || (max <= SERIAL_BYTES_MAX && !deselected.contains(SERIAL));
     String otherwise = suitsSerial ? SERIAL : G1;
     String collector = selected.isEmpty() ? otherwise : selected.removeLast();
-    return new Heap(max, initial, collector, List.copyOf(selected));
+    return new Heap(
+        max, initial, collector, List.copyOf(selected), isDefault && max < DEFAULT_BYTES_MIN);
   }
 
   private static long defaultBytes(long memory, int nodes) {
@@ -144,8 +152,13 @@ record Heap(long maxBytes, long initialBytes, String collector, List<String> ove
     return String.join("", Long.toString(maxBytes / MIB), " MiB, ", collector, " collector");
   }
 
-  /** Returns a warning if the user has chosen a collector whose pauses can get the node fenced. */
+  /** Returns a warning if the node risks being killed by the kernel, or fenced during a pause. */
   Optional<String> warning() {
+    if (isReduced) {
+      return Optional.of(
+          "the heap is only %d MiB, because the node has less than 1 GiB of memory, and a burst of large requests can exceed that memory: provide 2 GiB, or set MILENA_HEAP and lower queued.max.request.bytes"
+              .formatted(maxBytes / MIB));
+    }
     boolean pausesThroughout = collector.equals(SERIAL) || collector.equals("Parallel");
     return pausesThroughout && maxBytes > SERIAL_BYTES_MAX
         ? Optional.of(

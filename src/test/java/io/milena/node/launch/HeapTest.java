@@ -41,7 +41,7 @@ class HeapTest {
     Heap heap = Heap.choose(List.of(shipped), () -> JvmFlags.bytesOf(memory), nodes);
 
     assertThat(heap.description()).isEqualTo(expected);
-    assertThat(heap.warning()).isEmpty();
+    assertThat(heap.warning().isPresent()).isEqualTo(heap.maxBytes() < 512 << 20);
   }
 
   @ParameterizedTest
