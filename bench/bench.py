@@ -19,6 +19,7 @@ import time
 sys.dont_write_bytecode = True
 
 import busy
+import expiry
 import faults
 import groups
 import lifecycle
@@ -50,14 +51,14 @@ def numbers(text):
 
 def names(scale, quick):
     known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
-    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', scaling.NAME,
+    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', expiry.NAME, scaling.NAME,
             *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "busy", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "busy", "expiry", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
@@ -116,6 +117,8 @@ def arguments():
         parser.error('--only must select some of the busy workloads in --list')
     if options.secure and any('paced' not in workload.name for workload in options.busy):
         parser.error('of the busy workloads, only busy-paced supports --secure')
+    if expiry.NAME in options.only and (options.nodes > 1 or options.monitored):
+        parser.error('the expiry workload cannot be combined with --nodes 3 or --monitored')
     options.http = 'http' in options.only
     if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
@@ -223,6 +226,9 @@ class Bench:
                 self._sql(next(side for side in self.sides if isinstance(side, Milena)))
             for name in self.options.tier:
                 self._tier(self.sides[0], name)
+            if expiry.NAME in self.options.only:
+                for side in self.sides:
+                    self._expiry(side)
             if 'partitions' in self.options.only:
                 for side in self.sides:
                     self._lifecycle(lifecycle.many_partitions, side, self.options.partitions, 5 if self.options.quick else 10)
@@ -394,6 +400,15 @@ class Bench:
             for name, number, figures in operations.measure(cluster, self.options.passes):
                 self._write({'kind': 'operations', 'pass': number, 'side': cluster.name, 'workload': name, **figures})
                 progress('bench: pass %d  %-22s %s' % (number, name, ', '.join('%s %s' % pair for pair in figures.items())))
+
+    def _expiry(self, side):
+        try:
+            with self._locked():
+                for number, figures in expiry.measure(side, self.options.passes, self.options.scale):
+                    self._write({'kind': 'expiry', 'pass': number, 'side': side.name, 'workload': expiry.NAME, **figures})
+                    progress('bench: pass %d  %-8s %-27s %s' % (number, side.name, expiry.NAME, ', '.join('%s %s' % pair for pair in figures.items())))
+        except (SideFailed, wire.WireError, OSError) as failure:
+            self._record_failure(side, expiry.NAME, self.options.passes, failure)
 
     def _tier(self, side, name):
         try:

@@ -4,6 +4,7 @@ import re
 import statistics
 from dataclasses import dataclass
 
+import expiry
 import groups
 import link
 import operations
@@ -136,7 +137,7 @@ class Results:
     def __init__(self, paths):
         self.figures, self.failures, self.header = {}, [], {}
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the groups, link, operations, outages, scaling, SQL, tier and zones workloads
+        self.lines = []  # the lines of the expiry, groups, link, operations, outages, scaling, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -169,7 +170,7 @@ class Results:
                 for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
-            case 'groups' | 'link' | 'operations' | 'outages' | 'scaling' | 'sql' | 'tier' | 'zones':
+            case 'expiry' | 'groups' | 'link' | 'operations' | 'outages' | 'scaling' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -329,7 +330,7 @@ def _warm_figure(results, workload, side, figure, combine=statistics.median):
 
 
 def _comparison_rows(results):
-    """Reports the groups and SQL workloads."""
+    """Reports the expiry, groups and SQL workloads."""
     rows = []
 
     def add(workload, title, figure, peer, ratio_max=None, value_max=None, combine=statistics.median):
@@ -343,6 +344,8 @@ def _comparison_rows(results):
             '-' if ratio is None else '**%.2f**' % ratio, '≤ %g' % limit if limit else '-',
             '-' if value is None or not limit else 'met' if value <= limit else 'missed'))
 
+    add(expiry.NAME, 'longest acknowledgement of a write to another topic, ms', 'ack_max_ms', results.sides[1], ratio_max=1, combine=max)
+    add(expiry.NAME, 'until all segments have expired, s', 'expired_s', results.sides[1])
     for workload, peer, limit in GROUP_CPU_TARGETS:
         add(workload, 'broker CPU, s/million', 'cpu_s_per_million', peer, ratio_max=limit)
         add(workload, 'the same without JIT compiler threads', 'cpu_s_per_million_without_jit', peer, ratio_max=limit)

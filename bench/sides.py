@@ -40,6 +40,7 @@ class Side:
         self.running = {}  # node ID -> process ID
         self.paused = False
         self.network = None  # a zones.Network, or None for the loopback interface
+        self.settings, self.environment = [], {}  # additions for the next start of a single node
 
     def set_controllers(self, count):
         """Sets the number of dedicated controllers before a first start. It requires a `network`."""
@@ -185,7 +186,6 @@ class Milena(Side):
         super().__init__(*arguments)
         self._command = os.path.join(HOME, 'bin', 'milena')
         self._start_processes = []
-        self._environment = {}
         self.http = None
 
     def serve_http(self, port):
@@ -225,6 +225,7 @@ class Milena(Side):
         options = ['--data', self.directory, '--kafka', str(self.endpoint_of(1))]
         options += ['--nodes', str(len(nodes))] if self.is_cluster else []
         options += ['--http', '%s:%d' % self.http] if self.http else []
+        options += [word for setting in self.settings for word in ('-o', setting)]
         return options + (['--secure'] if self.secure else [])
 
     def _start_commands(self, nodes):
@@ -249,7 +250,7 @@ class Milena(Side):
             pid_file.unlink(missing_ok=True)  # remove the stale file, so that the pid read below is the new one
         with open(os.path.join(self.directory, 'start.log'), 'ab') as log:
             self._start_processes = [subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
-                                                      env={**SMALL_HEAP, **os.environ, **self._environment}) for command in self._start_commands(nodes)]
+                                                      env={**SMALL_HEAP, **os.environ, **self.environment}) for command in self._start_commands(nodes)]
         deadline = time.monotonic() + 30
         for node, pid_file in pid_files.items():
             while node not in self.running:
@@ -288,7 +289,7 @@ class Monitored(Unmonitored):
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
-        self._environment = {'JMX_PORT': str(self.port + 1)}
+        self.environment = {'JMX_PORT': str(self.port + 1)}
         self._scraper = None
 
     def _start_options(self, nodes):
@@ -368,7 +369,7 @@ class Kafka(Side):
         with open(self._properties(node), 'w') as file:
             file.write('\n'.join([
                 'process.roles=' + ','.join(listeners), 'node.id=%d' % node, *topology, 'listeners=' + ','.join(listeners.values()),
-                'controller.listener.names=CONTROLLER', *security,
+                'controller.listener.names=CONTROLLER', *security, *self.settings,
                 'log.dirs=' + self.data_directory(node), '']))
         with open(os.path.join(directory, 'log4j2.properties'), 'w') as file:
             file.write('rootLogger.level = INFO\nrootLogger.appenderRef.file.ref = file\nappender.file.type = File\n'
@@ -414,7 +415,8 @@ class Kafka(Side):
             namespace = self.network.enter(node) if self.network else []
             with open(os.path.join(directory, 'out.log'), 'ab') as log:
                 process = subprocess.Popen(namespace + self._java(node, '-Xmx1G', '-Xms1G', gc_log) + ['kafka.Kafka', self._properties(node)],
-                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
+                                           env={**os.environ, **self.environment})
             self._processes[node], self.running[node] = process, process.pid
 
     def _await_exit(self, nodes, timeout_s):

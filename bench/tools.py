@@ -109,11 +109,11 @@ class Tools:
             process.kill()
             process.wait()
 
-    def native(self, name, library):
+    def native(self, name, library, *flags):
         """Returns the path of a C program of this directory, and compiles it if necessary."""
         source, program = os.path.join(HERE, name + '.c'), os.path.join(self._directory, name)
         if not os.path.exists(program) or os.path.getmtime(program) < os.path.getmtime(source):
-            if not shutil.which('gcc') or subprocess.run(['gcc', '-O2', '-Wall', '-pthread', '-o', program, source, '-l' + library]).returncode:
+            if not shutil.which('gcc') or subprocess.run(['gcc', '-O2', '-Wall', '-pthread', *flags, '-o', program, source, '-l' + library]).returncode:
                 raise Unavailable('%s.c cannot be compiled: install the packages gcc and lib%s-dev' % (name, library))
         return program
 
