@@ -103,13 +103,11 @@ public final class Bodies {
             413, 413, "the request takes too much memory: send its records in several requests");
       }
       long taken = Math.max(wanted, reserved);
-      long more = taken - bytes;
-      synchronized (used) {
-        if (more > 0 && used.total() + more > most && more > used.headroom(tenant)) {
-          throw new HttpFailure(503, 503, used.rejection(tenant) + ": send it again in a second");
-        }
-        used.add(tenant, more);
-      }
+      used.acquire(
+          tenant,
+          taken - bytes,
+          most - largeBudgetBytes(),
+          rejection -> new HttpFailure(503, 503, rejection + ": send it again in a second"));
       bytes = taken;
       size = wanted;
     }

@@ -1,5 +1,6 @@
 package io.milena.broker.peer;
 
+import io.milena.common.threads.Stripes;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,10 +19,8 @@ public final class RequestBatcher<T, Q> {
 
   private final BiFunction<T, List<Q>, CompletionStage<?>> send;
 
-  /**
-   * The queued items of each destination that has a request in flight. Guarded by its own monitor.
-   */
-  private final Map<T, List<Q>> waiting = new HashMap<>();
+  /** The queued items of each destination that has a request in flight. */
+  private final Stripes<Map<T, List<Q>>> stripes = new Stripes<>(HashMap::new);
 
   /**
    * Creates a batcher.
@@ -35,6 +34,7 @@ public final class RequestBatcher<T, Q> {
 
   /** Sends an item immediately, or as soon as the destination's in-flight request completes. */
   public void send(T destination, Q request) {
+    Map<T, List<Q>> waiting = stripes.of(destination);
     synchronized (waiting) {
       List<Q> gathered = waiting.get(destination);
       if (gathered != null) {
@@ -49,6 +49,7 @@ public final class RequestBatcher<T, Q> {
   private void send(T destination, List<Q> questions) {
     send.apply(destination, questions)
         .whenComplete((_, _) -> {
+          Map<T, List<Q>> waiting = stripes.of(destination);
           List<Q> next;
           synchronized (waiting) {
             next = waiting.remove(destination);

@@ -3,9 +3,9 @@ package io.milena.broker.records;
 import io.milena.common.Clock;
 import io.milena.common.budget.SharedBudget;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -31,7 +31,10 @@ public final class FetchSessions {
   private final long capacityBytes;
   private final Clock clock;
   private final RandomGenerator random;
-  private final Map<Integer, FetchSession> sessions = new LinkedHashMap<>();
+
+  /** Modified under the lock of this object, which most Fetch requests do not need. */
+  private final Map<Integer, FetchSession> sessions = new ConcurrentHashMap<>();
+
   private long evictions;
 
   /** Creates a cache whose partitions may use an eighth of the heap. */
@@ -106,7 +109,7 @@ public final class FetchSessions {
   }
 
   /** Returns the session with this ID, or null. */
-  synchronized @Nullable FetchSession find(int id) {
+  @Nullable FetchSession find(int id) {
     FetchSession session = sessions.get(id);
     if (session != null) {
       session.lastUsedNanos = clock.monotonicNanos();
@@ -128,7 +131,7 @@ public final class FetchSessions {
   }
 
   /** Returns the number of sessions. */
-  public synchronized int size() {
+  public int size() {
     return sessions.size();
   }
 }

@@ -1,10 +1,12 @@
 package io.milena.broker.records;
 
+import io.milena.common.threads.Stripes;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +35,8 @@ final class PendingVerificationQueues<B> {
 
   private final Comparator<B> order;
 
-  /** Guarded by this. */
-  private final Map<Key, ProducerQueue<B>> queues = new HashMap<>();
-
-  private volatile boolean empty = true;
+  private final Stripes<Map<Key, ProducerQueue<B>>> stripes = new Stripes<>(HashMap::new);
+  private final AtomicInteger queueCount = new AtomicInteger();
 
   /**
    * Creates the queues.
@@ -51,13 +51,16 @@ final class PendingVerificationQueues<B> {
 
   /** Returns whether no batch is queued, which is the common case. */
   boolean isEmpty() {
-    return empty;
+    return queueCount.get() == 0;
   }
 
   /** Adds a new batch to its producer's queue. Returns false if there is no such queue. */
-  synchronized boolean tryEnqueue(Key key, B batch) {
-    ProducerQueue<B> line = queues.get(key);
-    return line != null && line.others.add(batch);
+  boolean tryEnqueue(Key key, B batch) {
+    Map<Key, ProducerQueue<B>> queues = stripes.of(key);
+    synchronized (queues) {
+      ProducerQueue<B> line = queues.get(key);
+      return line != null && line.others.add(batch);
+    }
   }
 
   /**
@@ -66,25 +69,36 @@ final class PendingVerificationQueues<B> {
    * @return whether the batch is at the head of the queue, in which case the caller must verify it
    *     now
    */
-  synchronized boolean isFirst(Key key, B batch) {
-    ProducerQueue<B> line = queues.computeIfAbsent(key, _ -> new ProducerQueue<>(batch, order));
-    empty = false;
-    return line.first.equals(batch) || !line.others.add(batch);
+  boolean isFirst(Key key, B batch) {
+    Map<Key, ProducerQueue<B>> queues = stripes.of(key);
+    synchronized (queues) {
+      ProducerQueue<B> line = queues.get(key);
+      if (line == null) {
+        queueCount.incrementAndGet();
+        queues.put(key, new ProducerQueue<>(batch, order));
+        return true;
+      }
+      return line.first.equals(batch) || !line.others.add(batch);
+    }
   }
 
   /**
    * Removes the head of a queue after it was written or rejected, and returns the next batch, or
    * null.
    */
-  synchronized @Nullable B next(Key key) {
-    ProducerQueue<B> line = queues.get(key);
-    B next = line == null ? null : line.others.poll();
-    if (line == null || next == null) {
-      queues.remove(key);
-      empty = queues.isEmpty();
-      return null;
+  @Nullable B next(Key key) {
+    Map<Key, ProducerQueue<B>> queues = stripes.of(key);
+    synchronized (queues) {
+      ProducerQueue<B> line = queues.get(key);
+      B next = line == null ? null : line.others.poll();
+      if (line == null || next == null) {
+        if (queues.remove(key) != null) {
+          queueCount.decrementAndGet();
+        }
+        return null;
+      }
+      line.first = next;
+      return next;
     }
-    line.first = next;
-    return next;
   }
 }

@@ -76,7 +76,7 @@ final class FairShares {
     overdraft = fills ? excess : Math.min(overdraft, excess);
   }
 
-  private static @Nullable Long sumOrNull(long own, long amount) {
+  static @Nullable Long sumOrNull(long own, long amount) {
     return own + amount == 0 ? null : own + amount;
   }
 

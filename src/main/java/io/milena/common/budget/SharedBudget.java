@@ -2,8 +2,13 @@ package io.milena.common.budget;
 
 import io.milena.common.Clock;
 import io.milena.common.Principals;
+import io.milena.common.threads.Stripes;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,8 +19,10 @@ import org.slf4j.LoggerFactory;
  * users are stopped, the log names the largest ones once a minute.
  *
  * <p>A user should be something that a client cannot invent, which is normally its {@linkplain
- * Principals#tenant tenant}. This class is thread-safe, and its methods synchronize on the
- * instance.
+ * Principals#tenant tenant}. This class is thread-safe.
+ *
+ * <p>Requests share no lock while the budget is not full, because the decision then needs only the
+ * total. Each thread notes the users' amounts separately, until a decision needs them.
  */
 public final class SharedBudget {
 
@@ -24,10 +31,22 @@ public final class SharedBudget {
   private static final int LOGGED_USERS_MAX = 5;
   private static final int NAME_LENGTH_MAX = 100;
 
+  /** Bounds the entries that remain when one thread acquires and another releases. */
+  private static final int NOTED_USERS_MAX = 64;
+
+  private static final long CLOSED = -1;
+
   private final String unit;
   private final FairShares shares;
   private final Clock clock;
-  private volatile long total;
+  private final AtomicLong total = new AtomicLong();
+
+  /** The changes by user that are in {@link #total}, but not yet in {@link #shares}. */
+  private final Stripes<Map<String, Long>> noted = new Stripes<>(HashMap::new);
+
+  /** The capacity, or {@link #CLOSED} while {@link #shares} is complete and must remain so. */
+  private volatile long notedTotalMax;
+
   private long nextLogNanos;
 
   /**
@@ -42,23 +61,27 @@ public final class SharedBudget {
   SharedBudget(long capacity, String unit, Clock clock) {
     this.unit = unit;
     this.shares = new FairShares(capacity);
+    this.notedTotalMax = shares.capacity();
     this.clock = clock;
     this.nextLogNanos = clock.monotonicNanos();
   }
 
   /** Changes the capacity. Users keep what they hold. */
-  public synchronized void resize(long capacity) {
-    shares.resize(capacity);
+  public void resize(long capacity) {
+    change(() -> shares.resize(capacity));
   }
 
   /** Returns the amount that all users hold, without taking the lock. */
   public long total() {
-    return total;
+    return total.get();
   }
 
   /** Returns the amount that a user may add now, which is 0 if it must stop. */
-  public synchronized long headroom(String user) {
-    return shares.headroom(user);
+  public long headroom(String user) {
+    long capacity = notedTotalMax;
+    long held = total.get();
+    // No fair share exceeds what is free of a budget that is less than half full.
+    return held < capacity / 2 ? capacity - held : decide(() -> shares.headroom(user));
   }
 
   /**
@@ -67,14 +90,18 @@ public final class SharedBudget {
    *
    * @param percent the part of the fair share, from 1 to 100
    */
-  public synchronized boolean isWithinShare(String user, long amount, int percent) {
-    return shares.heldBy(user) + amount <= shares.shareOf(user) * (percent / 100.0);
+  public boolean isWithinShare(String user, long amount, int percent) {
+    return decide(() -> shares.heldBy(user) + amount <= shares.shareOf(user) * (percent / 100.0));
   }
 
   /** Adds an amount if the user may take it, and otherwise reports the rejection. */
-  public synchronized boolean tryAcquire(String user, long amount) {
-    if (!admits(user, amount)) {
-      if (total == 0 && isLogDue()) {
+  public boolean tryAcquire(String user, long amount) {
+    return tryNote(user, amount) || decide(() -> tryAcquireShare(user, amount));
+  }
+
+  private boolean tryAcquireShare(String user, long amount) {
+    if (!admits(user, amount, 0)) {
+      if (shares.total() == 0 && isLogDue()) {
         LOG.warn(
             "The limit of {} {} is too small for one request of {} with {}",
             shares.capacity(),
@@ -82,10 +109,10 @@ public final class SharedBudget {
             shown(user),
             amount);
       }
-      reportFull();
+      logFull();
       return false;
     }
-    add(user, amount);
+    shares.add(user, amount);
     return true;
   }
 
@@ -94,22 +121,88 @@ public final class SharedBudget {
    *
    * @param failure creates the exception from the {@link #rejection}
    */
-  public synchronized void acquire(
+  public void acquire(
       String user, long amount, Function<String, ? extends RuntimeException> failure) {
-    if (!admits(user, amount)) {
-      throw failure.apply(rejection(user));
-    }
-    add(user, amount);
+    acquire(user, amount, 0, failure);
   }
 
-  private boolean admits(String user, long amount) {
-    return amount <= 0 || total + amount <= shares.capacity() || amount <= shares.headroom(user);
+  /**
+   * Like {@link #acquire(String, long, Function)}, for an amount that may exceed the capacity.
+   *
+   * @param extra the amount beyond the capacity that is free regardless of the user's share
+   */
+  public void acquire(
+      String user, long amount, long extra, Function<String, ? extends RuntimeException> failure) {
+    if (!tryNote(user, amount)) {
+      change(() -> {
+        if (!admits(user, amount, extra)) {
+          throw failure.apply(describeRejection(user));
+        }
+        shares.add(user, amount);
+      });
+    }
+  }
+
+  private boolean admits(String user, long amount, long extra) {
+    return amount <= 0
+        || shares.total() + amount <= shares.capacity() + extra
+        || amount <= shares.headroom(user);
   }
 
   /** Adds an amount that is already in use, or releases one if it is negative. */
-  public synchronized void add(String user, long amount) {
-    shares.add(user, amount);
-    total = shares.total();
+  public void add(String user, long amount) {
+    if (!tryNote(user, amount)) {
+      change(() -> shares.add(user, amount));
+    }
+  }
+
+  /** Adds an amount without the shared lock. Returns false if that requires the users' shares. */
+  private boolean tryNote(String user, long amount) {
+    Map<String, Long> changes = noted.ofCurrentThread();
+    synchronized (changes) {
+      long max = notedTotalMax;
+      if (max == CLOSED || changes.size() >= NOTED_USERS_MAX) {
+        return false;
+      }
+      long before;
+      do {
+        before = total.get();
+        if (amount > max - before) {
+          return false;
+        }
+      } while (!total.compareAndSet(before, before + amount));
+      changes.compute(user, (_, own) -> FairShares.sumOrNull(own == null ? 0 : own, amount));
+      return true;
+    }
+  }
+
+  /**
+   * Runs an operation on {@link #shares}, which is complete meanwhile. Calls must not be nested.
+   */
+  private synchronized <T> T decide(Supplier<T> operation) {
+    if (notedTotalMax != CLOSED) {
+      notedTotalMax = CLOSED;
+      for (Map<String, Long> changes : noted.all()) {
+        synchronized (changes) {
+          changes.forEach(shares::add);
+          changes.clear();
+        }
+      }
+    }
+    try {
+      return operation.get();
+    } finally {
+      total.set(shares.total());
+      notedTotalMax = shares.total() < shares.capacity() ? shares.capacity() : CLOSED;
+    }
+  }
+
+  private void change(Runnable operation) {
+    var _ =
+        decide(() -> {
+          operation.run();
+          return true;
+        });
   }
 
   /** Releases an amount that the user holds. */
@@ -121,15 +214,23 @@ public final class SharedBudget {
    * Reports that a user is stopped, and returns the reason as a clause for its error message. The
    * clause names no other user, because the client may have no permission to know of them.
    */
-  public synchronized String rejection(String user) {
-    reportFull();
+  public String rejection(String user) {
+    return decide(() -> describeRejection(user));
+  }
+
+  private String describeRejection(String user) {
+    logFull();
     return "the limit of %d %s is reached, and %s holds %d with a fair share of %d"
         .formatted(shares.capacity(), unit, shown(user), shares.heldBy(user), shares.shareOf(user));
   }
 
   /** Reports that a user is stopped, which logs the largest users at most once a minute. */
-  public synchronized void reportFull() {
-    if (total > 0 && isLogDue()) {
+  public void reportFull() {
+    change(this::logFull);
+  }
+
+  private void logFull() {
+    if (shares.total() > 0 && isLogDue()) {
       LOG.warn(
           "The limit of {} {} is reached, so users above their fair share are stopped. The largest"
               + " users are: {}",

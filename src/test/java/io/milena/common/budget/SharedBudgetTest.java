@@ -5,15 +5,66 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.LogCapture;
 import io.milena.network.ManualClock;
+import java.util.Collections;
 import java.util.List;
+import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class SharedBudgetTest {
+
+  @Test
+  void budgetThatIsNotFullNeedsNoSharedLock() {
+    SharedBudget budget = new SharedBudget(100, "widgets");
+    synchronized (budget) {
+      CompletableFuture.runAsync(
+              () -> {
+                assertThat(budget.tryAcquire("ana", 30)).isTrue();
+                assertThat(budget.headroom("eve")).isEqualTo(70);
+                budget.release("ana", 10);
+              })
+          .orTimeout(30, TimeUnit.SECONDS)
+          .join();
+    }
+    assertThat(budget.rejection("ana")).contains("ana holds 20");
+  }
+
+  /** Each amount is released on another thread, and the budget is often full. */
+  @Test
+  void concurrentChangesAddUpExactly() {
+    SharedBudget budget = new SharedBudget(40, "gadgets");
+    Queue<String> holders = new ConcurrentLinkedQueue<>();
+    try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
+      for (int seed = 0; seed < 4; seed++) {
+        Random random = new Random(seed);
+        threads.execute(() -> {
+          for (int i = 0; i < 50_000; i++) {
+            String user = "user " + random.nextInt(100);
+            if (random.nextBoolean() && budget.tryAcquire(user, 1)) {
+              holders.add(user);
+            } else if (holders.poll() instanceof String holder) {
+              budget.release(holder, 1);
+            }
+          }
+        });
+      }
+    }
+    assertThat(budget.total()).isEqualTo(holders.size());
+    for (int i = 0; i < 100; i++) {
+      String user = "user " + i;
+      assertThat(budget.rejection(user))
+          .contains(user + " holds " + Collections.frequency(holders, user) + " ");
+    }
+  }
 
   @Test
   void errorNamesOnlyItsUserAndLogNamesTheLargestOnceAMinute() {

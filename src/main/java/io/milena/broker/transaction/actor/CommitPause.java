@@ -2,12 +2,14 @@ package io.milena.broker.transaction.actor;
 
 import io.milena.common.Clock;
 import io.milena.common.Durations;
-import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -28,11 +30,13 @@ public final class CommitPause {
   private final AtomicInteger requests = new AtomicInteger();
   private volatile CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
 
-  // Guarded by this.
-  private long started;
+  private final AtomicLong numbers = new AtomicLong();
+
+  /** Counts a commit only after it has been added to {@link #writingSinceNanos}. */
+  private final AtomicLong started = new AtomicLong();
 
   /** When each commit that is writing its markers began, by its number. */
-  private final SequencedMap<Long, Long> writingSinceNanos = new LinkedHashMap<>();
+  private final SequencedMap<Long, Long> writingSinceNanos = new ConcurrentSkipListMap<>();
 
   public CommitPause(Clock clock) {
     this.clock = clock;
@@ -60,32 +64,29 @@ public final class CommitPause {
 
   /** Counts and runs the writing of a transaction's commit markers. */
   public <T> CompletableFuture<T> writeMarkers(Supplier<CompletableFuture<T>> write) {
-    long number = onStarted();
+    long number = numbers.incrementAndGet();
+    writingSinceNanos.put(number, clock.monotonicNanos());
+    started.incrementAndGet();
     CompletableFuture<T> written = write.get();
-    var _ = written.whenComplete((_, _) -> onCompleted(number));
+    var _ = written.whenComplete((_, _) -> writingSinceNanos.remove(number));
     return written;
   }
 
   /** Returns the number of commits so far, or empty while one is in progress. */
-  public synchronized OptionalLong commits() {
+  public OptionalLong commits() {
+    // It is read first, so that each commit that it includes is seen below unless it has completed.
+    long count = started.get();
+    if (requests.get() > 0) {
+      return OptionalLong.empty();
+    }
+    Map.Entry<Long, Long> newest = writingSinceNanos.lastEntry();
     boolean isWriting =
-        !writingSinceNanos.isEmpty()
-            && clock.monotonicNanos() - writingSinceNanos.lastEntry().getValue()
-                < Durations.toNanos(STUCK_MS);
-    return requests.get() == 0 && !isWriting ? OptionalLong.of(started) : OptionalLong.empty();
+        newest != null && clock.monotonicNanos() - newest.getValue() < Durations.toNanos(STUCK_MS);
+    return isWriting || started.get() != count ? OptionalLong.empty() : OptionalLong.of(count);
   }
 
   /** Returns whether any commit, however old, is writing its markers. */
-  public synchronized boolean isWritingMarkers() {
+  public boolean isWritingMarkers() {
     return !writingSinceNanos.isEmpty();
-  }
-
-  private synchronized long onStarted() {
-    writingSinceNanos.put(++started, clock.monotonicNanos());
-    return started;
-  }
-
-  private synchronized void onCompleted(long number) {
-    writingSinceNanos.remove(number);
   }
 }

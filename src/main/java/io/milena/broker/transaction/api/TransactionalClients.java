@@ -1,6 +1,7 @@
 package io.milena.broker.transaction.api;
 
 import io.milena.broker.transaction.ProducerReport;
+import io.milena.common.threads.Stripes;
 import io.milena.network.handler.RequestContext;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;
@@ -13,31 +14,36 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionalClients {
 
-  /** The maximum number of entries. Beyond it, the least recently used entry is evicted. */
+  /** The maximum number of entries. Each stripe evicts its least recently used one. */
   static final int CLIENTS_MAX = 10_000;
 
   private record LastClient(String clientId, InetAddress address) {}
 
-  /** Guarded by this. */
-  private final Map<String, LastClient> byTransactionalId =
-      new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, LastClient> eldest) {
-          return size() > CLIENTS_MAX;
-        }
-      };
+  private final Stripes<Map<String, LastClient>> stripes =
+      new Stripes<>(() ->
+          new LinkedHashMap<>(16, 0.75f, true) {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<String, LastClient> eldest) {
+              return size() > CLIENTS_MAX / Stripes.COUNT;
+            }
+          });
 
   /** Records the client of a successful request for a transactional ID. */
   void recordClient(String transactionalId, RequestContext context) {
     LastClient client = new LastClient(context.clientId(), context.clientAddress().getAddress());
-    synchronized (this) {
+    Map<String, LastClient> byTransactionalId = stripes.of(transactionalId);
+    synchronized (byTransactionalId) {
       byTransactionalId.put(transactionalId, client);
     }
   }
 
   /** Returns the client that uses a transactional ID, or null if it is unknown. */
-  synchronized ProducerReport.@Nullable Client of(String transactionalId) {
-    LastClient lastClient = byTransactionalId.get(transactionalId);
+  ProducerReport.@Nullable Client of(String transactionalId) {
+    Map<String, LastClient> byTransactionalId = stripes.of(transactionalId);
+    LastClient lastClient;
+    synchronized (byTransactionalId) {
+      lastClient = byTransactionalId.get(transactionalId);
+    }
     return lastClient == null
         ? null
         : new ProducerReport.Client(lastClient.clientId(), lastClient.address().getHostAddress());
