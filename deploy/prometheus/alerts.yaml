@@ -264,7 +264,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not completed a scrub pass for twice its interval"
-          description: "Raise milena.scrub.max-bytes-per-second."
+          description: "Remove or raise milena.scrub.max-bytes-per-second, or check the disks."
           runbook_url: docs/operations/runbook.md#milenascruboverdue
       - alert: MilenaBalancingStalled
         expr: max by (namespace, milena_cluster) (milena_balance_stalled + milena_balance_blocked_nodes + milena_balance_failing_nodes) > 0

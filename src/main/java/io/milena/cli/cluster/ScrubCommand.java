@@ -54,7 +54,9 @@ public final class ScrubCommand implements Callable<Integer> {
 
   @Option(
       names = "--start",
-      description = "Start a pass now, at milena.scrub.max-bytes-per-second.")
+      description =
+          "Start a pass now, at milena.scrub.max-bytes-per-second, or by default at least 10"
+              + " MiB/s.")
   private boolean start;
 
   @Option(names = "--wait", description = "Wait until no pass is in progress.")

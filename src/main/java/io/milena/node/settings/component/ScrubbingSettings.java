@@ -38,6 +38,9 @@ public final class ScrubbingSettings {
     }
 
     return new ScrubSettings(
-        interval, ClusterSettings.readBytes(config.akka(), RATE, Long.MAX_VALUE));
+        interval,
+        config.akka().hasPath(RATE)
+            ? ClusterSettings.readBytes(config.akka(), RATE, Long.MAX_VALUE)
+            : ScrubSettings.AUTOMATIC);
   }
 }

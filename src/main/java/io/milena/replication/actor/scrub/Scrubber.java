@@ -92,7 +92,8 @@ public final class Scrubber {
     this.cursorFile = cursorFile;
     this.failures = failures;
     this.clock = clock;
-    this.throttle = new ByteRateCompactionThrottle(clock, (double) settings.maxBytesPerSecond());
+    this.throttle =
+        new ByteRateCompactionThrottle(clock, (double) settings.bytesPerSecond(0, true));
     this.cursor = load(cursorFile);
     this.saved = cursor;
   }
@@ -115,7 +116,7 @@ public final class Scrubber {
   /** Starts a pass from the beginning at the maximum rate, in place of any that is in progress. */
   public synchronized void requestPass() {
     startPass(true);
-    throttle.bytesPerSecond((double) settings.maxBytesPerSecond());
+    throttle.bytesPerSecond((double) settings.bytesPerSecond(0, true));
     notifyAll();
   }
 
@@ -247,11 +248,7 @@ public final class Scrubber {
     }
 
     void run() throws InterruptedException {
-      long rate =
-          from.isRequested()
-              ? settings.maxBytesPerSecond()
-              : settings.bytesPerSecond(storedBytes());
-      throttle.bytesPerSecond((double) rate);
+      adjustRate();
       List<ReplicaHandle> remaining =
           replicas.get().stream()
               .filter(replica -> ORDER.compare(replica.partition(), from.partition()) >= 0)
@@ -297,9 +294,14 @@ public final class Scrubber {
         if (clock.monotonicNanos() - savedNanos >= SAVE_INTERVAL.toNanos()) {
           savedNanos = clock.monotonicNanos();
           save();
+          adjustRate();
         }
       }
       return true;
+    }
+
+    private void adjustRate() {
+      throttle.bytesPerSecond((double) settings.bytesPerSecond(storedBytes(), from.isRequested()));
     }
 
     private Step verifySegment(ReplicaHandle replica, long offset, boolean mayRetry)

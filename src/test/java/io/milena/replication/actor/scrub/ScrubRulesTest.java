@@ -59,9 +59,25 @@ class ScrubRulesTest {
   @Test
   void passIsSpreadOverTheIntervalWithinTheLimits() {
     ScrubSettings settings = new ScrubSettings(Duration.ofSeconds(1_000), 10 << 20);
-    assertThat(settings.bytesPerSecond(5_000_000_000L)).isEqualTo(5_000_000);
-    assertThat(settings.bytesPerSecond(1_000)).isEqualTo(1 << 20);
-    assertThat(settings.bytesPerSecond(1L << 40)).isEqualTo(10 << 20);
+    assertThat(settings.bytesPerSecond(4_000_000_000L, false)).isEqualTo(5_000_000);
+    assertThat(settings.bytesPerSecond(1_000, false)).isEqualTo(1 << 20);
+    assertThat(settings.bytesPerSecond(1L << 40, false)).isEqualTo(10 << 20);
+    assertThat(settings.bytesPerSecond(1L << 40, true)).isEqualTo(10 << 20);
+  }
+
+  @Test
+  void withoutALimitTheRateFollowsTheStoredBytes() {
+    ScrubSettings settings = new ScrubSettings(Duration.ofDays(14), ScrubSettings.AUTOMATIC);
+    long stored = 100L << 40;
+    for (boolean isRequested : new boolean[] {false, true}) {
+      assertThat(Duration.ofSeconds(stored / settings.bytesPerSecond(stored, isRequested)))
+          .isBetween(Duration.ofDays(11), Duration.ofDays(12));
+    }
+    assertThat(settings.bytesPerSecond(1_000, false)).isEqualTo(1 << 20);
+    assertThat(settings.bytesPerSecond(1_000, true)).isEqualTo(10 << 20);
+    assertThat(
+            new ScrubSettings(Duration.ZERO, ScrubSettings.AUTOMATIC).bytesPerSecond(stored, true))
+        .isEqualTo(10 << 20);
   }
 
   @Test
