@@ -1,5 +1,6 @@
 package io.milena.common;
 
+import io.milena.common.threads.PoolSize;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +38,7 @@ public final class DiskTasks {
   private final Clock clock;
   private final ElasticExecutor pool =
       new ElasticExecutor(
-          Math.max(2, Runtime.getRuntime().availableProcessors()),
+          PoolSize.DISK_TASKS.threads(),
           Thread.ofPlatform().daemon().name("milena-disk-", 0).factory());
 
   /** The number of tasks that have stalled a loop and are still running. */

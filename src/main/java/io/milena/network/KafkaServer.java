@@ -5,6 +5,7 @@ import io.milena.common.DiskTasks;
 import io.milena.common.StallDetector;
 import io.milena.common.budget.SharedBudget;
 import io.milena.common.files.FileBudget;
+import io.milena.common.threads.PoolSize;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
@@ -90,7 +91,7 @@ public final class KafkaServer {
    * is implicitly bounded, because each connection has at most one task.
    */
   private static ThreadPoolExecutor handshakeThreads() {
-    int count = Runtime.getRuntime().availableProcessors();
+    int count = PoolSize.HANDSHAKES.threads();
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
             count,

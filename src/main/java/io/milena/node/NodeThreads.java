@@ -2,6 +2,8 @@ package io.milena.node;
 
 import io.milena.common.CarrierThread;
 import io.milena.common.ElasticExecutor;
+import io.milena.common.threads.OnDemandExecutor;
+import io.milena.common.threads.PoolSize;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -20,9 +22,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService flushers) {
 
-  /** The number of threads in each of the I/O and flush pools. */
-  private static final int DISK_THREADS = 16;
-
   /**
    * @param openers the number of logs to open concurrently
    */
@@ -31,9 +30,11 @@ record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService 
         new ElasticExecutor(
             openers, Thread.ofPlatform().daemon().name("milena-log-loader-", 0).factory());
     opening.setElastic(false);
-    DiskThreads flushing = new DiskThreads(DISK_THREADS, carriers("milena-flush"));
+    OnDemandExecutor flushing =
+        new OnDemandExecutor(PoolSize.FLUSHES.threads(), carriers("milena-flush"));
     flushing.setElastic(true);
-    return new NodeThreads(new DiskThreads(DISK_THREADS, carriers("milena-io")), opening, flushing);
+    return new NodeThreads(
+        new OnDemandExecutor(PoolSize.IO.threads(), carriers("milena-io")), opening, flushing);
   }
 
   /**

@@ -12,14 +12,6 @@ public interface CoordinatorKind {
 
   CoordinatorSettings settings();
 
-  /**
-   * Returns the configuration path of the Akka dispatcher that runs the state machines, or null for
-   * the default dispatcher.
-   */
-  default @Nullable String dispatcher() {
-    return null;
-  }
-
   /** Creates the state machine of an entity that has no state yet. */
   CoordinatorStateMachine create(String key);
 

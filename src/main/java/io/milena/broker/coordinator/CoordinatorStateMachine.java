@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface CoordinatorStateMachine {
 
+  /** The most partitions or records that a {@linkplain #isShort short} step may process. */
+  int SHORT_STEP_ITEMS_MAX = 1_000;
+
   /** Returns the key of the entity, such as a group ID or a transactional ID. */
   String key();
 
@@ -67,6 +70,20 @@ public interface CoordinatorStateMachine {
 
   /** Returns the immutable entry for this entity in a listing, or empty if it is not listed. */
   Optional<?> listingEntry();
+
+  /**
+   * Returns whether {@link #handle} would take little time in the current state. A short step may
+   * run on a network loop, so it must not compute an assignment or scan a large state.
+   */
+  boolean isShort(CoordinatorRequest<?> request);
+
+  /** Like {@link #isShort}, for {@link #appended} with an append of few records. */
+  boolean isAppendCompletionShort();
+
+  /** Like {@link #isShort}, for {@link #onTaskCompleted}. */
+  default boolean isTaskCompletionShort() {
+    return false;
+  }
 
   /** Applies a record from the log. */
   void replay(CoordinatorRecord record);

@@ -119,6 +119,26 @@ public final class Group implements CoordinatorStateMachine {
     };
   }
 
+  @Override
+  public boolean isShort(CoordinatorRequest<?> request) {
+    return writesOnlyOffsets()
+        && switch ((GroupRequest<?>) request) {
+          case CommitOffsets it -> it.partitionCount() <= SHORT_STEP_ITEMS_MAX;
+          case ProtocolRequest<?> it -> protocol.isRoutine(it);
+          case FetchOffsets _, DeleteOffsets _, Delete _ -> false;
+        };
+  }
+
+  @Override
+  public boolean isAppendCompletionShort() {
+    return writesOnlyOffsets();
+  }
+
+  /** The completion of any other write can respond to all members, or continue a rebalance. */
+  private boolean writesOnlyOffsets() {
+    return deferred.isEmpty() && !log.isWriting() && snapshotsInFlight == 0 && !isDeleting;
+  }
+
   /**
    * Returns true while the group is being deleted or converted to classic. The classic protocol
    * appends directly, so it must not run until the conversion is in the log.

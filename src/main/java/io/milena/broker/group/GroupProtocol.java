@@ -104,6 +104,14 @@ public interface GroupProtocol {
     return request.type() == type();
   }
 
+  /**
+   * Returns whether a request of any type is a heartbeat that would only renew a session. The time
+   * to handle it must not depend on the size of the group.
+   */
+  default boolean isRoutine(ProtocolRequest<?> request) {
+    return false;
+  }
+
   void handle(long requestId, ProtocolRequest<?> request, Moment now, Effects out);
 
   /** Returns the monotonic time at which to call {@link #onTimer}, or {@link Long#MAX_VALUE}. */

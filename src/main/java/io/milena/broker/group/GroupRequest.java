@@ -71,6 +71,14 @@ public sealed interface GroupRequest<R extends Message> extends CoordinatorReque
       return data.groupId();
     }
 
+    int partitionCount() {
+      int count = 0;
+      for (OffsetCommitRequestData.OffsetCommitRequestTopic topic : data.topics()) {
+        count += topic.partitions().size();
+      }
+      return count;
+    }
+
     public boolean isTransactional() {
       return producer != null;
     }

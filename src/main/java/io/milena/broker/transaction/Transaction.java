@@ -130,6 +130,38 @@ public final class Transaction implements CoordinatorStateMachine {
   }
 
   @Override
+  public boolean isShort(CoordinatorRequest<?> request) {
+    return partitionCount() + addedPartitionCount(request) <= SHORT_STEP_ITEMS_MAX;
+  }
+
+  @Override
+  public boolean isAppendCompletionShort() {
+    return partitionCount() <= SHORT_STEP_ITEMS_MAX;
+  }
+
+  @Override
+  public boolean isTaskCompletionShort() {
+    return isAppendCompletionShort();
+  }
+
+  /** Counts the partitions that the next step may process, including those of waiting requests. */
+  private long partitionCount() {
+    TransactionMetadata next = write == null ? null : write.next();
+    long count =
+        Math.max(
+            stored == null ? 0 : stored.partitions().size(),
+            next == null ? 0 : next.partitions().size());
+    for (PendingRequest pending : waiting) {
+      count += addedPartitionCount(pending.request());
+    }
+    return count;
+  }
+
+  private static int addedPartitionCount(CoordinatorRequest<?> request) {
+    return request instanceof TransactionRequest.AddPartitions add ? add.partitions().size() : 0;
+  }
+
+  @Override
   public int appendsInFlight() {
     return write == null ? 0 : 1;
   }

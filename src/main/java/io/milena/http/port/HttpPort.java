@@ -18,6 +18,7 @@ import akka.util.ByteString;
 import io.milena.broker.monitor.Finding;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.common.Durations;
+import io.milena.common.threads.PoolSize;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
 import io.milena.http.HttpFailure;
@@ -215,6 +216,7 @@ public final class HttpPort {
     HttpLoop loop =
         HttpLoop.on(
             listening,
+            PoolSize.HTTP_SELECTORS.threads(),
             settings.tls(),
             log,
             settings.limits(),

@@ -6,6 +6,7 @@ import akka.dispatch.ExecutorServiceFactory;
 import com.typesafe.config.Config;
 import io.milena.common.CarrierThread;
 import io.milena.common.ElasticExecutor;
+import io.milena.common.threads.PoolSize;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,20 +32,14 @@ public final class HttpExecutorConfigurator extends ExecutorServiceConfigurator 
   /** Generous, because Akka HTTP parses URIs recursively and a stack overflow ends the JVM. */
   private static final long STACK_BYTES = 4 << 20;
 
-  private final int threads;
-
   public HttpExecutorConfigurator(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    this.threads =
-        Math.max(
-            config.getInt("threads-min"),
-            config.getInt("threads-per-core") * Runtime.getRuntime().availableProcessors());
   }
 
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(
       String id, ThreadFactory threadFactory) {
-    return () -> executor(threads);
+    return () -> executor(PoolSize.HTTP_WORKERS.threads());
   }
 
   static ExecutorService executor(int threads) {

@@ -9,12 +9,18 @@ import io.milena.network.PeerLog;
 import io.milena.network.transport.TlsContext;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
+import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The selector thread of the HTTP port. It accepts connections, signals socket readiness and
- * periodically checks for timeouts. The stages of the connections do all reading and writing.
+ * The selector threads of the HTTP port. Each signals the readiness of its sockets. The first also
+ * accepts connections and periodically checks for timeouts. The stages of the connections do all
+ * reading and writing.
  */
 public final class HttpLoop {
 
@@ -46,7 +53,10 @@ public final class HttpLoop {
   /** The most heap for {@link ConnectionMemory}. It also has at most an eighth of the heap. */
   private static final long UNAUTHENTICATED_BYTES_MAX = 64L * 1024 * 1024;
 
+  /** The first of {@link #selectors}, which {@link #thread} runs. */
   private final Selector selector;
+
+  private final List<Selector> selectors;
   private final ServerSocketChannel listener;
 
   private final @Nullable TlsContext tls;
@@ -64,7 +74,7 @@ public final class HttpLoop {
   private final Thread thread;
 
   /** The connections that have received their first bytes and await setup, newest first. */
-  private final ArrayDeque<HttpSocket> waiting = new ArrayDeque<>();
+  private final Deque<HttpSocket> waiting = new ConcurrentLinkedDeque<>();
 
   private final AtomicInteger beginning = new AtomicInteger();
   private volatile boolean isAnyWaiting;
@@ -80,7 +90,7 @@ public final class HttpLoop {
   private volatile boolean stopping;
 
   private HttpLoop(
-      Selector selector,
+      List<Selector> selectors,
       ServerSocketChannel listener,
       @Nullable TlsContext tls,
       PeerLog log,
@@ -89,7 +99,8 @@ public final class HttpLoop {
       Clock clock,
       Executor executor,
       Consumer<HttpSocket> begin) {
-    this.selector = selector;
+    this.selector = selectors.getFirst();
+    this.selectors = List.copyOf(selectors);
     this.listener = listener;
 
     this.tls = tls;
@@ -105,6 +116,7 @@ public final class HttpLoop {
   /**
    * Creates a loop that takes over a socket. Call {@link #start} to accept connections.
    *
+   * @param selectorCount the number of selector threads, at least 1
    * @param tls the TLS context, or null for plaintext
    * @param log the log for failed handshakes
    * @param executor serves the connections
@@ -112,6 +124,7 @@ public final class HttpLoop {
    */
   public static HttpLoop on(
       ListeningSocket socket,
+      int selectorCount,
       @Nullable TlsContext tls,
       PeerLog log,
       HttpLimits limits,
@@ -120,15 +133,20 @@ public final class HttpLoop {
       Executor executor,
       Consumer<HttpSocket> begin)
       throws IOException {
-    Selector selector = Selector.open();
+    List<Selector> selectors = new ArrayList<>();
     ServerSocketChannel listener = socket.handOver();
     try {
 
-      listener.register(selector, SelectionKey.OP_ACCEPT);
-      return new HttpLoop(selector, listener, tls, log, limits, quotas, clock, executor, begin);
+      while (selectors.size() < selectorCount) {
+        selectors.add(Selector.open());
+      }
+      listener.register(selectors.getFirst(), SelectionKey.OP_ACCEPT);
+      return new HttpLoop(selectors, listener, tls, log, limits, quotas, clock, executor, begin);
     } catch (IOException | RuntimeException failure) {
       listener.close();
-      selector.close();
+      for (Selector opened : selectors) {
+        opened.close();
+      }
       throw failure;
     }
   }
@@ -136,6 +154,24 @@ public final class HttpLoop {
   /** Starts accepting connections. */
   public void start() {
     thread.start();
+    for (int i = 1; i < selectors.size(); i++) {
+      Selector other = selectors.get(i);
+      Thread.ofPlatform().daemon().name("milena-http-selector-" + i).start(() -> runOther(other));
+    }
+  }
+
+  /** Runs a further selector until the first thread closes it. */
+  private void runOther(Selector other) {
+    try {
+      while (other.isOpen()) {
+        other.select(this::ready);
+      }
+    } catch (ClosedSelectorException _) {
+      // The port has stopped.
+    } catch (IOException failure) {
+      LOG.error("The HTTP port has failed and is no longer serving requests", failure);
+      stop();
+    }
   }
 
   /** Returns the number of open connections. */
@@ -198,6 +234,7 @@ public final class HttpLoop {
       if (socket.isNew()) {
         socket.begins();
         waiting.push(socket);
+        wakeIfOther(key.selector(), selector);
         return;
       }
       if ((ready & SelectionKey.OP_READ) != 0) {
@@ -208,6 +245,12 @@ public final class HttpLoop {
       }
     } else {
       accept(key);
+    }
+  }
+
+  private static void wakeIfOther(Selector current, Selector wanted) {
+    if (!wanted.equals(current)) {
+      wanted.wakeup();
     }
   }
 
@@ -283,17 +326,21 @@ public final class HttpLoop {
   private void admit(SocketChannel channel) throws IOException {
     @Nullable HttpSocket socket = null;
     try {
-      if (selector.keys().size() > limits.connectionsMax() || !files.hasCapacityForConnection()) {
+      if (registered() >= limits.connectionsMax() || !files.hasCapacityForConnection()) {
         LOG.debug("Rejected an HTTP connection because {} are already open", connections);
         return;
       }
       channel.configureBlocking(false);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      SelectionKey key = channel.register(selector, SelectionKey.OP_READ);
+      Selector least = Collections.min(selectors, Comparator.comparingInt(it -> it.keys().size()));
+      // Another thread must not see the key as ready before it has its socket.
+      SelectionKey key = channel.register(least, 0);
       socket = new HttpSocket(channel, key, tls, limits, clock, traffic, quotas, memory, log);
       key.attach(socket);
       socket.accepted();
-      count(selector.keys().size() - 1);
+      key.interestOps(SelectionKey.OP_READ);
+      wakeIfOther(selector, least);
+      count();
     } catch (IOException | RuntimeException failure) {
       LOG.debug("Failed to set up an HTTP connection: {}", failure.toString());
       socket = null;
@@ -309,7 +356,7 @@ public final class HttpLoop {
     // Unauthenticated connections must leave capacity for users, and file descriptors for the Kafka
     // listeners.
     int unauthenticatedLeft = Math.min(limits.connectionsMax(), files.connectionsMax()) / 4;
-    for (SelectionKey key : selector.keys()) {
+    for (SelectionKey key : keys()) {
       if (key.attachment() instanceof HttpSocket socket) {
         socket.tryAgain(now);
         String reason =
@@ -326,7 +373,20 @@ public final class HttpLoop {
   }
 
   private void count() {
-    count((int) selector.keys().stream().filter(key -> key.attachment() != null).count());
+    count(registered());
+  }
+
+  /** Returns the number of connections that the selectors have not yet released. */
+  private int registered() {
+    int count = listener.keyFor(selector) == null ? 0 : -1;
+    for (Selector each : selectors) {
+      count += each.keys().size();
+    }
+    return count;
+  }
+
+  private List<SelectionKey> keys() {
+    return selectors.stream().flatMap(each -> each.keys().stream()).toList();
   }
 
   private void count(int open) {
@@ -336,7 +396,7 @@ public final class HttpLoop {
 
   private void end() throws IOException {
     listener.close();
-    for (SelectionKey key : selector.keys()) {
+    for (SelectionKey key : keys()) {
       if (key.attachment() instanceof HttpSocket socket) {
         socket.closeWithin(STOP_GRACE);
       }
@@ -352,13 +412,15 @@ public final class HttpLoop {
   private void closeAll() {
     try {
       listener.close();
-      for (SelectionKey key : selector.keys()) {
+      for (SelectionKey key : keys()) {
         if (key.attachment() instanceof HttpSocket socket) {
           socket.abandon();
         }
         key.channel().close();
       }
-      selector.close();
+      for (Selector each : selectors) {
+        each.close();
+      }
     } catch (IOException failure) {
       LOG.debug("Failed to close the HTTP port: {}", failure.toString());
     }

@@ -1,6 +1,7 @@
 package io.milena.network.sasl;
 
 import io.milena.common.Clock;
+import io.milena.common.threads.PoolSize;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.protocol.MessageCodec;
 import io.milena.security.PrincipalPlugin;
@@ -54,7 +55,7 @@ public final class ListenerAuthenticator {
     this.users = Map.copyOf(users);
     this.clock = clock;
     // Use at most half of the cores, so that authenticated clients are still served.
-    int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    int count = PoolSize.AUTHENTICATION.threads();
     this.threads =
         new ThreadPoolExecutor(
             count,

@@ -1,6 +1,7 @@
 package io.milena.network.settings;
 
 import io.milena.common.budget.MemoryPlan;
+import io.milena.common.threads.PoolSize;
 
 /**
  * The settings of the Kafka listeners, under Kafka's names where Kafka has one.
@@ -64,7 +65,7 @@ public record NetworkConfig(
    */
   public static NetworkConfig defaults() {
     return new NetworkConfig(
-        Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+        PoolSize.NETWORK_LOOPS.threads(),
         SOCKET_BUFFER_BYTES_DEFAULT,
         SOCKET_BUFFER_BYTES_DEFAULT,
         BACKLOG_DEFAULT,

@@ -1,6 +1,7 @@
 package io.milena.replication.actor;
 
 import io.milena.common.Clock;
+import io.milena.common.threads.PoolSize;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -25,13 +26,13 @@ public record ReplicaThreads(
     Executor elections) {
 
   /**
-   * The background flushes and deletions of one directory that may occupy {@code io} threads. The
-   * pool has at least twice as many, so a stalled disk leaves threads for the others.
+   * The background flushes and deletions of one directory that may occupy {@code io} threads. A
+   * stalled disk leaves threads for the others.
    */
-  static final int IO_TASKS_PER_DIRECTORY = 8;
+  static final int IO_TASKS_PER_DIRECTORY = PoolSize.IO.threads() / 2;
 
   /** More than one, so that a slow response of one node does not delay all other work. */
-  private static final int POOL_THREADS = 4;
+  private static final int POOL_THREADS = PoolSize.REPAIRS.threads();
 
   /**
    * Returns the executors of a real node. The threads for repairs and elections exist only while

@@ -4,6 +4,7 @@ import io.milena.broker.records.BatchInspector;
 import io.milena.common.Clock;
 import io.milena.common.budget.FairExecutor;
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.threads.PoolSize;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.schema.SchemaRule;
@@ -44,7 +45,7 @@ final class ProduceValidation implements BatchInspector {
   private final FairExecutor threads =
       new FairExecutor(
           "milena-validation",
-          Math.max(2, Runtime.getRuntime().availableProcessors() / 2),
+          PoolSize.VALIDATION.threads(),
           new SharedBudget(Long.MAX_VALUE, "batches that wait for validation"));
 
   /**

@@ -3,6 +3,7 @@ package io.milena.share.actor;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
+import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.monitor.share.SharePartitionStatus;
 import io.milena.common.budget.SharedBudget;
 import io.milena.replication.Replica;
@@ -12,7 +13,6 @@ import io.milena.share.FailureCause;
 import io.milena.share.LockOwner;
 import io.milena.share.SharePartitionKey;
 import io.milena.share.Unblock;
-import io.milena.share.state.ShareStateKind;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,7 +158,7 @@ public final class SharePartitions {
     return system.systemActorOf(
         SharePartitionActor.create(this, environment, key, replica),
         "share-partition-" + spawned.incrementAndGet(),
-        DispatcherSelector.fromConfig(ShareStateKind.DISPATCHER));
+        DispatcherSelector.fromConfig(Coordinator.DISPATCHER));
   }
 
   void remove(SharePartitionKey key, ActorRef<ShareCommand> actor) {

@@ -23,12 +23,6 @@ import org.jspecify.annotations.Nullable;
 public record ShareStateKind(CoordinatorSettings settings, Supplier<MetadataImage> metadata)
     implements CoordinatorKind {
 
-  /**
-   * The dispatcher of share-partitions and of their stored state. It lets a network loop process an
-   * acknowledgement from the request to the response without waking another thread.
-   */
-  public static final String DISPATCHER = "milena.share-dispatcher";
-
   private static final int SNAPSHOT_BYTES_MAX = 16 * 1024 * 1024;
   private static final long EXPIRY_INTERVAL_MS = 600_000;
 
@@ -54,11 +48,6 @@ public record ShareStateKind(CoordinatorSettings settings, Supplier<MetadataImag
             setting.apply("state.topic.segment.bytes")),
         Integer.parseInt(setting.apply("write.timeout.ms")),
         EXPIRY_INTERVAL_MS);
-  }
-
-  @Override
-  public String dispatcher() {
-    return DISPATCHER;
   }
 
   @Override

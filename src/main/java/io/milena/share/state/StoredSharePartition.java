@@ -454,6 +454,17 @@ final class StoredSharePartition implements CoordinatorStateMachine {
     return inFlight == null && opened.isEmpty();
   }
 
+  /** Nearly all requests are the small updates of acknowledgements. */
+  @Override
+  public boolean isShort(CoordinatorRequest<?> request) {
+    return true;
+  }
+
+  @Override
+  public boolean isAppendCompletionShort() {
+    return true;
+  }
+
   @Override
   public int appendsInFlight() {
     return inFlight == null ? 0 : 1;

@@ -46,6 +46,7 @@ class HttpLoopTest {
     loop =
         HttpLoop.on(
             socket,
+            3,
             null,
             new PeerLog(Clock.system(), _ -> {}),
             new HttpLimits(100, LONG, idleTimeout, LONG),

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
-import com.typesafe.config.ConfigFactory;
 import io.milena.LogCapture;
 import io.milena.broker.coordinator.actor.FakeReplica;
 import io.milena.broker.monitor.share.PauseReason;
@@ -22,7 +21,6 @@ import io.milena.share.LockOwner;
 import io.milena.share.SharePartitionKey;
 import io.milena.share.state.LogHistory;
 import io.milena.share.state.ShareState;
-import io.milena.share.state.ShareStateKind;
 import io.milena.share.state.ShareStateStore;
 import io.milena.share.state.ShareStateSummary;
 import io.milena.share.state.ShareStateWriter;
@@ -75,10 +73,7 @@ class SharePartitionsTest {
         public void wake(SharePartitionKey key) {}
       };
 
-  private final ActorTestKit kit =
-      ActorTestKit.create(
-          ConfigFactory.parseMap(
-              Map.of(ShareStateKind.DISPATCHER, "akka.actor.default-dispatcher")));
+  private final ActorTestKit kit = ActorTestKit.create();
 
   private final SharePartitions partitions =
       new SharePartitions(

@@ -36,6 +36,12 @@ public final class Coordinator {
    */
   public static final int PENDING_REQUESTS_MAX = 100_000;
 
+  /**
+   * The dispatcher of the entities. It lets a network loop process a short request, including its
+   * append and its response, without waking another thread.
+   */
+  public static final String DISPATCHER = "milena.coordinator-dispatcher";
+
   /** The tenant of the requests that nodes send for their own purposes. */
   public static final String NODES = "the nodes";
 

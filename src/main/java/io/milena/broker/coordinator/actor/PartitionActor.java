@@ -3,7 +3,6 @@ package io.milena.broker.coordinator.actor;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
-import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -270,13 +269,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private ActorRef<StateMachineActor.Command> spawn(
       CoordinatorStateMachine owned, boolean resuming) {
     String key = owned.key();
-    String dispatcher = log.kind().dispatcher();
     ActorRef<StateMachineActor.Command> actor =
         getContext()
             .spawnAnonymous(
                 StateMachineActor.create(
                     owned, resuming, log, listing, budgets.growth(), getContext().getSelf()),
-                dispatcher == null ? Props.empty() : DispatcherSelector.fromConfig(dispatcher));
+                DispatcherSelector.fromConfig(Coordinator.DISPATCHER));
     getContext().watchWith(actor, new Ended(key, actor));
     live.put(key, actor);
     // A request must not overtake an earlier event, such as the deletion of a re-created topic.

@@ -15,6 +15,7 @@ import io.milena.broker.coordinator.CoordinatorTask;
 import io.milena.broker.coordinator.Effects;
 import io.milena.common.Durations;
 import io.milena.common.budget.HeapBudget;
+import io.milena.replication.actor.dispatch.CarrierMailbox;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * CoordinatorStateMachine} while it runs. The {@link PartitionActor} creates it when a request for
  * the entity arrives. When the entity is dormant and receives no requests, the actor returns the
  * state machine to the partition actor and stops.
+ *
+ * <p>An idle actor runs on the network loop that sends it a message, and moves to a background
+ * thread for a step that may be long.
  *
  * <p>Responses may be sent in any order. A response that depends on a write is sent only after
  * every in-sync replica has the write.
@@ -92,7 +96,7 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
     INSTANCE
   }
 
-  private record Appended(long appendId, Errors error) implements Command {}
+  private record Appended(long appendId, int recordCount, Errors error) implements Command {}
 
   private record TaskCompleted(CoordinatorTask task, @Nullable Object result) implements Command {}
 
@@ -174,6 +178,9 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   @Override
   public Behavior<Command> onMessage(Command command) {
     try {
+      if (!isShort(command) && CarrierMailbox.moveToBackground(getContext(), command)) {
+        return this;
+      }
       return switch (command) {
         case Serve<?> serve -> onServe(serve);
         case Appended appended -> onAppended(appended);
@@ -194,6 +201,19 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
               stateMachine.key(), getContext().getSelf(), List.copyOf(appends.values()), broken));
       return retired(Errors.COORDINATOR_LOAD_IN_PROGRESS);
     }
+  }
+
+  private boolean isShort(Command command) {
+    return switch (command) {
+      case Serve<?> serve -> stateMachine.isShort(serve.request());
+      case Appended appended ->
+          appended.recordCount() <= CoordinatorStateMachine.SHORT_STEP_ITEMS_MAX
+              && stateMachine.isAppendCompletionShort();
+      case TaskCompleted _ -> stateMachine.isTaskCompletionShort();
+      case DeliverEvent delivery -> delivery.event() instanceof CoordinatorEvent.TransactionEnded;
+      case Idle _, Retire _, GraceExpired _ -> true;
+      case WakeUp _, Expire _, Stop _ -> false;
+    };
   }
 
   @Override
@@ -270,7 +290,8 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
     for (Effects.Append append : effects.appends()) {
       CompletableFuture<Errors> written = log.append(append);
       appends.put(append.appendId(), written);
-      written.thenAccept(error -> self.tell(new Appended(append.appendId(), error)));
+      written.thenAccept(
+          error -> self.tell(new Appended(append.appendId(), append.records().size(), error)));
     }
     for (CoordinatorTask task : effects.tasks()) {
       CompletableFuture<?> done = log.kind().run(task, log.leaderEpoch());

@@ -160,6 +160,11 @@ public final class ClassicGroup implements GroupProtocol {
   // ---- requests and timers
 
   @Override
+  public boolean isRoutine(ProtocolRequest<?> request) {
+    return request instanceof Heartbeat;
+  }
+
+  @Override
   public void handle(long requestId, ProtocolRequest<?> request, Moment now, Effects out) {
     switch ((ClassicRequest<?>) request) {
       case Heartbeat it -> out.reply(requestId, it.errorResponse(memberRules.heartbeat(it, now)));

@@ -94,6 +94,11 @@ public final class ConsumerGroup extends HeartbeatGroup {
   }
 
   @Override
+  public boolean isRoutine(ProtocolRequest<?> request) {
+    return request instanceof ConsumerRequest.Heartbeat it && heartbeats.isRoutine(it);
+  }
+
+  @Override
   public void handle(long requestId, ProtocolRequest<?> request, Moment now, Effects out) {
     switch (request) {
       case ConsumerRequest.Heartbeat it -> context.reply(requestId, it, heartbeats.handle(it, now));

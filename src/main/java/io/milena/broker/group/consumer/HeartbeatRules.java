@@ -45,6 +45,21 @@ final class HeartbeatRules {
     }
   }
 
+  /** Returns whether a heartbeat would change no record, and receive no assignment. */
+  boolean isRoutine(Heartbeat request) {
+    ConsumerGroupHeartbeatRequestData data = request.data();
+    MemberMetadata member = state.members().get(data.memberId());
+    return member != null
+        && rebalancer.isSettled()
+        && member.regex().isEmpty() // A pattern may have to be matched against all topics.
+        && data.memberEpoch() > 0
+        && data.memberEpoch() == state.assignment(data.memberId()).epoch()
+        && data.topicPartitions() == null
+        && data.subscribedTopicNames() == null
+        && sessions.hasConfirmedAssignment(data.memberId())
+        && updated(member, request).equals(member);
+  }
+
   private ConsumerGroupHeartbeatResponseData heartbeat(Heartbeat request, Moment now) {
     ConsumerGroupHeartbeatRequestData data = request.data();
     String memberId = data.memberId();

@@ -2,6 +2,7 @@ package io.milena.broker.group.consumer;
 
 import io.milena.broker.coordinator.Moment;
 import io.milena.broker.group.GroupContext;
+import io.milena.broker.group.GroupState;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.assignor.Assignor;
 import io.milena.broker.group.assignor.PartitionId;
@@ -139,6 +140,13 @@ final class Rebalancer extends AbstractRebalancer<MemberMetadata, PartitionId> {
     if (state.isTargetStale() && assignmentDueInMs(now) == 0) {
       assign(now);
     }
+  }
+
+  /** Returns whether the group is stable, and {@link #updateTarget} has nothing to examine. */
+  boolean isSettled() {
+    return groupState() == GroupState.STABLE
+        && !isRebalanceRequired()
+        && topics.isCurrent(context.metadata());
   }
 
   /** Returns the enabled assignor that most members prefer, or else the default one. */

@@ -28,10 +28,17 @@ final class SubscribedTopics {
     this.state = state;
   }
 
-  /** Catches up with the subscriptions and the cluster metadata. */
+  /**
+   * Returns whether neither the subscriptions nor the topics have changed since the last update.
+   */
   @SuppressWarnings("ReferenceEquality") // Images are immutable and share their unchanged parts.
+  boolean isCurrent(MetadataImage metadata) {
+    return image == metadata.topics() && subscriptionChanges == state.subscriptionChanges();
+  }
+
+  /** Catches up with the subscriptions and the cluster metadata. */
   void update(MetadataImage metadata) {
-    if (image == metadata.topics() && subscriptionChanges == state.subscriptionChanges()) {
+    if (isCurrent(metadata)) {
       return;
     }
     image = metadata.topics();

@@ -5,7 +5,8 @@ import akka.dispatch.ExecutorServiceConfigurator;
 import akka.dispatch.ExecutorServiceFactory;
 import com.typesafe.config.Config;
 import io.milena.common.CarrierThread;
-import io.milena.common.ElasticExecutor;
+import io.milena.common.threads.OnDemandExecutor;
+import io.milena.common.threads.PoolSize;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
@@ -15,29 +16,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * Configures the executor of the replica and share dispatchers. A mailbox that is scheduled by a
- * {@link CarrierThread} (a network event loop) runs on that thread, and one that is scheduled by
- * any other thread runs on a small pool. If the actor is already running elsewhere, the message is
+ * Configures the executor of the replica and coordinator dispatchers. A mailbox that is scheduled
+ * by a {@link CarrierThread} (a network event loop) runs on that thread, and one that is scheduled
+ * by any other thread runs on a pool. If the actor is already running elsewhere, the message is
  * only enqueued, so an actor still runs on one thread at a time.
  *
- * <p>The {@code threads} setting is the size of the pool while no actor is blocked. With {@code
- * only-loops}, other carrier threads use the pool too, so an actor never runs within a call of
- * {@code tell}.
+ * <p>With the setting {@code only-loops}, other carrier threads use the pool too, so an actor never
+ * runs within a call of {@code tell}.
  *
- * <p>An actor that has a slow message runs on a second pool; see {@link CarrierMailbox}. Those
- * threads exist only while they have work, and more are added if they block.
+ * <p>An actor that has a slow message runs on a second pool, whose threads exist only while they
+ * have work; see {@link CarrierMailbox}. With {@code background-blocks}, that pool adds threads
+ * while its actors wait for a disk. Otherwise its size limits the CPU that slow messages can use.
  */
 public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurator {
 
-  private static final int BACKGROUND_THREADS = 4;
-
-  private final int threads;
   private final boolean isOnlyOnLoops;
+  private final boolean blocksInBackground;
 
   public CarrierExecutorConfigurator(Config config, DispatcherPrerequisites prerequisites) {
     super(config, prerequisites);
-    this.threads = config.getInt("threads");
     this.isOnlyOnLoops = config.getBoolean("only-loops");
+    this.blocksInBackground = config.getBoolean("background-blocks");
   }
 
   @Override
@@ -45,22 +44,30 @@ public final class CarrierExecutorConfigurator extends ExecutorServiceConfigurat
       String id, ThreadFactory threadFactory) {
     return () ->
         new CarrierExecutor(
-            new ElasticExecutor(threads, threadFactory),
-            backgroundPool(id, threadFactory),
-            isOnlyOnLoops);
+            foregroundPool(threadFactory), backgroundPool(id, threadFactory), isOnlyOnLoops);
   }
 
-  private static ExecutorService backgroundPool(String id, ThreadFactory threadFactory) {
+  /** It keeps its threads, so that actors still run if the process can create no more. */
+  private static ExecutorService foregroundPool(ThreadFactory threadFactory) {
+    OnDemandExecutor pool = new OnDemandExecutor(PoolSize.ACTORS.threads(), threadFactory);
+    pool.allowCoreThreadTimeOut(false);
+    pool.setElastic(true);
+    return pool;
+  }
+
+  private ExecutorService backgroundPool(String id, ThreadFactory threadFactory) {
+    PoolSize size =
+        blocksInBackground ? PoolSize.BLOCKING_BACKGROUND : PoolSize.COMPUTING_BACKGROUND;
     AtomicInteger number = new AtomicInteger();
-    ElasticExecutor pool =
-        new ElasticExecutor(
-            BACKGROUND_THREADS,
+    OnDemandExecutor pool =
+        new OnDemandExecutor(
+            size.threads(),
             task -> {
               Thread thread = threadFactory.newThread(task);
               thread.setName(id + "-background-" + number.incrementAndGet());
               return thread;
             });
-    pool.allowCoreThreadTimeOut(true);
+    pool.setElastic(blocksInBackground);
     return pool;
   }
 

@@ -19,6 +19,7 @@ import io.milena.node.Features;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.dispatch.NodeDispatchers;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -53,7 +54,7 @@ public final class CoordinatorFixture implements AutoCloseable {
   public final GroupCoordinator coordinator;
   final Map<TopicPartition, FakeReplica> replicas = new ConcurrentHashMap<>();
   final AtomicLong wallClockAheadMs = new AtomicLong();
-  private final ActorTestKit kit = ActorTestKit.create();
+  private final ActorTestKit kit = NodeDispatchers.testKit();
 
   public CoordinatorFixture(GroupConfig config) {
     ReplicaDirectory directory =

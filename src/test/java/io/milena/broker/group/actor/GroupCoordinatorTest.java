@@ -4,14 +4,18 @@ import static io.milena.broker.group.actor.CoordinatorFixture.get;
 import static io.milena.broker.group.actor.CoordinatorFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.broker.coordinator.CoordinatorStateMachine;
 import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.coordinator.actor.FakeReplica;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.classic.ClassicRequest;
+import io.milena.common.CarrierThread;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.replication.ReplicaRole;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
@@ -20,6 +24,7 @@ import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -64,6 +69,64 @@ class GroupCoordinatorTest {
                           "compression.type", "producer",
                           "segment.bytes", "104857600"));
             });
+  }
+
+  /** Like a network loop, it runs the mailboxes that it has scheduled after its current step. */
+  private static final class Loop extends CarrierThread {
+    private final Queue<Runnable> carried = new ArrayDeque<>();
+    private final Runnable step;
+
+    Loop(Runnable step) {
+      super(() -> {}, "loop");
+      this.step = step;
+    }
+
+    @Override
+    public boolean isLoop() {
+      return true;
+    }
+
+    @Override
+    public boolean carry(Runnable task) {
+      return carried.add(task);
+    }
+
+    @Override
+    public void run() {
+      for (Runnable task = step; task != null; task = carried.poll()) {
+        task.run();
+      }
+    }
+  }
+
+  /** Sends a commit from a loop, and returns the name of the thread that completes the response. */
+  private String threadOfCommit(int partitions) {
+    var topic = new OffsetCommitRequestData.OffsetCommitRequestTopic().setName("topic");
+    for (int i = 0; i < partitions; i++) {
+      topic
+          .partitions()
+          .add(new OffsetCommitRequestData.OffsetCommitRequestPartition().setPartitionIndex(i));
+    }
+    var data = new OffsetCommitRequestData().setGroupId("g").setTopics(List.of(topic));
+    CompletableFuture<String> thread = new CompletableFuture<>();
+    new Loop(
+            () -> {
+              var _ =
+                  it.coordinator
+                      .submit("ana", new GroupRequest.CommitOffsets(data, (short) 9))
+                      .thenRun(() -> thread.complete(Thread.currentThread().getName()));
+            })
+        .start();
+    return get(thread);
+  }
+
+  /** An actor that happens to be running keeps its thread, so each request is repeated. */
+  @Test
+  void smallCommitRunsOnTheSendingLoopAndLargeOneInTheBackground() {
+    assertThat(it.commit("g", "topic", 1)).isEqualTo(Errors.NONE);
+    until(() -> threadOfCommit(20).equals("loop"));
+    int large = CoordinatorStateMachine.SHORT_STEP_ITEMS_MAX + 1;
+    until(() -> threadOfCommit(large).startsWith(Coordinator.DISPATCHER + "-background-"));
   }
 
   @Test

@@ -108,6 +108,29 @@ class ConsumerGroupTest {
     assertThat(assigned(send(heartbeat("a", 2, null)))).isEqualTo(partitions(0));
   }
 
+  private boolean isShort(ConsumerGroupHeartbeatRequestData data) {
+    return driver.group.isShort(GroupDriver.request(data));
+  }
+
+  @Test
+  void heartbeatIsShortOnlyIfItCannotLeadToAnAssignment() {
+    assertThat(isShort(join("a"))).isFalse();
+    send(join("a"));
+    send(heartbeat("a", 2, partitions(0, 1)));
+    assertThat(isShort(heartbeat("a", 2, null))).isTrue();
+    assertThat(isShort(heartbeat("a", -1, null))).isFalse();
+    assertThat(isShort(heartbeat("a", 2, null).setSubscribedTopicRegex(".*"))).isFalse();
+
+    driver.topic("t", 3);
+    assertThat(isShort(heartbeat("a", 2, null))).as("after partitions were added").isFalse();
+  }
+
+  @Test
+  void heartbeatIsNotShortDuringARebalance() {
+    startRevocation();
+    assertThat(isShort(heartbeat("b", 3, null))).isFalse();
+  }
+
   @Test
   void partitionMovesOnlyAfterItsOwnerConfirmsTheRevocation() {
     startRevocation();

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CarrierExecutorConfiguratorTest {
 
   @ParameterizedTest
-  @CsvSource({"milena.replica-dispatcher, carrier", "milena.share-dispatcher, pool"})
+  @CsvSource({"milena.replica-dispatcher, carrier", "milena.coordinator-dispatcher, pool"})
   void onlyReplicasRunWithinTheCallOfTheirSender(String dispatcher, String thread)
       throws Exception {
     ExecutorService executor =

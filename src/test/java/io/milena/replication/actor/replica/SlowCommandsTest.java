@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.DispatcherSelector;
-import com.typesafe.config.ConfigFactory;
 import io.milena.common.Clock;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaView;
+import io.milena.replication.actor.dispatch.NodeDispatchers;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
@@ -42,10 +42,7 @@ class SlowCommandsTest {
   private static final String BACKGROUND = DISPATCHER + "-background-";
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
-  private final ActorTestKit testKit =
-      ActorTestKit.create(
-          ConfigFactory.parseString("akka.actor.provider = local")
-              .withFallback(ConfigFactory.parseResources("milena-akka.conf")));
+  private final ActorTestKit testKit = NodeDispatchers.testKit();
   private final ReplicaHandle handle =
       new ReplicaHandle(PARTITION, new Uuid(1, 1), 0, () -> Checkpoint.Entry.NONE, Clock.system());
 

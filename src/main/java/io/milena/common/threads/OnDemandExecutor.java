@@ -1,4 +1,4 @@
-package io.milena.node;
+package io.milena.common.threads;
 
 import io.milena.common.ElasticExecutor;
 import java.util.concurrent.ThreadFactory;
@@ -11,13 +11,14 @@ import org.slf4j.LoggerFactory;
  * cannot create another thread, the existing threads do the work, and if there are none, the caller
  * does. Otherwise a log that is never closed would block the node's shutdown forever.
  */
-final class DiskThreads extends ElasticExecutor {
+public final class OnDemandExecutor extends ElasticExecutor {
 
-  private static final Logger LOG = LoggerFactory.getLogger(DiskThreads.class);
+  private static final Logger LOG = LoggerFactory.getLogger(OnDemandExecutor.class);
 
   private final AtomicBoolean isShortageLogged = new AtomicBoolean();
 
-  DiskThreads(int threads, ThreadFactory factory) {
+  /** Creates a pool that adds no threads while its tasks block; see {@link #setElastic}. */
+  public OnDemandExecutor(int threads, ThreadFactory factory) {
     super(threads, factory);
     setElastic(false);
     allowCoreThreadTimeOut(true);

@@ -1,4 +1,4 @@
-package io.milena.node;
+package io.milena.common.threads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
-class DiskThreadsTest {
+class OnDemandExecutorTest {
 
   /**
    * Returns a factory whose threads fail to start beyond the limit, as when a process reaches its
@@ -36,7 +36,7 @@ class DiskThreadsTest {
   @ValueSource(ints = {0, 1, 3})
   void runsAllTasksWhenThreadCreationFails(int threads) throws Exception {
     CountDownLatch left = new CountDownLatch(100);
-    try (DiskThreads pool = new DiskThreads(16, atMost(threads))) {
+    try (OnDemandExecutor pool = new OnDemandExecutor(16, atMost(threads))) {
       for (int i = 0; i < 100; i++) {
         pool.execute(left::countDown);
       }
@@ -48,7 +48,7 @@ class DiskThreadsTest {
   void tasksWaitForThreads() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     CountDownLatch left = new CountDownLatch(10);
-    try (DiskThreads pool = new DiskThreads(2, Thread::new)) {
+    try (OnDemandExecutor pool = new OnDemandExecutor(2, Thread::new)) {
       for (int i = 0; i < 10; i++) {
         pool.execute(() -> {
           try {
