@@ -1,5 +1,6 @@
 package io.milena.broker;
 
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.MetadataCore;
 import io.milena.metadata.command.MetadataCommand;
@@ -54,6 +55,8 @@ import org.slf4j.LoggerFactory;
  * request first; a policy therefore sees only valid requests, with defaults filled in. A node that
  * lacks a policy which another running node has rejects such requests, because it could otherwise
  * be used to bypass the policy.
+ *
+ * <p>While the heap is nearly full, {@link NewReplicas} is applied in the same way.
  */
 public final class Policies {
 
@@ -65,6 +68,7 @@ public final class Policies {
   private final MetadataService metadata;
   private final NodeIdentity node;
   private final ServerPlugins plugins;
+  private final NodeMemory memory;
   private final @Nullable CreateTopicPolicy createTopic;
   private final @Nullable AlterConfigPolicy alterConfig;
 
@@ -87,7 +91,9 @@ public final class Policies {
    *
    * @throws ConfigException if one cannot be loaded or configured
    */
-  public Policies(MetadataService metadata, NodeIdentity node, ServerPlugins plugins) {
+  public Policies(
+      MetadataService metadata, NodeIdentity node, ServerPlugins plugins, NodeMemory memory) {
+    this.memory = memory;
     this.metadata = metadata;
     this.node = node;
     this.plugins = plugins;
@@ -151,9 +157,10 @@ public final class Policies {
         @Nullable String tenant, MetadataCommand<R> command) {
       return switch (command) {
         case MetadataCommand.CreateTopics create
-            when createTopic != null
-                || nodeWith(RegisteredSettings.CREATE_TOPIC_POLICY).isPresent() ->
+            when hasTopicPolicy() || NewReplicas.mayNotFit(memory) ->
             (CompletionStage<R>) createTopics(tenant, create, exemptsInternalTopics);
+        case MetadataCommand.CreatePartitions create when NewReplicas.mayNotFit(memory) ->
+            (CompletionStage<R>) createPartitions(tenant, create);
         case MetadataCommand.AlterConfigs alter
             when alterConfig != null
                 || nodeWith(RegisteredSettings.ALTER_CONFIG_POLICY).isPresent() ->
@@ -172,6 +179,7 @@ public final class Policies {
       @Nullable String tenant,
       MetadataCommand.CreateTopics command,
       boolean exemptsInternalTopics) {
+    NewReplicas replicas = new NewReplicas(metadata.image(), node.nodeId(), memory);
     return submitAllowed(
             command.topics(),
             command.validateOnly(),
@@ -183,7 +191,7 @@ public final class Policies {
               ApiError error =
                   exemptsInternalTopics && topic.internal()
                       ? ApiError.NONE
-                      : run(() -> validate(topic, valid));
+                      : admit(topic, valid, replicas);
               return error.isSuccess()
                   ? valid
                   : new TopicCreated(
@@ -195,6 +203,36 @@ public final class Policies {
                       -1);
             })
         .thenApply(MetadataReply.TopicsCreated::new);
+  }
+
+  private boolean hasTopicPolicy() {
+    return createTopic != null || nodeWith(RegisteredSettings.CREATE_TOPIC_POLICY).isPresent();
+  }
+
+  private ApiError admit(NewTopic topic, TopicCreated valid, NewReplicas replicas) {
+    ApiError error = hasTopicPolicy() ? run(() -> validate(topic, valid)) : ApiError.NONE;
+    return error.isSuccess() && !topic.internal()
+        ? replicas.add(valid.partitionCount(), valid.replicationFactor())
+        : error;
+  }
+
+  private CompletionStage<MetadataReply.ItemResults<String>> createPartitions(
+      @Nullable String tenant, MetadataCommand.CreatePartitions command) {
+    NewReplicas replicas = new NewReplicas(metadata.image(), node.nodeId(), memory);
+    return submitAllowed(
+            command.topics(),
+            command.validateOnly(),
+            (topics, validateOnly) ->
+                forward(tenant, new MetadataCommand.CreatePartitions(topics, validateOnly))
+                    .thenApply(MetadataReply.ItemResults::results),
+            (ItemResult<String> result) -> result.isDone(),
+            (more, valid) -> {
+              ApiError error = replicas.add(more);
+              return error.isSuccess()
+                  ? valid
+                  : new ItemResult<>(more.topic(), error.error(), error.messageWithFallback());
+            })
+        .thenApply(MetadataReply.ItemResults::new);
   }
 
   private CompletionStage<MetadataReply.ItemResults<ConfigResource>> alterConfigs(

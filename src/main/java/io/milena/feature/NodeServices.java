@@ -14,6 +14,7 @@ import io.milena.broker.transaction.actor.TransactionCoordinator;
 import io.milena.cluster.MetadataMember;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.security.Authorizer;
@@ -32,6 +33,7 @@ import java.util.concurrent.Executor;
  * @param policies applies the operator's policy plugins to changes of topics and settings
  * @param reporter provides the monitoring reports of this node and the others
  * @param failures records the failures of background tasks for Diagnostics
+ * @param memory gives each feature its part of the heap
  */
 public record NodeServices(
     NodeIdentity identity,
@@ -49,6 +51,7 @@ public record NodeServices(
     Authorizer authorizer,
     NodeReporter reporter,
     TaskFailures failures,
+    NodeMemory memory,
     Clock clock) {
 
   public int nodeId() {

@@ -6,6 +6,7 @@ import io.milena.broker.monitor.report.NodeReporter;
 import io.milena.broker.telemetry.ClientMetrics;
 import io.milena.cluster.LoadInfo;
 import io.milena.common.Clock;
+import io.milena.common.budget.NodeMemory;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.raft.RaftStatus;
@@ -63,6 +64,7 @@ public record HttpNode(
     Supplier<SchemaStore> schemas,
     NodeReporter reporter,
     PrivateClient nodes,
+    NodeMemory memory,
     Clock clock) {
 
   /**

@@ -6,6 +6,7 @@ import io.milena.broker.Policies;
 import io.milena.broker.configs.AlterConfigsHandler;
 import io.milena.broker.configs.ConfigCheck;
 import io.milena.broker.configs.DescribeConfigsHandler;
+import io.milena.broker.configs.GroupConfigBudget;
 import io.milena.broker.configs.IncrementalAlterConfigsHandler;
 import io.milena.broker.configs.ListConfigResourcesHandler;
 import io.milena.broker.configs.LogLevelAlteration;
@@ -165,7 +166,9 @@ final class Handlers {
                 config.security(), metadata, identity.staticConfig(), incarnation.threads().io()));
     int fetchBytesMax = config.kafkaInt("fetch.max.bytes", FETCH_MAX_BYTES);
     List<ApiHandler> handlers = new ArrayList<>();
-    handlers.add(new ProduceHandler(lookup, transactions.gate(), services.schemas().validation()));
+    handlers.add(
+        new ProduceHandler(
+            lookup, transactions.gate(), services.schemas().validation(), incarnation.memory()));
     handlers.add(
         new FetchHandler(
             lookup,
@@ -198,11 +201,13 @@ final class Handlers {
     handlers.addAll(ChangeVoterHandlers.all(metadata));
     handlers.add(new DescribeConfigsHandler(metadata, identity, LogbackLevels.ofProcess()::levels));
     handlers.add(new ListConfigResourcesHandler(metadata));
-    handlers.add(new AlterConfigsHandler(policies.forRequests(), configCheck));
+    GroupConfigBudget groupConfigs = new GroupConfigBudget(incarnation.memory());
+    handlers.add(new AlterConfigsHandler(policies.forRequests(), configCheck, groupConfigs));
     handlers.add(
         new IncrementalAlterConfigsHandler(
             policies.forRequests(),
             configCheck,
+            groupConfigs,
             new LogLevelAlteration(identity.nodeId(), LogbackLevels.ofProcess())));
     handlers.add(new DescribeClusterHandler(metadata, identity, this::leaderId));
     handlers.add(new DescribeTopicPartitionsHandler(metadata, identity));

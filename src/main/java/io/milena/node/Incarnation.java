@@ -5,6 +5,8 @@ import io.milena.cluster.ClusterLoad;
 import io.milena.cluster.MemberIdentity;
 import io.milena.common.Clock;
 import io.milena.common.ClusterClock;
+import io.milena.common.budget.MemoryPlan;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.actor.RaftStorage;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -15,6 +17,7 @@ import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.NodeSettings;
 import io.milena.node.settings.StaticConfig;
+import io.milena.node.settings.component.NetworkSettings;
 import io.milena.replication.actor.LogDirectories;
 import io.milena.security.ServerPlugins;
 import java.util.Map;
@@ -41,6 +44,7 @@ record Incarnation(
     Map<String, String> fixedValues,
     LogDirectories directories,
     NodeThreads threads,
+    NodeMemory memory,
     ServerPlugins plugins,
     ClusterLoad clusterLoad,
     StartingFile starting,
@@ -57,6 +61,11 @@ record Incarnation(
     Map<String, String> fixedValues =
         EffectiveConfigs.effectiveNodeConfig(MetadataImage.EMPTY, identity.staticConfig());
     directories.cordon(CordonedDirs.parse(fixedValues.get(CordonedDirs.CONFIG)));
+    NodeMemory memory =
+        new NodeMemory(
+            MemoryPlan.ofProcess()
+                .withRequestBuffers(
+                    NetworkSettings.of(config, fixedValues).queuedRequestMaxBytes()));
     // Loading the plugins can fail, so it precedes the threads, which would have to be stopped.
     ServerPlugins plugins = config.plugins();
     return new Incarnation(
@@ -69,6 +78,7 @@ record Incarnation(
         fixedValues,
         directories,
         NodeThreads.of(NodeSettings.recoveryThreads(fixedValues)),
+        memory,
         plugins,
         new ClusterLoad(),
         new StartingFile(data.root()),

@@ -166,7 +166,8 @@ final class NodeStarter {
     stack.add("the connections to other nodes", services.peers());
     stack.push("replication", _ -> services.replication().close());
     NodeAccess access = access(services.metadata());
-    Policies policies = new Policies(services.metadata(), identity, incarnation.plugins());
+    Policies policies =
+        new Policies(services.metadata(), identity, incarnation.plugins(), incarnation.memory());
     List<Feature.Service> extensions = create(features, system, services, access, policies);
 
     String clusterId = incarnation.clusterIdentity().clusterId().toString();
@@ -290,6 +291,7 @@ final class NodeStarter {
             access.guard().authorizer(),
             services.reporter(),
             services.failures(),
+            incarnation.memory(),
             clock);
     List<Feature.Service> created = new ArrayList<>();
     for (Feature feature : features) {
@@ -329,6 +331,7 @@ final class NodeStarter {
             incarnation.clusterIdentity().copyOf(),
             incarnation.data().metadata(),
             threads.io()));
+    metadata.subscribe(new MetadataHeap(nodeId, incarnation.memory()));
     metadata.subscribe(crashes);
     metadata.subscribe(others);
     metadata.subscribe(isrCheck);
@@ -416,6 +419,7 @@ final class NodeStarter {
         services.schemas()::store,
         services.reporter(),
         services.nodes(),
+        incarnation.memory(),
         clock);
   }
 

@@ -101,6 +101,7 @@ final class ServiceFactory {
             new GroupConfigCache(metadata::image, identity.staticConfig()),
             replicas,
             metadata,
+            incarnation.memory(),
             clock);
     Transactions transactions =
         Transactions.of(
@@ -112,6 +113,7 @@ final class ServiceFactory {
             groups,
             producerIds,
             peers,
+            incarnation.memory(),
             clock);
     return new Services(
         member,
@@ -124,7 +126,7 @@ final class ServiceFactory {
         producerIds,
         transactions,
         peers,
-        new SchemaRegistry(nodeId, metadata, replicas, nodes, clock),
+        new SchemaRegistry(nodeId, metadata, replicas, nodes, incarnation.memory(), clock),
         new FetchSessions(
             config.kafkaInt(
                 "max.incremental.fetch.session.cache.slots", FetchSessions.DEFAULT_SLOTS),
@@ -171,6 +173,7 @@ final class ServiceFactory {
                 incarnation.threads().io(),
                 incarnation.threads().flushers(),
                 clock),
+            incarnation.memory().openState("producers"),
             failures);
     replicas.start(
         new LocalReplicas.Spawner() {

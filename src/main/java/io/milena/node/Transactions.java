@@ -25,6 +25,7 @@ import io.milena.broker.transaction.api.TransactionalClients;
 import io.milena.broker.transaction.api.TxnOffsetCommitHandler;
 import io.milena.broker.transaction.api.WriteTxnMarkersHandler;
 import io.milena.common.Clock;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.network.handler.ApiHandler;
@@ -68,6 +69,7 @@ record Transactions(
       GroupCoordinator groups,
       ProducerIds producerIds,
       PeerCalls peers,
+      NodeMemory memory,
       Clock clock) {
     PartitionMarkers markers = new PartitionMarkers(lookup, groups, clock);
     MarkerSender sender = new MarkerSender(nodeId, metadata, markers, peers);
@@ -84,6 +86,7 @@ record Transactions(
                         : sender.send(task, epoch)),
             replicas,
             metadata,
+            memory,
             clock,
             producerIds,
             pause,

@@ -235,6 +235,11 @@ public final class PartitionLog implements ReplicatedLog {
     return log.producers.active();
   }
 
+  /** Returns the estimated heap of the producer state. */
+  public long producerHeapBytes() {
+    return log.producers.heapBytes();
+  }
+
   /** See {@link ProducerStates#expectTransaction}. */
   public long expectTransaction(long producerId, short epoch) {
     return log.producers.expectTransaction(producerId, epoch);

@@ -2,6 +2,7 @@ package io.milena.bench;
 
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.records.ProduceHandler;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -86,7 +87,8 @@ public class ProduceBenchmark {
         new ProduceHandler(
             new LeaderLookup(1, new NoMetadata(), new OneReplica(log)),
             (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE),
-            null);
+            null,
+            TestMemory.ofNode());
     MemoryRecords batch = BenchmarkBatches.batch(Compression.NONE, 1, 100, NOW_MS);
     TopicProduceData topic = new TopicProduceData().setName(TOPIC);
     for (int i = 0; i < partitions; i++) {

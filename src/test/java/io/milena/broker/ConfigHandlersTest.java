@@ -8,8 +8,10 @@ import ch.qos.logback.classic.LoggerContext;
 import io.milena.broker.configs.AlterConfigsHandler;
 import io.milena.broker.configs.ConfigCheck;
 import io.milena.broker.configs.DescribeConfigsHandler;
+import io.milena.broker.configs.GroupConfigBudget;
 import io.milena.broker.configs.IncrementalAlterConfigsHandler;
 import io.milena.broker.configs.LogLevelAlteration;
+import io.milena.common.budget.TestMemory;
 import io.milena.node.monitoring.LogbackLevels;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,9 +54,12 @@ class ConfigHandlersTest {
   private final LogLevelAlteration levels = new LogLevelAlteration(1, new LogbackLevels(loggers));
   private final DescribeConfigsHandler describe =
       new DescribeConfigsHandler(metadata, node, levels.loggers()::levels);
-  private final AlterConfigsHandler alter = new AlterConfigsHandler(metadata, ConfigCheck.NONE);
+  private final AlterConfigsHandler alter =
+      new AlterConfigsHandler(
+          metadata, ConfigCheck.NONE, new GroupConfigBudget(TestMemory.ofNode()));
   private final IncrementalAlterConfigsHandler incremental =
-      new IncrementalAlterConfigsHandler(metadata, ConfigCheck.NONE, levels);
+      new IncrementalAlterConfigsHandler(
+          metadata, ConfigCheck.NONE, new GroupConfigBudget(TestMemory.ofNode()), levels);
 
   ConfigHandlersTest() {
     metadata.topic("t", 1, 1);
@@ -397,7 +402,11 @@ class ConfigHandlersTest {
   void withoutMetadataLeaderChangesTimeOut() {
     IncrementalAlterConfigsResponseData response =
         connection.send(
-            new IncrementalAlterConfigsHandler(metadata.withoutLeader(), ConfigCheck.NONE, levels),
+            new IncrementalAlterConfigsHandler(
+                metadata.withoutLeader(),
+                ConfigCheck.NONE,
+                new GroupConfigBudget(TestMemory.ofNode()),
+                levels),
             1,
             changing(change(resource(2, "t"), SET, "retention.ms", "1")));
     assertThat(response.responses().getFirst().errorCode())

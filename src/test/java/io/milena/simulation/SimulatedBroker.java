@@ -2,6 +2,7 @@ package io.milena.simulation;
 
 import akka.cluster.Member;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.TestMemory;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
@@ -134,6 +135,7 @@ final class SimulatedBroker {
               Long.MAX_VALUE,
               cluster.clocks.start(id, process),
               process.threads(),
+              TestMemory.ofNode().openState("producers"),
               new TaskFailures(process));
       replicas.start(
           process,

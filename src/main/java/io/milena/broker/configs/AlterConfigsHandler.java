@@ -23,8 +23,9 @@ public final class AlterConfigsHandler implements ApiHandler {
 
   private final ConfigAlteration alteration;
 
-  public AlterConfigsHandler(MetadataService metadata, ConfigCheck check) {
-    this.alteration = new ConfigAlteration(metadata, check, null);
+  public AlterConfigsHandler(
+      MetadataService metadata, ConfigCheck check, GroupConfigBudget groupConfigs) {
+    this.alteration = new ConfigAlteration(metadata, check, groupConfigs, null);
   }
 
   @Override

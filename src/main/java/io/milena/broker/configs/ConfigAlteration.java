@@ -37,7 +37,7 @@ final class ConfigAlteration {
 
   private final MetadataService metadata;
   private final ConfigCheck check;
-  private final GroupConfigBudget groupConfigs = new GroupConfigBudget();
+  private final GroupConfigBudget groupConfigs;
   private final @Nullable LogLevelAlteration logLevels;
 
   /**
@@ -46,7 +46,11 @@ final class ConfigAlteration {
    * @param logLevels changes the log levels, or null for an API that cannot change them
    */
   ConfigAlteration(
-      MetadataService metadata, ConfigCheck check, @Nullable LogLevelAlteration logLevels) {
+      MetadataService metadata,
+      ConfigCheck check,
+      GroupConfigBudget groupConfigs,
+      @Nullable LogLevelAlteration logLevels) {
+    this.groupConfigs = groupConfigs;
     this.logLevels = logLevels;
     this.metadata = metadata;
     this.check = check;

@@ -1,7 +1,7 @@
 package io.milena.broker.configs;
 
 import io.milena.common.budget.HeapBudget;
-import io.milena.common.budget.HeapHeadroom;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.image.MetadataImage;
@@ -13,21 +13,25 @@ import org.apache.kafka.common.config.ConfigResource;
  * metadata of every node and in its snapshots. Their budget therefore applies not only when the
  * heap is nearly full, but as soon as they take a sixteenth of it. This class is thread-safe.
  */
-final class GroupConfigBudget {
-
-  static final long FREE_BYTES = Runtime.getRuntime().maxMemory() / 16;
+public final class GroupConfigBudget {
 
   /** The heap of a group or of one of its settings in the metadata, without the text. */
   private static final long ENTRY_BYTES = 200;
 
-  private final HeapBudget budget =
-      new HeapBudget("group configurations while they are short of heap", this::isScarce);
+  private final HeapBudget budget;
 
   /** The configurations that were last counted. */
   private Object counted = new Object();
 
   /** Their heap, and that of the changes that have been admitted since. */
   private long bytes;
+
+  public GroupConfigBudget(NodeMemory memory) {
+    long freeBytes = memory.plan().groupConfigBytes();
+    budget =
+        new HeapBudget(
+            "group configurations while they are short of heap", memory, () -> bytes > freeBytes);
+  }
 
   /** Returns whether a tenant may make these changes to a group. */
   @SuppressWarnings("ReferenceEquality") // The map is the same instance until a setting changes.
@@ -41,10 +45,6 @@ final class GroupConfigBudget {
     boolean isAdded = budget.tryAdd(this, tenant, growth);
     bytes += isAdded ? growth : 0;
     return isAdded;
-  }
-
-  private boolean isScarce() {
-    return bytes > FREE_BYTES || HeapHeadroom.isScarce();
   }
 
   private void count(ConfigResource resource, Map<String, String> settings) {

@@ -26,8 +26,11 @@ public final class IncrementalAlterConfigsHandler implements ApiHandler {
   private final ConfigAlteration alteration;
 
   public IncrementalAlterConfigsHandler(
-      MetadataService metadata, ConfigCheck check, LogLevelAlteration logLevels) {
-    this.alteration = new ConfigAlteration(metadata, check, logLevels);
+      MetadataService metadata,
+      ConfigCheck check,
+      GroupConfigBudget groupConfigs,
+      LogLevelAlteration logLevels) {
+    this.alteration = new ConfigAlteration(metadata, check, groupConfigs, logLevels);
   }
 
   @Override

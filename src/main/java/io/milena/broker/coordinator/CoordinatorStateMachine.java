@@ -46,12 +46,10 @@ public interface CoordinatorStateMachine {
   int appendsInFlight();
 
   /**
-   * Returns the estimated heap of the state that clients can add to, in constant time. It is 0 for
-   * an entity that has other limits.
+   * Returns the estimated heap of the entity and of its listing entry, without its key and its
+   * actor. This takes constant time.
    */
-  default long retainedBytes() {
-    return 0;
-  }
+  long retainedBytes();
 
   /**
    * Returns an estimate of what a request adds to {@link #retainedBytes}. It is positive for every

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Group implements CoordinatorStateMachine {
 
+  /** The heap of a group that has no members and no offsets. */
+  private static final long EMPTY_BYTES = 1024;
+
   private record Deferred(long requestId, GroupRequest<?> request) {}
 
   private record Version(GroupProtocol protocol, Object status, long offsetChanges) {}
@@ -107,7 +110,7 @@ public final class Group implements CoordinatorStateMachine {
 
   @Override
   public long retainedBytes() {
-    return log.heapBytes() + protocol.unstoredBytes() + offsets.table().heapBytes();
+    return EMPTY_BYTES + log.heapBytes() + protocol.unstoredBytes() + offsets.table().heapBytes();
   }
 
   @Override

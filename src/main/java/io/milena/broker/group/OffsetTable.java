@@ -21,6 +21,9 @@ final class OffsetTable {
   /** The heap of an offset and its map entry, without its metadata. */
   private static final long OFFSET_BYTES = 200;
 
+  /** The heap of a topic that has offsets, without its name. */
+  private static final long TOPIC_BYTES = 100;
+
   /** An offset that takes effect when its producer's transaction commits. */
   private record Pending(long producerId, CommittedOffset offset) {}
 
@@ -85,7 +88,13 @@ final class OffsetTable {
 
   /** Returns the estimated heap of an offset with this metadata. */
   static long heapBytes(String metadata) {
-    return OFFSET_BYTES + 2L * metadata.length();
+    // A string takes one byte for each character, unless any of them needs two.
+    for (int i = 0; i < metadata.length(); i++) {
+      if (metadata.charAt(i) > 0xFF) {
+        return OFFSET_BYTES + 2L * metadata.length();
+      }
+    }
+    return OFFSET_BYTES + metadata.length();
   }
 
   static long heapBytes(@Nullable CommittedOffset offset) {
@@ -119,14 +128,21 @@ final class OffsetTable {
   }
 
   private void replace(String topic, PMap<Integer, CommittedOffset> ofTopic) {
+    int topics = offsets.size();
     offsets = ofTopic.isEmpty() ? offsets.minus(topic) : offsets.plus(topic, ofTopic);
+    heapBytes += (offsets.size() - topics) * topicBytes(topic);
     changes++;
+  }
+
+  private static long topicBytes(String topic) {
+    return TOPIC_BYTES + topic.length();
   }
 
   /** Throws {@link IllegalStateException} if {@link #heapBytes()} has drifted. For tests. */
   void checkInvariants() {
     long[] counted = {pending.values().stream().mapToLong(OffsetTable::heapBytesOfAll).sum()};
     forEach((_, offset) -> counted[0] += heapBytes(offset));
+    offsets.keySet().forEach(topic -> counted[0] += topicBytes(topic));
     if (counted[0] != heapBytes) {
       throw new IllegalStateException("the offsets take " + counted[0] + ", not " + heapBytes);
     }

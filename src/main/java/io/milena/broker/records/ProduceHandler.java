@@ -4,6 +4,7 @@ import io.milena.broker.LeaderLookup;
 import io.milena.broker.monitor.TopicTraffic;
 import io.milena.broker.monitor.TopicTraffic.Measure;
 import io.milena.broker.transaction.api.TransactionGate;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
@@ -66,7 +67,7 @@ public final class ProduceHandler implements ApiHandler {
   private final LeaderLookup lookup;
   private final TransactionGate gate;
   private final @Nullable BatchInspector inspector;
-  private final ProducerBudgets producerBudgets = new ProducerBudgets();
+  private final ProducerBudgets producerBudgets;
   private final PendingVerificationQueues<Append> verificationQueues =
       new PendingVerificationQueues<>(Comparator.comparingInt(Append::baseSequence));
 
@@ -77,7 +78,11 @@ public final class ProduceHandler implements ApiHandler {
    * @param inspector validates batches before they are appended, or null if there is no validation
    */
   public ProduceHandler(
-      LeaderLookup lookup, TransactionGate gate, @Nullable BatchInspector inspector) {
+      LeaderLookup lookup,
+      TransactionGate gate,
+      @Nullable BatchInspector inspector,
+      NodeMemory memory) {
+    this.producerBudgets = new ProducerBudgets(memory);
     this.lookup = lookup;
     this.gate = gate;
     this.inspector = inspector;

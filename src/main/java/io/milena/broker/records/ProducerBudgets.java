@@ -1,6 +1,7 @@
 package io.milena.broker.records;
 
 import io.milena.common.budget.HeapBudget;
+import io.milena.common.budget.NodeMemory;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
@@ -12,30 +13,33 @@ import org.apache.kafka.common.TopicPartition;
  */
 final class ProducerBudgets {
 
-  /**
-   * A partition with this many producers has a budget of its own, because writing or loading its
-   * snapshot takes more heap than the state itself. It is 131,072 with the default heap.
-   */
-  static final long PARTITION_PRODUCERS_MAX = Runtime.getRuntime().maxMemory() / 4096;
-
-  private final HeapBudget ofNode = HeapBudget.of("producers");
+  private final NodeMemory memory;
+  private final long partitionProducersMax;
+  private final HeapBudget ofNode;
   private final Map<TopicPartition, HeapBudget> ofPartitions = new ConcurrentHashMap<>();
+
+  ProducerBudgets(NodeMemory memory) {
+    this.memory = memory;
+    this.partitionProducersMax = memory.plan().partitionProducersMax();
+    this.ofNode = HeapBudget.of("producers", memory);
+  }
 
   /** Returns whether a tenant may add state to a partition that has this many producers. */
   boolean tryAdd(String tenant, TopicPartition partition, int bytes, int producers) {
-    if (producers < PARTITION_PRODUCERS_MAX) {
+    if (producers < partitionProducersMax) {
       ofPartitions.remove(partition);
     } else if (!ofPartitions
-        .computeIfAbsent(partition, ProducerBudgets::budgetOf)
+        .computeIfAbsent(partition, this::budgetOf)
         .tryAdd(this, tenant, bytes)) {
       return false;
     }
     return ofNode.tryAdd(this, tenant, bytes);
   }
 
-  private static HeapBudget budgetOf(TopicPartition partition) {
+  private HeapBudget budgetOf(TopicPartition partition) {
     return new HeapBudget(
-        "producers beyond the first %d of %s".formatted(PARTITION_PRODUCERS_MAX, partition),
+        "producers beyond the first %d of %s".formatted(partitionProducersMax, partition),
+        memory,
         () -> true);
   }
 }

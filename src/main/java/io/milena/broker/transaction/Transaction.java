@@ -45,6 +45,9 @@ public final class Transaction implements CoordinatorStateMachine {
   /** The heap of a partition in a transaction, with a typical topic name. */
   private static final long PARTITION_BYTES = 160;
 
+  /** The heap of a transactional ID that has no open transaction. */
+  private static final long EMPTY_BYTES = 512;
+
   private static final long NEVER = Long.MAX_VALUE;
 
   private record PendingRequest(long requestId, TransactionRequest<?> request, long untilMs) {}
@@ -168,7 +171,7 @@ public final class Transaction implements CoordinatorStateMachine {
 
   @Override
   public long retainedBytes() {
-    return stored == null ? 0 : stored.partitions().size() * PARTITION_BYTES;
+    return EMPTY_BYTES + (stored == null ? 0 : stored.partitions().size() * PARTITION_BYTES);
   }
 
   @Override

@@ -18,12 +18,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class HeapBudget {
 
-  /** The capacity of each budget, which is 4 MiB with the default heap. */
-  public static final long CAPACITY_BYTES = Runtime.getRuntime().maxMemory() / 128;
-
   private static final Logger LOG = LoggerFactory.getLogger(HeapBudget.class);
 
   private final String subject;
+  private final NodeMemory memory;
   private final BooleanSupplier isScarce;
   private final SharedBudget budget;
 
@@ -32,42 +30,49 @@ public final class HeapBudget {
   private boolean hasWarned;
 
   /**
-   * Creates a budget that applies while {@linkplain HeapHeadroom the heap is nearly full}.
+   * Creates a budget that applies while the heap is nearly full.
    *
    * @param state the state as a plural noun, such as "new groups"
    */
-  public static HeapBudget of(String state) {
-    return new HeapBudget(state + " while the node's heap is nearly full", HeapHeadroom::isScarce);
+  public static HeapBudget of(String state, NodeMemory memory) {
+    return new HeapBudget(state + " while the node's heap is nearly full", memory, () -> false);
   }
 
   /**
-   * Creates a budget with its own condition.
+   * Creates a budget that also applies on a condition of its own.
    *
    * @param subject the state and the condition, as they follow "bytes for" in the log
-   * @param isScarce whether the budget applies
+   * @param isScarce whether the budget applies although the heap has room
    */
-  public HeapBudget(String subject, BooleanSupplier isScarce) {
+  public HeapBudget(String subject, NodeMemory memory, BooleanSupplier isScarce) {
+    this.memory = memory;
     this.subject = subject;
     this.isScarce = isScarce;
-    this.budget = new SharedBudget(CAPACITY_BYTES, "bytes for " + subject);
+    this.budget = new SharedBudget(memory.plan().stateReserveBytes(), "bytes for " + subject);
   }
 
   /** Returns whether a tenant may add state, and charges it for that if the budget applies. */
   public boolean tryAdd(Object owner, String tenant, long bytes) {
-    if (bytes <= 0 || !applies()) {
+    if (bytes <= 0) {
+      return true;
+    }
+    // The charges do not survive a restart, so they alone would not keep the state loadable.
+    boolean isLoadable = memory.isLoadable(bytes);
+    if (isLoadable && !applies()) {
       return true;
     }
     synchronized (this) {
-      if (budget.tryAcquire(tenant, bytes)) {
+      if (isLoadable && budget.tryAcquire(tenant, bytes)) {
         record(owner, tenant, bytes);
         return true;
       }
       if (!hasWarned) {
         hasWarned = true;
         LOG.warn(
-            "Rejecting requests of the largest tenants for {}. Delete unused state, or restart the"
-                + " node with a larger heap, such as MILENA_HEAP=1g (java -Xmx1g)",
-            subject);
+            "Rejecting requests of the largest tenants for {}: {}. {}",
+            subject,
+            memory.describeState(),
+            NodeMemory.REMEDY);
       }
       return false;
     }
@@ -125,7 +130,7 @@ public final class HeapBudget {
   }
 
   private boolean applies() {
-    if (isScarce.getAsBoolean()) {
+    if (isScarce.getAsBoolean() || memory.isScarce()) {
       return true;
     }
     if (budget.total() > 0) {

@@ -99,6 +99,24 @@ public record MemoryPlan(long heapBytes, long requestBufferBytes) {
     return STATE_RESERVES * withReserve(stateReserveBytes());
   }
 
+  /**
+   * Returns the number of producers from which a partition has a {@link HeapBudget} of its own,
+   * because compaction and DescribeProducers copy its state.
+   */
+  public long partitionProducersMax() {
+    return heapBytes / 4096;
+  }
+
+  /** Returns the size from which group configurations have a {@link HeapBudget}. */
+  public long groupConfigBytes() {
+    return heapBytes / 16;
+  }
+
+  /** Returns the limit on schemas, and separately on their settings. */
+  public long schemaBytes() {
+    return heapBytes / 8;
+  }
+
   /** Returns the heap that retained state and the pooled parts share. */
   public long poolBytes() {
     long bytes = dividedBytes() - collectorBytes() - stateReservesBytes();

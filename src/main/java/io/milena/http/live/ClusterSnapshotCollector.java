@@ -1,7 +1,6 @@
 package io.milena.http.live;
 
 import io.milena.broker.monitor.Finding;
-import io.milena.common.budget.HeapHeadroom;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import java.lang.management.ManagementFactory;
@@ -118,7 +117,7 @@ final class ClusterSnapshotCollector {
   }
 
   private ViewContext recent() {
-    if (HeapHeadroom.isScarce()) {
+    if (node.memory().isNearlyFull()) {
       forget();
       throw new HttpFailure(
           503,

@@ -1,5 +1,6 @@
 package io.milena.metadata.placement;
 
+import io.milena.common.budget.MemoryPlan;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import java.util.Collection;
@@ -17,13 +18,14 @@ import java.util.OptionalInt;
 public final class ReplicaCapacity {
 
   /** The heap used by a replica that has been written to. An idle replica uses 2,350 bytes. */
-  static final long REPLICA_BYTES = 2_800;
+  public static final long REPLICA_BYTES = 2_800;
 
-  /** The heap used by a node without partitions. */
-  static final long NODE_BYTES = 16 << 20;
+  /** The heap used by the metadata of a partition that has no replica on the node. */
+  private static final long PARTITION_BYTES = 120;
 
   private final Map<Integer, NodeImage> nodes;
   private final Map<Integer, Integer> counts = new HashMap<>();
+  private long partitionCount;
 
   /** Counts the existing replicas in an image. */
   public ReplicaCapacity(MetadataImage image) {
@@ -69,11 +71,17 @@ public final class ReplicaCapacity {
         .formatted(node, more, capacity(node), count(node), heapMiB, heapMiB);
   }
 
+  /** Returns the heap that a node needs for its replicas and for the metadata of all partitions. */
+  public long heapBytes(int node) {
+    return count(node) * REPLICA_BYTES + (partitionCount - count(node)) * PARTITION_BYTES;
+  }
+
   private static long of(int node, Collection<List<Integer>> lists) {
     return lists.stream().filter(replicas -> replicas.contains(node)).count();
   }
 
   private void count(List<Integer> replicas, int partitions) {
+    partitionCount += partitions;
     replicas.forEach(node -> counts.merge(node, partitions, Integer::sum));
   }
 
@@ -86,11 +94,8 @@ public final class ReplicaCapacity {
     return known == null || known.heapBytes() == 0 ? Long.MAX_VALUE : capacityOf(known.heapBytes());
   }
 
-  /**
-   * Returns the number of replicas that a heap of this size can hold. A third of the heap is left
-   * free, which is the share that the JVM reserves for new objects.
-   */
+  /** Returns the number of replicas that a heap of this size can hold if it has no other state. */
   public static long capacityOf(long heapBytes) {
-    return Math.max(0, (heapBytes / 3 * 2 - NODE_BYTES) / REPLICA_BYTES);
+    return MemoryPlan.ofHeap(heapBytes).admittedStateBytes() / REPLICA_BYTES;
   }
 }

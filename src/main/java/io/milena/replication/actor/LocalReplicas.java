@@ -6,6 +6,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.StateAccount;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.MetadataService.MetadataListener;
@@ -97,6 +98,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private final Clock clock;
   private final Executor io;
   private final ReplicaThreads threads;
+  private final StateAccount producers;
   private final TaskFailures tasks;
   private final AssignedReplicas assigned = new AssignedReplicas();
   private final ReplicaTier tier = new ReplicaTier();
@@ -144,7 +146,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       long moveBytesPerSecond,
       Clock clock,
       ReplicaThreads threads,
+      StateAccount producers,
       TaskFailures tasks) {
+    this.producers = producers;
     this.nodeId = nodeId;
     this.directories = directories;
     this.configs = configs;
@@ -250,6 +254,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             diskSpace,
             failures,
             tasks,
+            producers,
             handle -> new IsrActor.Reporter(handle, isrManager),
             new LeaderDisputes(nodeId, proposals, detach)::onDisputed);
     opener.start(

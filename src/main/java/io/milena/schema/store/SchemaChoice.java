@@ -76,7 +76,7 @@ public record SchemaChoice(
           String named =
               registry.resolveAlias(subject(topic, () -> codec(store, registry, candidate).name()));
           Registration.Submission sent = new Registration.Submission(candidate, -1, -1, false);
-          return SchemaStore.registration(registry, caller, named, sent).result();
+          return store.registration(registry, caller, named, sent).result();
         });
   }
 

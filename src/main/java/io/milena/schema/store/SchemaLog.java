@@ -1,5 +1,6 @@
 package io.milena.schema.store;
 
+import io.milena.common.budget.StateAccount;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.SchemaValidation;
 import io.milena.metadata.image.MetadataDelta;
@@ -57,6 +58,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
 
   private final PartitionLeaderClient leaders;
   private final MetadataService metadata;
+  private final StateAccount heap;
 
   /** Futures that complete when the log has been applied up to their offset. */
   private final ConcurrentSkipListMap<Long, CompletableFuture<Void>> awaited =
@@ -94,7 +96,8 @@ final class SchemaLog implements MetadataService.MetadataListener {
   }
 
   /** Starts reading the log. */
-  SchemaLog(PartitionLeaderClient leaders, MetadataService metadata) {
+  SchemaLog(PartitionLeaderClient leaders, MetadataService metadata, StateAccount heap) {
+    this.heap = heap;
     this.leaders = leaders;
     this.metadata = metadata;
     metadata.subscribe(this);
@@ -216,6 +219,7 @@ final class SchemaLog implements MetadataService.MetadataListener {
     if (topic == null) {
       source = Source.NONE;
       state = new State(Uuid.ZERO_UUID, 0, Registry.EMPTY);
+      heap.set(0);
       loaded.complete(null);
       return;
     }
@@ -294,6 +298,9 @@ final class SchemaLog implements MetadataService.MetadataListener {
         }
       }
       next = Math.max(next, batch.nextOffset());
+    }
+    if (data.records() != null && data.records().sizeInBytes() > 0) {
+      heap.set(registry.textLength() + registry.settingsLength() * SchemaStore.SETTINGS_WEIGHT);
     }
     state = new State(from.topicId(), next, registry);
     completeWaiters();

@@ -2,6 +2,8 @@ package io.milena.schema.store;
 
 import io.milena.broker.records.BatchInspector;
 import io.milena.common.Clock;
+import io.milena.common.budget.NodeMemory;
+import io.milena.common.budget.StateAccount;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
@@ -20,6 +22,7 @@ public final class SchemaRegistry implements AutoCloseable {
   private final int nodeId;
   private final MetadataService metadata;
   private final PrivateClient nodes;
+  private final StateAccount heap;
   private final Clock clock;
   private final SchemaAppendApi appends;
 
@@ -37,7 +40,9 @@ public final class SchemaRegistry implements AutoCloseable {
       MetadataService metadata,
       ReplicaDirectory replicas,
       PrivateClient nodes,
+      NodeMemory memory,
       Clock clock) {
+    this.heap = memory.openState("schemas");
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.nodes = nodes;
@@ -78,7 +83,10 @@ public final class SchemaRegistry implements AutoCloseable {
       }
       opened =
           new SchemaStore(
-              metadata, new PartitionLeaderClient(nodeId, metadata, nodes, apis, appends), clock);
+              metadata,
+              new PartitionLeaderClient(nodeId, metadata, nodes, apis, appends),
+              heap,
+              clock);
       store = opened;
     }
     return opened;

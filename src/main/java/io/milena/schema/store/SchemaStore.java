@@ -2,7 +2,9 @@ package io.milena.schema.store;
 
 import io.milena.common.Clock;
 import io.milena.common.budget.FairExecutor;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.budget.StateAccount;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
@@ -62,17 +64,15 @@ public final class SchemaStore {
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final int REPLICAS = 3;
 
-  /** Schemas may use at most one part in this many of the heap. */
-  private static final int HEAP_PART = 8;
-
   /** The ratio of heap usage to text size for settings, which are stored as trees. */
-  private static final int SETTINGS_WEIGHT = 4;
+  static final int SETTINGS_WEIGHT = 4;
 
   /** The group that Confluent Schema Registry instances use to elect their writer. */
   private static final String OTHERS_GROUP = "schema-registry";
 
   private final MetadataService metadata;
   private final PartitionLeaderClient leaders;
+  private final NodeMemory memory;
   private final Clock clock;
   private final SchemaLog log;
   private final Codecs codecs;
@@ -91,11 +91,13 @@ public final class SchemaStore {
           1,
           new SharedBudget(WAITING_MAX, "waiting requests to change schemas"));
 
-  SchemaStore(MetadataService metadata, PartitionLeaderClient leaders, Clock clock) {
+  SchemaStore(
+      MetadataService metadata, PartitionLeaderClient leaders, StateAccount heap, Clock clock) {
+    this.memory = heap.memory();
     this.metadata = metadata;
     this.leaders = leaders;
     this.clock = clock;
-    this.log = new SchemaLog(leaders, metadata);
+    this.log = new SchemaLog(leaders, metadata, heap);
     this.codecs = new Codecs(clock);
   }
 
@@ -192,7 +194,7 @@ public final class SchemaStore {
   }
 
   /** Decides what {@link #register} would write, without writing it. */
-  static Decision<SchemaVersion> registration(
+  Decision<SchemaVersion> registration(
       Registry registry, Caller caller, String subject, Registration.Submission sent) {
     SubjectPermissions permissions = new SubjectPermissions(caller, registry);
     permissions.require(AclOperation.WRITE, subject, sent.content());
@@ -204,13 +206,17 @@ public final class SchemaStore {
   /**
    * Rejects a change if the heap limit is exceeded, because every node holds all schemas in memory.
    */
-  private static <T> Decision<T> withinHeapLimit(long takenBytes, Decision<T> decision) {
-    if (!decision.changes().isEmpty()
-        && takenBytes > Runtime.getRuntime().maxMemory() / HEAP_PART) {
+  private <T> Decision<T> withinHeapLimit(long takenBytes, Decision<T> decision) {
+    if (!decision.changes().isEmpty() && takenBytes > memory.plan().schemaBytes()) {
       throw new RegistryException(
           RegistryException.TOO_LARGE,
           "schemas or their settings use %d MB, which is the limit for this node's heap: permanently delete some, or increase the heap size"
               .formatted(takenBytes >> 20));
+    }
+    if (!decision.changes().isEmpty() && !memory.admitsState(0)) {
+      throw new RegistryException(
+          RegistryException.TOO_LARGE,
+          "this node's heap has no room for more schemas. " + NodeMemory.REMEDY);
     }
     return decision;
   }

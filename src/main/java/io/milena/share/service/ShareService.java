@@ -105,7 +105,8 @@ public final class ShareService implements Feature.Service {
   private static Coordinator coordinator(NodeServices node) {
     ShareStateKind kind =
         new ShareStateKind(ShareStateKind.settingsOf(node::config), node.metadata()::image);
-    return new Coordinator(node.nodeId(), kind, node.replicas(), node.metadata(), node.clock());
+    return new Coordinator(
+        node.nodeId(), kind, node.replicas(), node.metadata(), node.memory(), node.clock());
   }
 
   private static long retentionMs(NodeServices node, String topic) {

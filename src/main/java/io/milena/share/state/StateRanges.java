@@ -18,6 +18,9 @@ final class StateRanges {
 
   private static final int PLAIN_RANGES_MAX = 4096;
 
+  /** The heap of a plain range, of a block without its bytes, or of the map entry of a block. */
+  private static final long OBJECT_BYTES = 56;
+
   /** The ranges that are not packed. No block is between two of them. */
   private final List<StateRange> ranges = new ArrayList<>(1);
 
@@ -61,6 +64,11 @@ final class StateRanges {
 
   long startOffset() {
     return startOffset;
+  }
+
+  /** Returns the estimated heap of the ranges. */
+  long heapBytes() {
+    return packedBytes + OBJECT_BYTES * (ranges.size() + 2L * blocks.size());
   }
 
   /** Returns the approximate size of the ranges in a snapshot. */

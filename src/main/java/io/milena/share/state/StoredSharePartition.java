@@ -39,6 +39,9 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   /** The approximate size of a batch with one record, without its ranges and group ID. */
   private static final int RECORD_BYTES = 130;
 
+  /** The heap of a state that has no ranges. */
+  private static final long EMPTY_BYTES = 768;
+
   /** Tells whether the deletion of a topic is a recorded fact. */
   @FunctionalInterface
   interface DeletedTopics {
@@ -447,6 +450,11 @@ final class StoredSharePartition implements CoordinatorStateMachine {
   @Override
   public boolean exists() {
     return header != null || inFlight != null;
+  }
+
+  @Override
+  public long retainedBytes() {
+    return EMPTY_BYTES + ranges.heapBytes();
   }
 
   @Override

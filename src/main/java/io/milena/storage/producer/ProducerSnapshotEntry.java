@@ -3,7 +3,7 @@ package io.milena.storage.producer;
 import static io.milena.storage.producer.ProducerStateEntry.BATCHES_MAX;
 import static io.milena.storage.producer.ProducerStateEntry.NO_OFFSET;
 
-import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * One batch of a producer in a snapshot file. A snapshot has an entry for each cached batch, oldest
@@ -31,12 +31,12 @@ record ProducerSnapshotEntry(
     long openTransactionFirstOffset) {
 
   /** Adds the entries for a producer to a snapshot. */
-  static void add(ProducerStateEntry producer, List<ProducerSnapshotEntry> snapshot) {
+  static void add(ProducerStateEntry producer, Consumer<ProducerSnapshotEntry> snapshot) {
     int forgotten = producer.evictedSequences();
     if (forgotten > 0 && producer.batchCount() == BATCHES_MAX) {
       // Store the evicted sequences as one batch, which is evicted again when the others are
       // loaded.
-      snapshot.add(
+      snapshot.accept(
           of(
               producer,
               ProducerStateEntry.decrementSequence(producer.baseSequenceOf(0), 1),
@@ -46,7 +46,7 @@ record ProducerSnapshotEntry(
     }
     int newest = Math.max(0, producer.batchCount() - 1);
     for (int i = 0; i < newest; i++) {
-      snapshot.add(
+      snapshot.accept(
           of(
               producer,
               producer.lastSequenceOf(i),
@@ -54,7 +54,7 @@ record ProducerSnapshotEntry(
               producer.offsetDeltaOf(i),
               producer.timestampMsOf(i)));
     }
-    snapshot.add(
+    snapshot.accept(
         of(
             producer,
             producer.lastSequence(),

@@ -8,7 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
+import java.util.AbstractList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -231,11 +231,14 @@ public final class ProducerSnapshots {
     return directory.resolve(String.format(Locale.ROOT, "%020d", offset) + SUFFIX);
   }
 
-  static ByteBuffer encode(List<ProducerSnapshotEntry> entries) {
+  static ByteBuffer encode(Iterable<ProducerSnapshotEntry> entries) {
+    int count = 0;
+    for (var _ : entries) {
+      count++;
+    }
     ByteBuffer bytes =
-        ByteBuffer.allocate(
-            Math.addExact(HEADER_BYTES, Math.multiplyExact(entries.size(), ENTRY_BYTES)));
-    bytes.putShort(VERSION).putInt(0).putInt(entries.size());
+        ByteBuffer.allocate(Math.addExact(HEADER_BYTES, Math.multiplyExact(count, ENTRY_BYTES)));
+    bytes.putShort(VERSION).putInt(0).putInt(count);
     for (ProducerSnapshotEntry entry : entries) {
       bytes
           .putLong(entry.producerId())
@@ -250,6 +253,7 @@ public final class ProducerSnapshots {
     return bytes.flip().putInt(CRC_POSITION, crc(bytes.array()));
   }
 
+  /** Verifies a file, and returns a view of it that decodes each entry when it is read. */
   public static List<ProducerSnapshotEntry> decode(byte[] file) throws CorruptSnapshotException {
     if (file.length < HEADER_BYTES) {
       throw new CorruptSnapshotException("only " + file.length + " bytes long");
@@ -267,20 +271,26 @@ public final class ProducerSnapshots {
     if (count < 0 || (long) count * ENTRY_BYTES != bytes.remaining()) {
       throw new CorruptSnapshotException(count + " entries in " + bytes.remaining() + " bytes");
     }
-    List<ProducerSnapshotEntry> entries = new ArrayList<>(count);
-    for (int i = 0; i < count; i++) {
-      entries.add(
-          new ProducerSnapshotEntry(
-              bytes.getLong(),
-              bytes.getShort(),
-              bytes.getInt(),
-              bytes.getLong(),
-              bytes.getInt(),
-              bytes.getLong(),
-              bytes.getInt(),
-              bytes.getLong()));
-    }
-    return entries;
+    return new AbstractList<>() {
+      @Override
+      public ProducerSnapshotEntry get(int index) {
+        ByteBuffer entry = bytes.slice(HEADER_BYTES + index * ENTRY_BYTES, ENTRY_BYTES);
+        return new ProducerSnapshotEntry(
+            entry.getLong(),
+            entry.getShort(),
+            entry.getInt(),
+            entry.getLong(),
+            entry.getInt(),
+            entry.getLong(),
+            entry.getInt(),
+            entry.getLong());
+      }
+
+      @Override
+      public int size() {
+        return count;
+      }
+    };
   }
 
   private static int crc(byte[] file) {

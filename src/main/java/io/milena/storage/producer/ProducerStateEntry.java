@@ -69,6 +69,11 @@ final class ProducerStateEntry {
     return batchCount == 0 ? 0 : (BATCHES_MAX * LONGS_PER_BATCH - batches.length) * Long.BYTES;
   }
 
+  /** Returns the sum of all earlier results of {@link #growthBytes}. */
+  int grownBytes() {
+    return (batches.length - LONGS_PER_BATCH) * Long.BYTES;
+  }
+
   void addBatch(int lastSequence, long lastOffset, int offsetDelta, long timestampMs) {
     int count = offsetDelta + 1;
     boolean follows = batchCount > 0 && lastSequence == incrementSequence(lastSequence(), count);

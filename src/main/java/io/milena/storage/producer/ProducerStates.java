@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProducerStates {
 
   /** The heap of a producer with one batch. */
-  private static final int PRODUCER_BYTES = 120;
+  private static final int PRODUCER_BYTES = 104;
 
   /** Clients retry a rejected batch well within this time. */
   private static final long RETRY_WITHIN_MS = 60_000;
@@ -69,6 +69,9 @@ public final class ProducerStates {
 
   private final Verifications verifications = new Verifications();
   private long endOffset;
+
+  /** The heap that the producers with several batches use beyond {@link #PRODUCER_BYTES}. */
+  private long grownBytes;
 
   /**
    * The time until which a first batch that found no memory may be retried, {@link #NOT_POSTPONED},
@@ -434,6 +437,7 @@ public final class ProducerStates {
     verifications.end(producerId);
     ProducerStateEntry entry = entry(producerId, epoch);
     entry.enterEpoch(epoch);
+    grownBytes += entry.growthBytes();
     entry.addBatch(lastSequence, lastOffset, (int) (lastOffset - baseOffset), timestampMs);
     if (transactional && !entry.hasOpenTransaction()) {
       entry.openTransactionFirstOffset = baseOffset;
@@ -549,6 +553,11 @@ public final class ProducerStates {
     return endOffset;
   }
 
+  /** Returns the estimated heap of this state. */
+  public long heapBytes() {
+    return (long) producers.size() * PRODUCER_BYTES + grownBytes;
+  }
+
   int size() {
     return producers.size();
   }
@@ -602,6 +611,8 @@ public final class ProducerStates {
           isExpired && entry.coordinatorEpoch != MarkerReader.NO_COORDINATOR_EPOCH;
       return isExpired;
     });
+    grownBytes = 0;
+    producers.forEach(entry -> grownBytes += entry.grownBytes());
   }
 
   private static boolean isExpired(ProducerStateEntry entry, long nowMs, long expirationMs) {
@@ -627,6 +638,7 @@ public final class ProducerStates {
   /** Clears the state for a log that starts at the given offset. */
   public void reset(long startOffset) {
     producers.clear();
+    grownBytes = 0;
     hasForgottenMarkers = false;
     open = Collections.emptyNavigableMap();
     unreplicated = Collections.emptyNavigableMap();
@@ -639,7 +651,10 @@ public final class ProducerStates {
    * @param snapshotOffset the exclusive end of the part of the log that the snapshot reflects
    */
   void load(
-      List<ProducerSnapshotEntry> snapshot, long snapshotOffset, long nowMs, long expirationMs) {
+      Iterable<ProducerSnapshotEntry> snapshot,
+      long snapshotOffset,
+      long nowMs,
+      long expirationMs) {
     reset(snapshotOffset);
     for (ProducerSnapshotEntry saved : snapshot) {
       saved.restore(entry(saved.producerId(), saved.epoch()));
@@ -652,12 +667,16 @@ public final class ProducerStates {
     });
   }
 
-  /** Returns the snapshot entries, ordered by producer ID and then by batch. */
-  List<ProducerSnapshotEntry> snapshot() {
-    List<ProducerSnapshotEntry> entries = new ArrayList<>(producers.size());
-    producers.forEach(entry -> ProducerSnapshotEntry.add(entry, entries));
-    entries.sort(Comparator.comparingLong(ProducerSnapshotEntry::producerId));
-    return entries;
+  /**
+   * Returns the snapshot entries, ordered by producer ID and then by batch. They are created during
+   * each iteration, because together they would take more heap than the state.
+   */
+  Iterable<ProducerSnapshotEntry> snapshot() {
+    List<ProducerStateEntry> sorted = new ArrayList<>(producers.size());
+    producers.forEach(sorted::add);
+    sorted.sort(Comparator.comparingLong(entry -> entry.producerId));
+    return () ->
+        sorted.stream().<ProducerSnapshotEntry>mapMulti(ProducerSnapshotEntry::add).iterator();
   }
 
   /** Verifies internal consistency. Tests call this after each step. */

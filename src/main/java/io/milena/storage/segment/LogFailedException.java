@@ -19,8 +19,8 @@ public final class LogFailedException extends RuntimeException {
   /** The kind of failure, which determines whether a retry can succeed. */
   public enum Kind {
     /**
-     * The disk is full or no file descriptor is available. The failed append left nothing in the
-     * log, and the log works again as soon as the resource is available.
+     * The disk or the heap is full, or no file descriptor is available. The failed append left
+     * nothing in the log, and the log works again as soon as the resource is available.
      */
     SHORTAGE,
     /** Any other I/O error. The log should be taken offline. */
@@ -93,6 +93,12 @@ public final class LogFailedException extends RuntimeException {
     String description = "log directory " + logDirectory + " failed";
     return new LogFailedException(
         Kind.DIRECTORY, directory, description, new IOException(description));
+  }
+
+  /** Returns an exception for a log whose state the heap has no room for. */
+  public static LogFailedException ofHeap(Path directory, String description) {
+    return new LogFailedException(
+        Kind.SHORTAGE, directory, description, new IOException(description));
   }
 
   /** Returns an exception for corrupt records, with repair instructions. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.DirectMetadata;
 import io.milena.broker.TestConnection;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.config.group.DeadLetterConfig;
 import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.node.monitoring.LogbackLevels;
@@ -127,6 +128,7 @@ class DeadLetterPermissionsTest {
                 new IncrementalAlterConfigsHandler(
                     metadata,
                     ConfigCheck.NONE,
+                    new GroupConfigBudget(TestMemory.ofNode()),
                     new LogLevelAlteration(1, LogbackLevels.ofProcess())),
                 1,
                 request);

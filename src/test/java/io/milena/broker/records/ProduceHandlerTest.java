@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.broker.DirectMetadata;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.TestConnection;
+import io.milena.common.budget.TestMemory;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -124,7 +125,8 @@ class ProduceHandlerTest {
             new ProduceHandler(
                 lookup,
                 (_, _) -> CompletableFuture.completedFuture(Errors.INVALID_TXN_STATE),
-                null),
+                null,
+                TestMemory.ofNode()),
             9,
             new ProduceRequestData().setAcks((short) -1).setTimeoutMs(1_000).setTopicData(topics))
         .toCompletableFuture();

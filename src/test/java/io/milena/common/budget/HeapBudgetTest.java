@@ -6,10 +6,11 @@ import org.junit.jupiter.api.Test;
 
 class HeapBudgetTest {
 
-  private static final long ALL = HeapBudget.CAPACITY_BYTES;
+  private static final long ALL = TestMemory.ofNode().plan().stateReserveBytes();
 
   private boolean isScarce = true;
-  private final HeapBudget budget = new HeapBudget("groups", () -> isScarce);
+  private final NodeMemory memory = TestMemory.ofNode();
+  private final HeapBudget budget = new HeapBudget("groups", memory, () -> isScarce);
 
   @Test
   void stopsOnlyTheTenantThatGrows() {
@@ -28,6 +29,14 @@ class HeapBudgetTest {
     budget.release("first", 1_000);
     assertThat(budget.tryAdd("third", "eve", 101)).isFalse();
     assertThat(budget.tryAdd("third", "eve", 100)).isTrue();
+  }
+
+  @Test
+  void rejectsEveryTenantOnceTheStateCouldNotBeLoadedAgain() {
+    MemoryPlan plan = memory.plan();
+    memory.openState("groups").set(plan.admittedStateBytes() + plan.stateReservesBytes() - 100);
+    assertThat(budget.tryAdd("small", "ana", 101)).isFalse();
+    assertThat(budget.tryAdd("small", "ana", 100)).isTrue();
   }
 
   @Test

@@ -12,6 +12,7 @@ import com.typesafe.config.ConfigFactory;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.Decision;
 import io.milena.metadata.DecisionContext;
 import io.milena.metadata.MetadataCore;
@@ -183,6 +184,7 @@ class LocalReplicasTest {
                 threads,
                 threads,
                 Clock.system()),
+            TestMemory.ofNode().openState("producers"),
             failures);
     replicas.start(
         new LocalReplicas.Spawner() {

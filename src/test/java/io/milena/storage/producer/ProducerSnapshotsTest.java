@@ -64,7 +64,7 @@ class ProducerSnapshotsTest {
     ProducerStates loaded = new ProducerStates(0);
     reopened.reload(loaded, 2, 4, 0, EXPIRATION_MS);
     assertThat(loaded.endOffset()).isEqualTo(4);
-    assertThat(loaded.snapshot().getLast().lastOffset()).isEqualTo(3);
+    assertThat(loaded.snapshot()).last().returns(3L, ProducerSnapshotEntry::lastOffset);
     assertThat(reopened.offsets()).containsExactly(2L, 3L, 4L);
     assertThat(directory.resolve("00000000000000000005.snapshot")).doesNotExist();
   }

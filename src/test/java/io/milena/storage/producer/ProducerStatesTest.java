@@ -354,7 +354,7 @@ class ProducerStatesTest {
     append(transactional(7, 0, 1));
     List<ProducerSnapshotEntry> decoded =
         ProducerSnapshots.decode(ProducerSnapshots.encode(states.snapshot()).array());
-    assertThat(decoded).isEqualTo(states.snapshot());
+    assertThat(decoded).containsExactlyElementsOf(states.snapshot());
     ProducerStates loaded = new ProducerStates(0);
     loaded.load(decoded, states.endOffset(), 0, 1_000);
     loaded.checkInvariants();
@@ -373,10 +373,11 @@ class ProducerStatesTest {
     }
     ProducerStates loaded = states;
     for (int restart = 0; restart < 3; restart++) {
-      List<ProducerSnapshotEntry> snapshot = loaded.snapshot();
+      Iterable<ProducerSnapshotEntry> snapshot = loaded.snapshot();
       loaded = new ProducerStates(0);
       loaded.load(snapshot, states.endOffset(), 0, 1_000);
-      assertThat(loaded.snapshot()).isEqualTo(snapshot);
+      assertThat(loaded.snapshot()).containsExactlyElementsOf(snapshot);
+      assertThat(loaded.heapBytes()).isEqualTo(states.heapBytes());
       for (int sequence = 0; sequence < 30; sequence++) {
         assertThat(check(loaded, AppendOrigin.CLIENT, data(0, sequence, 2)))
             .as("sequence %d after restart %d", sequence, restart)

@@ -6,6 +6,7 @@ import io.milena.broker.coordinator.CoordinatorKind;
 import io.milena.broker.coordinator.CoordinatorRequest;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.SharedBudget;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.ReplicaDirectory;
@@ -53,13 +54,16 @@ public final class Coordinator {
   private final Routes routes = new Routes();
   private final CoordinatorTopic topic;
   private final SharedBudget pendingRequests;
+  private final EntityBudgets budgets;
 
   public Coordinator(
       int nodeId,
       CoordinatorKind kind,
       ReplicaDirectory replicas,
       MetadataService metadata,
+      NodeMemory memory,
       Clock clock) {
+    this.budgets = EntityBudgets.of(kind.settings().topic(), memory);
     this.nodeId = nodeId;
     this.kind = kind;
     this.replicas = replicas;
@@ -77,7 +81,7 @@ public final class Coordinator {
   public Behavior<?> behavior(TaskFailures failures) {
     return Supervision.resuming(
         LeadershipActor.Command.class,
-        LeadershipActor.create(nodeId, kind, replicas, metadata, clock, routes, failures),
+        LeadershipActor.create(nodeId, kind, replicas, metadata, clock, routes, budgets, failures),
         "The coordinator of " + kind.settings().topic(),
         failures);
   }

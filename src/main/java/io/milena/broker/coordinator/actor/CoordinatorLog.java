@@ -8,6 +8,7 @@ import io.milena.broker.coordinator.Effects;
 import io.milena.broker.coordinator.Moment;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
 import io.milena.replication.Replica;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -20,6 +21,7 @@ import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -56,6 +59,9 @@ final class CoordinatorLog {
   /** How long loading waits for the repair of a corrupt batch before it fails and is retried. */
   private static final long REPAIR_TIMEOUT_SECONDS = 10;
 
+  static final String NO_ROOM_REMEDY =
+      NodeMemory.REMEDY + ". The partition is loaded as soon as there is room.";
+
   private static final short ALL_IN_SYNC_REPLICAS = -1;
 
   /** Sequence numbers are not checked for coordinator writes, but Kafka's classes require one. */
@@ -71,6 +77,7 @@ final class CoordinatorLog {
   private final Set<Long> skipped = ConcurrentHashMap.newKeySet();
 
   private final AtomicInteger pendingAppends = new AtomicInteger();
+  private volatile boolean isWaitingForRoom;
 
   /**
    * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any
@@ -88,6 +95,19 @@ final class CoordinatorLog {
   /** Lists a failure of this partition's coordinator in Diagnostics. The caller logs it. */
   void reportFailure(Throwable cause) {
     failures.failedOnce(taskName(), cause);
+  }
+
+  /** Lists the partition in Diagnostics as unavailable, until {@link #onLoadEnded}. */
+  void reportNoRoom(String cause) {
+    isWaitingForRoom = true;
+    var _ =
+        failures.failed(
+            "Loading " + replica.partition(), cause, NO_ROOM_REMEDY, () -> isWaitingForRoom);
+  }
+
+  /** Records that the partition has been loaded, or is no longer needed. */
+  void onLoadEnded() {
+    isWaitingForRoom = false;
   }
 
   String taskName() {
@@ -177,11 +197,14 @@ final class CoordinatorLog {
    * Reads and replays all records. This method blocks on disk I/O.
    *
    * @param wanted selects the keys to load
+   * @param heap counts the entities while they are loaded
    * @return the state machines of the existing entities by key, not yet resumed
+   * @throws PartitionHeap.FullException if the node has no room for them
    */
-  Map<String, CoordinatorStateMachine> load(Predicate<String> wanted) throws IOException {
+  Map<String, CoordinatorStateMachine> load(Predicate<String> wanted, PartitionHeap heap)
+      throws IOException {
     LogView log = replica.view().log();
-    Replay replay = new Replay(wanted);
+    Replay replay = new Replay(wanted, heap);
     long offset = log.logStartOffset();
     long endOffset = log.logEndOffset();
     while (offset < endOffset) {
@@ -291,12 +314,14 @@ final class CoordinatorLog {
   private final class Replay {
 
     private final Predicate<String> wanted;
+    private final PartitionHeap heap;
     private final Map<String, CoordinatorStateMachine> found = new HashMap<>();
 
     /** The keys that have records in open transactions, by producer ID. */
     private final Map<Long, Set<String>> undecided = new HashMap<>();
 
-    Replay(Predicate<String> wanted) {
+    Replay(Predicate<String> wanted, PartitionHeap heap) {
+      this.heap = heap;
       this.wanted = wanted;
     }
 
@@ -322,7 +347,7 @@ final class CoordinatorLog {
               new CoordinatorEvent.TransactionEnded(control.producerId(), committed);
           Set<String> keys = undecided.remove(control.producerId());
           if (keys != null) {
-            keys.forEach(key -> coordinated(key).onEvent(ended, now()));
+            keys.forEach(key -> update(key, entity -> entity.onEvent(ended, now())));
           }
         }
       }
@@ -354,19 +379,36 @@ final class CoordinatorLog {
       } else if (!wanted.test(decoded.key())) {
         return;
       } else if (batch.isTransactional()) {
-        coordinated(decoded.key()).replay(decoded, batch.producerId());
+        update(decoded.key(), entity -> entity.replay(decoded, batch.producerId()));
         undecided.computeIfAbsent(batch.producerId(), _ -> new HashSet<>()).add(decoded.key());
       } else {
-        coordinated(decoded.key()).replay(decoded);
+        update(decoded.key(), entity -> entity.replay(decoded));
       }
     }
 
-    private CoordinatorStateMachine coordinated(String key) {
-      return found.computeIfAbsent(key, kind::create);
+    private void update(String key, Consumer<CoordinatorStateMachine> change) {
+      CoordinatorStateMachine entity = found.computeIfAbsent(key, kind::create);
+      boolean existed = entity.exists();
+      change.accept(entity);
+      if (existed && !entity.exists()) {
+        found.remove(key);
+        heap.remove(key);
+      } else {
+        // An entity that does not exist yet is retained, because its next record may build on this.
+        heap.countLoaded(entity, false);
+      }
     }
 
     Map<String, CoordinatorStateMachine> found() {
-      found.values().removeIf(each -> !each.exists());
+      for (Iterator<CoordinatorStateMachine> each = found.values().iterator(); each.hasNext(); ) {
+        CoordinatorStateMachine entity = each.next();
+        if (!entity.exists()) {
+          each.remove();
+          heap.remove(entity.key());
+        } else if (entity.needsActorOnResume()) {
+          heap.countLoaded(entity, true);
+        }
+      }
       return found;
     }
   }

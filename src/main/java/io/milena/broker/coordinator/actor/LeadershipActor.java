@@ -87,6 +87,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       MetadataService metadata,
       Clock clock,
       Routes routes,
+      EntityBudgets budgets,
       TaskFailures failures) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
@@ -95,7 +96,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
           metadata.subscribe((delta, image) -> self.tell(new ImageChanged(delta.topics(), image)));
           self.tell(new ImageChanged(Set.of(), metadata.image()));
           return new LeadershipActor(
-              context, nodeId, kind, replicas, clock, routes, failures, timers);
+              context, nodeId, kind, replicas, clock, routes, budgets, failures, timers);
         }));
   }
 
@@ -106,6 +107,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       ReplicaDirectory replicas,
       Clock clock,
       Routes routes,
+      EntityBudgets budgets,
       TaskFailures failures,
       TimerScheduler<Command> timers) {
     super(context);
@@ -115,7 +117,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     this.replicas = replicas;
     this.clock = clock;
     this.routes = routes;
-    this.budgets = EntityBudgets.of(topicName);
+    this.budgets = budgets;
     this.failures = failures;
     this.timers = timers;
     this.image = MetadataImage.EMPTY;
@@ -140,6 +142,10 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     }
     MetadataImage older = image;
     image = newer;
+    TopicImage topic = newer.topic(topicName);
+    if (topic != null) {
+      budgets.claimForReplicas(newer, topic);
+    }
     Set<String> deleted = new HashSet<>();
     for (Uuid id : changed.topics()) {
       TopicImage before = older.topic(id);

@@ -3,6 +3,8 @@ package io.milena.broker.coordinator.actor;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.Signal;
 import akka.actor.typed.javadsl.AbstractOnMessageBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -46,6 +48,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   /** The delay before a failed load is retried. */
   private static final Duration LOAD_RETRY = Duration.ofSeconds(1);
+
+  /** A prime, because the hash code of a key also determines its partition. */
+  private static final int LOAD_SLICES = 17;
 
   /** The interval at which a skipped batch is checked for a repair. */
   private static final Duration REPAIR_CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -132,6 +137,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private final CoordinatorLog log;
   private final Routes routes;
   private final EntityBudgets budgets;
+  private final PartitionHeap heap;
   private final ActorRef<LeadershipActor.Command> parent;
   private final Listing listing;
   private final TimerScheduler<Command> timers;
@@ -159,6 +165,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
 
   /** Completes when everything that was in the log at the start of loading is replicated. */
   private CompletableFuture<Void> replicated = new CompletableFuture<>();
+
+  /** The most room that was not enough to load the partition, or -1. */
+  private long insufficientBytes = -1;
 
   private String lastLoadFailure = "";
   private boolean loaded;
@@ -197,6 +206,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     this.log = log;
     this.routes = routes;
     this.budgets = budgets;
+    this.heap = new PartitionHeap(budgets.state());
     this.parent = parent;
     this.timers = timers;
     this.listing = new Listing(log.leaderEpoch());
@@ -235,10 +245,21 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     };
   }
 
+  @Override
+  public Behavior<Command> onSignal(Signal signal) throws Exception {
+    if (signal instanceof PostStop) {
+      heap.close();
+      return this;
+    }
+    return super.onSignal(signal);
+  }
+
   private Behavior<Command> onRoute(StateMachineActor.Serve<?> serve) {
     String key = serve.request().key();
     if (stopping) {
       serve.reject(Errors.NOT_COORDINATOR);
+    } else if (!loaded && insufficientBytes >= 0) {
+      serve.reject(Errors.COORDINATOR_NOT_AVAILABLE);
     } else if (!loaded) {
       early.hold(serve);
       if (!timers.isTimerActive(EarlyTimeout.INSTANCE)) {
@@ -269,11 +290,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private ActorRef<StateMachineActor.Command> spawn(
       CoordinatorStateMachine owned, boolean resuming) {
     String key = owned.key();
+    heap.count(owned, true);
     ActorRef<StateMachineActor.Command> actor =
         getContext()
             .spawnAnonymous(
                 StateMachineActor.create(
-                    owned, resuming, log, listing, budgets.growth(), getContext().getSelf()),
+                    owned, resuming, log, listing, budgets, heap, getContext().getSelf()),
                 DispatcherSelector.fromConfig(Coordinator.DISPATCHER));
     getContext().watchWith(actor, new Ended(key, actor));
     live.put(key, actor);
@@ -290,7 +312,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     if (stopping) {
       return this;
     }
-    if (log.hasPendingAppends()) {
+    if (log.hasPendingAppends() || lacksRoom()) {
       timers.startSingleTimer(Load.INSTANCE, LOAD_RETRY);
     } else {
       log.clearSkipped();
@@ -298,7 +320,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       // before serving requests from them.
       replicated = HighWatermark.reaches(log.replica(), log.replica().view().log().logEndOffset());
       CompletionStage<Map<String, CoordinatorStateMachine>> found =
-          replicated.thenApplyAsync(_ -> load(_ -> true), blocking);
+          replicated.thenApplyAsync(_ -> loadAll(), blocking);
       getContext()
           .pipeToSelf(
               found,
@@ -307,9 +329,31 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     return this;
   }
 
+  private boolean lacksRoom() {
+    return insufficientBytes >= 0 && budgets.state().loadableBytes() <= insufficientBytes;
+  }
+
+  /**
+   * Loads all entities. Until it is compacted, the log also has entities that were deleted later,
+   * so a replay can need more heap than its result. It is then repeated for a few keys at a time.
+   */
+  private Map<String, CoordinatorStateMachine> loadAll() {
+    try {
+      return load(_ -> true);
+    } catch (PartitionHeap.FullException _) {
+      heap.clear();
+    }
+    Map<String, CoordinatorStateMachine> found = new HashMap<>();
+    for (int i = 0; i < LOAD_SLICES; i++) {
+      int slice = i;
+      found.putAll(load(key -> Math.floorMod(key.hashCode(), LOAD_SLICES) == slice));
+    }
+    return found;
+  }
+
   private Map<String, CoordinatorStateMachine> load(Predicate<String> wanted) {
     try {
-      return log.load(wanted);
+      return log.load(wanted, heap);
     } catch (IOException failed) {
       throw new CompletionException(failed);
     }
@@ -320,6 +364,10 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       return this;
     }
     loaded = true;
+    if (insufficientBytes >= 0) {
+      LOG.info("Loaded {}, because the heap now has room for it", log.replica().partition());
+    }
+    log.onLoadEnded();
     // A listing must be complete when it is published, although the new actors start later.
     found.values().forEach(listing::update);
     found.values().forEach(this::resume);
@@ -387,13 +435,33 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     listing.update(owned);
     if (owned.exists() && owned.isDormant()) {
       dormant.put(owned.key(), owned);
+      heap.count(owned, false);
     } else {
+      heap.remove(owned.key());
       budgets.release(owned.key());
     }
   }
 
+  private void onNoRoom(long bytes) {
+    String cause = "no heap to load its state: " + budgets.state().memory().describeState();
+    log.reportNoRoom(cause);
+    if (insufficientBytes < 0) {
+      LOG.error(
+          "The groups or transactions in {} are unavailable, because there is {}. {}",
+          log.replica().partition(),
+          cause,
+          CoordinatorLog.NO_ROOM_REMEDY);
+    }
+    insufficientBytes = Math.max(insufficientBytes, bytes);
+    timers.startSingleTimer(Load.INSTANCE, LOAD_RETRY);
+  }
+
   private Behavior<Command> onLoadFailed(Throwable cause) {
-    if (!stopping) {
+    heap.clear();
+    if (!stopping
+        && Errors.maybeUnwrapException(cause) instanceof PartitionHeap.FullException full) {
+      onNoRoom(full.insufficientBytes);
+    } else if (!stopping) {
       log.reportFailure(cause);
       // A repair can wait for hours for a replica that is down.
       if (!cause.toString().equals(lastLoadFailure)) {
@@ -511,6 +579,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   private Behavior<Command> onReloadFailed(ReloadFailed failed) {
+    heap.remove(failed.key());
     if (stopping) {
       return this;
     }
@@ -530,6 +599,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     if (owned == null) {
       unavailable.remove(reloaded.key());
       listing.remove(reloaded.key());
+      heap.remove(reloaded.key());
       budgets.release(reloaded.key());
     } else if (!stopping) {
       resume(owned);
@@ -542,6 +612,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     routes.remove(ended.key(), ended.actor());
     boolean unexpected = live.remove(ended.key(), ended.actor());
     if (stopping) {
+      heap.remove(ended.key());
       return stoppedIfDone();
     }
     if (unexpected) {
@@ -619,6 +690,10 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     replicated.cancel(false);
     routes.withdraw(log.partition(), listing);
     Stream.of(live, dormant, unavailable).forEach(each -> each.keySet().forEach(budgets::release));
+    // A successor may be about to load the same entities.
+    dormant.keySet().forEach(heap::remove);
+    dormant.clear();
+    log.onLoadEnded();
     live.forEach((key, actor) -> {
       routes.remove(key, actor);
       actor.tell(StateMachineActor.Stop.INSTANCE);

@@ -14,7 +14,6 @@ import io.milena.broker.coordinator.CoordinatorStateMachine;
 import io.milena.broker.coordinator.CoordinatorTask;
 import io.milena.broker.coordinator.Effects;
 import io.milena.common.Durations;
-import io.milena.common.budget.HeapBudget;
 import io.milena.replication.actor.dispatch.CarrierMailbox;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,7 +114,8 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
   private final CoordinatorStateMachine stateMachine;
   private final CoordinatorLog log;
   private final Listing listing;
-  private final HeapBudget growth;
+  private final EntityBudgets budgets;
+  private final PartitionHeap heap;
   private final ActorRef<PartitionActor.Command> partition;
   private final TimerScheduler<Command> timers;
   private final Map<Long, Serve<?>> pendingRequests = new HashMap<>();
@@ -143,12 +143,13 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       boolean resuming,
       CoordinatorLog log,
       Listing listing,
-      HeapBudget growth,
+      EntityBudgets budgets,
+      PartitionHeap heap,
       ActorRef<PartitionActor.Command> partition) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
           StateMachineActor actor =
-              new StateMachineActor(context, owned, log, listing, growth, partition, timers);
+              new StateMachineActor(context, owned, log, listing, budgets, heap, partition, timers);
           timers.startTimerWithFixedDelay(Idle.INSTANCE, IDLE_CHECK_INTERVAL);
           if (resuming) {
             actor.run(owned.resume(log.now()));
@@ -162,14 +163,16 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       CoordinatorStateMachine stateMachine,
       CoordinatorLog log,
       Listing listing,
-      HeapBudget growth,
+      EntityBudgets budgets,
+      PartitionHeap heap,
       ActorRef<PartitionActor.Command> partition,
       TimerScheduler<Command> timers) {
     super(context);
     this.stateMachine = stateMachine;
     this.log = log;
     this.listing = listing;
-    this.growth = growth;
+    this.budgets = budgets;
+    this.heap = heap;
     this.retainedBytes = stateMachine.retainedBytes();
     this.partition = partition;
     this.timers = timers;
@@ -251,21 +254,31 @@ final class StateMachineActor extends AbstractOnMessageBehavior<StateMachineActo
       return true;
     }
     Object reservation = new Object();
-    if (!growth.tryAdd(reservation, serve.tenant(), bytes)) {
+    if (!budgets.growth().tryAdd(reservation, serve.tenant(), bytes)) {
       return false;
     }
-    serve.future().whenComplete((_, _) -> growth.release(reservation));
+    budgets.state().add(bytes);
+    serve
+        .future()
+        .whenComplete((_, _) -> {
+          budgets.growth().release(reservation);
+          budgets.state().add(-bytes);
+        });
     growingTenant = serve.tenant();
     return true;
   }
 
   private void chargeGrowth() {
     long added = stateMachine.retainedBytes() - retainedBytes;
+    if (added == 0) {
+      return;
+    }
     retainedBytes += added;
+    heap.count(stateMachine, true);
     if (added < 0) {
-      growth.release(stateMachine.key(), -added);
+      budgets.growth().release(stateMachine.key(), -added);
     } else if (growingTenant != null) {
-      growth.add(stateMachine.key(), growingTenant, added);
+      budgets.growth().add(stateMachine.key(), growingTenant, added);
     }
   }
 

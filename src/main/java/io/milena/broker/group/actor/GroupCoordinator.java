@@ -17,6 +17,7 @@ import io.milena.broker.group.streams.StreamsGroup;
 import io.milena.common.Clock;
 import io.milena.common.EventLog;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.replication.ReplicaDirectory;
@@ -57,6 +58,7 @@ public final class GroupCoordinator {
       GroupConfigLookup groupConfigs,
       ReplicaDirectory replicas,
       MetadataService metadata,
+      NodeMemory memory,
       Clock clock) {
     this.config = config;
     GroupKind kind =
@@ -64,7 +66,7 @@ public final class GroupCoordinator {
             new GroupEnvironment(
                 config, metadata::image, groupConfigs, task -> tasks.apply(task), EventLog::log),
             types);
-    this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
+    this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, memory, clock);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.milena.broker.transaction.TransactionRecord;
 import io.milena.broker.transaction.TransactionRequest;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
@@ -44,13 +45,14 @@ public final class TransactionCoordinator {
       TransactionKind kind,
       ReplicaDirectory replicas,
       MetadataService metadata,
+      NodeMemory memory,
       Clock clock,
       ProducerIds producerIds,
       CommitPause pause,
       BiPredicate<String, Integer> isLeaderOutdated) {
     this.isLeaderOutdated = isLeaderOutdated;
     this.pause = pause;
-    this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, clock);
+    this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, memory, clock);
     this.producerIds = producerIds;
   }
 

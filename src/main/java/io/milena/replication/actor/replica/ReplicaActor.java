@@ -12,6 +12,8 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
 import io.milena.common.Durations;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
+import io.milena.common.budget.StateAccount;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.LogSummary.Condition;
@@ -68,6 +70,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * @param flushers returns the executor for the flushes of one replica in fsync mode
    * @param checkpoints stores a changed recovery point or high watermark
    * @param diskSpace is notified when an append fails on a full disk
+   * @param producers counts the heap of the producer state of all replicas
    * @param inSync returns the listener for a leader's reports about its followers
    * @param onDisputed is notified each time that a follower rejects the log of its leader
    */
@@ -81,6 +84,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       DiskSpace diskSpace,
       Supervisor supervisor,
       TaskFailures failures,
+      StateAccount producers,
       Function<ReplicaHandle, IsrListener> inSync,
       BiConsumer<ReplicaHandle, FollowerAppendResult.Disputed> onDisputed) {}
 
@@ -208,6 +212,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
   }
 
   private void serve(ReplicaCommand.Opened opened) {
+    requireHeap(opened.log());
     ReplicaConfig config = requireNonNull(handle.config());
     log = opened.log();
     log.updateConfig(config.log());
@@ -223,6 +228,21 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
     }
     // These repairs are listed in Diagnostics, and retried until a replica has the records.
     opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
+  }
+
+  /** Closes a log whose producers do not fit. The replica then goes offline and is restarted. */
+  private void requireHeap(PartitionLog opened) {
+    long bytes = opened.producerHeapBytes();
+    if (bytes > 0 && bytes > environment.producers().loadableBytes()) {
+      opened.discard();
+      throw LogFailedException.ofHeap(
+          opened.directory(),
+          "there is no heap for the %d KiB of its producers: %s. %s"
+              .formatted(
+                  Math.ceilDiv(bytes, 1024),
+                  environment.producers().memory().describeState(),
+                  NodeMemory.REMEDY));
+    }
   }
 
   private void onRole(ReplicaCommand.Role assigned) {
@@ -315,6 +335,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
       if (handle.state() instanceof Serving) {
         ended.publish();
       }
+      ended.releaseHeap();
     }
     timers.cancelAll();
   }

@@ -4,6 +4,8 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Clock;
 import io.milena.common.EventLog;
+import io.milena.common.budget.NodeMemory;
+import io.milena.common.budget.StateAccount;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.tier.TierPointer;
@@ -56,6 +58,7 @@ final class ServingReplica {
   private final Executor flusher;
   private final Executor io = this::runPaced;
   private final ExpiredFiles expiredFiles;
+  private final ProducerHeap producerHeap;
   private final EarlyBatches early = new EarlyBatches();
 
   /** When the timer of {@link #scheduleExpiry} fires. Only valid while that timer is active. */
@@ -93,6 +96,7 @@ final class ServingReplica {
             config,
             highWatermark,
             environment.inSync().apply(handle));
+    this.producerHeap = new ProducerHeap(environment.producers());
     this.flusher = environment.flushers().get();
     this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
     this.expiredFiles = new ExpiredFiles(log, environment.clock(), io, timers);
@@ -429,6 +433,14 @@ final class ServingReplica {
   // ---- follower
 
   private void onLeaderResponded(ReplicaCommand.LeaderResponded response) {
+    if (isShortOfHeap()) {
+      // The error makes the follower back off before its next fetch.
+      response
+          .done()
+          .completeExceptionally(
+              Errors.KAFKA_STORAGE_ERROR.exception("the heap has no room for producers"));
+      return;
+    }
     long recoveryPoint = log.recoveryPoint();
     long start = log.logStartOffset();
     long end = log.logEndOffset();
@@ -483,6 +495,29 @@ final class ServingReplica {
     } else {
       response.done().complete(null);
     }
+  }
+
+  /** Returns whether this follower must pause, and reports that. */
+  private boolean isShortOfHeap() {
+    boolean isFull = producerHeap.isFull();
+    if (isFull) {
+      StateAccount producers = environment.producers();
+      String cause = "no heap for more producers: " + producers.memory().describeState();
+      String remedy = NodeMemory.REMEDY + ". The follower continues as soon as there is room.";
+      ReplicaHandle replica = handle;
+      environment
+          .failures()
+          .failed(
+              "Copying the producers of " + replica.partition(),
+              cause,
+              remedy,
+              () -> replica.view().role() == ReplicaRole.FOLLOWER && producers.loadableBytes() < 0);
+      if (isRejectionLogDue()) {
+        LOG.error(
+            "Follower {} is paused, because there is {}. {}", replica.partition(), cause, remedy);
+      }
+    }
+    return isFull;
   }
 
   private void logCopiedDeletion(long oldStart, long oldEnd, String origin) {
@@ -740,6 +775,12 @@ final class ServingReplica {
   }
 
   void publish() {
+    producerHeap.count(log.producerHeapBytes());
     handle.publish(core.view());
+  }
+
+  /** Stops counting the producer state, after the last view has been published. */
+  void releaseHeap() {
+    producerHeap.count(0);
   }
 }

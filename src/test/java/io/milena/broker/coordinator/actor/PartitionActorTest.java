@@ -16,7 +16,10 @@ import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.group.classic.ClassicRequest;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
-import io.milena.common.budget.HeapBudget;
+import io.milena.common.budget.MemoryPlan;
+import io.milena.common.budget.NodeMemory;
+import io.milena.common.budget.StateAccount;
+import io.milena.common.budget.TestMemory;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.BatchLayout;
@@ -33,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
@@ -58,20 +62,16 @@ class PartitionActorTest {
   private final ActorTestKit kit = ActorTestKit.create();
   private final TestProbe<LeadershipActor.Command> parent = kit.createTestProbe();
   private final Routes routes = new Routes();
-  private volatile boolean isHeapScarce;
-  private final EntityBudgets budgets =
-      new EntityBudgets(
-          new HeapBudget("new groups", () -> isHeapScarce),
-          new HeapBudget("growth", () -> isHeapScarce));
+  private final NodeMemory memory = TestMemory.ofNode();
+  private final MemoryPlan plan = memory.plan();
+  private final StateAccount otherState = memory.openState("producers");
+  private final EntityBudgets budgets = EntityBudgets.of(GroupCoordinator.topicName(), memory);
+  private final TaskFailures failures = new TaskFailures(Clock.system());
   private final FakeReplica replica =
       new FakeReplica(new TopicPartition(GroupCoordinator.topicName(), 0));
   private final CoordinatorLog coordinatorLog =
       new CoordinatorLog(
-          replica,
-          0,
-          TestGroups.kind(CoordinatorFixture.quickConfig()),
-          Clock.system(),
-          new TaskFailures(Clock.system()));
+          replica, 0, TestGroups.kind(CoordinatorFixture.quickConfig()), Clock.system(), failures);
 
   @AfterEach
   void stop() {
@@ -123,9 +123,9 @@ class PartitionActorTest {
   void nearlyFullHeapStopsOnlyTheTenantThatCreatesManyGroups() {
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> !routes.listings().isEmpty());
-    isHeapScarce = true;
+    otherState.set(plan.admittedStateBytes() + 1);
     // With these IDs, each group takes a hundredth of the budget.
-    int length = (int) (HeapBudget.CAPACITY_BYTES / 100 - EntityBudgets.ENTITY_BYTES) / 4;
+    int length = (int) (plan.stateReserveBytes() / 100 - EntityBudgets.ENTITY_BYTES) / 4;
     for (int i = 100; i < 200; i++) {
       assertThat(touch(partition, "eve", "g".repeat(length - 3) + i))
           .isEqualTo(Errors.GROUP_ID_NOT_FOUND);
@@ -143,10 +143,10 @@ class PartitionActorTest {
   void nearlyFullHeapStopsOnlyTheTenantWhoseGroupGrows() {
     ActorRef<PartitionActor.Command> partition = startPartition();
     until(() -> !routes.listings().isEmpty());
-    isHeapScarce = true;
+    otherState.set(plan.admittedStateBytes() + 1);
     int member = 0;
     while (join(partition, "eve", "large", member) == Errors.MEMBER_ID_REQUIRED) {
-      assertThat(++member).isLessThan((int) (HeapBudget.CAPACITY_BYTES / 1_000));
+      assertThat(++member).isLessThan((int) (plan.stateReserveBytes() / 1_000));
     }
     assertThat(join(partition, "eve", "large", member)).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
     assertThat(touch(partition, "eve", "large")).isEqualTo(Errors.NONE);
@@ -158,6 +158,47 @@ class PartitionActorTest {
     }
     var _ = serve(partition, "eve", new ClassicRequest.Leave(leave));
     assertThat(join(partition, "eve", "large", 0)).isEqualTo(Errors.MEMBER_ID_REQUIRED);
+  }
+
+  @Test
+  void partitionThatDoesNotFitIsUnavailableUntilThereIsRoom() {
+    commitAndStop(startPartition());
+    until(() -> budgets.state().heldBytes() == 0);
+    otherState.set(plan.loadableStateBytes() - 100);
+
+    ActorRef<PartitionActor.Command> partition = startPartition();
+
+    until(() -> !failures.current().isEmpty());
+    assertThat(failures.current().getFirst().remedy()).contains("MILENA_HEAP");
+    assertThat(touch(partition, "ana", "g")).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+    assertThat(budgets.state().heldBytes()).isZero();
+
+    otherState.set(0);
+    until(() -> !routes.listings().isEmpty());
+    assertThat(committed(partition)).isEqualTo(42);
+    assertThat(failures.current()).isEmpty();
+  }
+
+  @Test
+  void deletedGroupsDoNotPreventLoading() {
+    ActorRef<PartitionActor.Command> earlier = startPartition();
+    until(() -> !routes.listings().isEmpty());
+    List<String> groups = IntStream.range(0, 100).mapToObj(i -> "deleted-" + i).toList();
+    for (String group : groups) {
+      var _ = serve(earlier, "ana", commitRequest(group, 1).request());
+    }
+    for (String group : groups) {
+      var _ = serve(earlier, "ana", new GroupRequest.Delete(group));
+    }
+    commitAndStop(earlier);
+    until(() -> budgets.state().heldBytes() == 0);
+    otherState.set(plan.loadableStateBytes() - 30_000);
+
+    ActorRef<PartitionActor.Command> partition = startPartition();
+
+    until(() -> !routes.listings().isEmpty() || !failures.current().isEmpty());
+    assertThat(failures.current()).isEmpty();
+    assertThat(committed(partition)).isEqualTo(42);
   }
 
   private static Errors join(
@@ -360,20 +401,21 @@ class PartitionActorTest {
   }
 
   private static void commit(ActorRef<PartitionActor.Command> partition, long offset) {
-    StateMachineActor.Serve<OffsetCommitResponseData> serve = commitRequest(offset);
+    StateMachineActor.Serve<OffsetCommitResponseData> serve = commitRequest("g", offset);
     partition.tell(new PartitionActor.Route(serve));
     assertThat(get(serve.future()).topics().getFirst().partitions().getFirst().errorCode())
         .isEqualTo(Errors.NONE.code());
   }
 
   private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest() {
-    return commitRequest(42);
+    return commitRequest("g", 42);
   }
 
-  private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest(long offset) {
+  private static StateMachineActor.Serve<OffsetCommitResponseData> commitRequest(
+      String group, long offset) {
     OffsetCommitRequestData data =
         new OffsetCommitRequestData()
-            .setGroupId("g")
+            .setGroupId(group)
             .setTopics(
                 List.of(
                     new OffsetCommitRequestTopic()

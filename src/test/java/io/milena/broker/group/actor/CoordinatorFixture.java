@@ -13,6 +13,7 @@ import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.classic.ClassicRequest;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.node.Await;
 import io.milena.node.Features;
@@ -89,6 +90,7 @@ public final class CoordinatorFixture implements AutoCloseable {
             _ -> EffectiveGroupConfig.DEFAULT,
             directory,
             metadata,
+            TestMemory.ofNode(),
             clock);
     coordinator.runTasksWith(_ -> new CompletableFuture<>());
     CompletableFuture<Boolean> started = new CompletableFuture<>();

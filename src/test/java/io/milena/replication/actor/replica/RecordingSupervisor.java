@@ -2,6 +2,9 @@ package io.milena.replication.actor.replica;
 
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.NodeMemory;
+import io.milena.common.budget.StateAccount;
+import io.milena.common.budget.TestMemory;
 import io.milena.replication.IsrListener;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +17,10 @@ public final class RecordingSupervisor implements ReplicaActor.Supervisor {
   final Queue<ReplicaLifecycle> reopened = new ConcurrentLinkedQueue<>();
   final Queue<ReplicaLifecycle> reported = new ConcurrentLinkedQueue<>();
 
+  final NodeMemory memory = TestMemory.ofNode();
+  final StateAccount producers = memory.openState("producers");
+  final TaskFailures failures = new TaskFailures(Clock.system());
+
   /** Returns the environment of the actors of node 1, which run their I/O on an executor. */
   public ReplicaActor.Environment environment(Executor io) {
     return new ReplicaActor.Environment(
@@ -25,7 +32,8 @@ public final class RecordingSupervisor implements ReplicaActor.Supervisor {
         () -> {},
         new DiskSpace(() -> CompletableFuture.completedStage(null), Clock.system()),
         this,
-        new TaskFailures(Clock.system()),
+        failures,
+        producers,
         _ -> IsrListener.NONE,
         (_, _) -> {});
   }

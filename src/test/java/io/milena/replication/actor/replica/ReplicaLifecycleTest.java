@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
 import io.milena.common.Clock;
+import io.milena.common.budget.StateAccount;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.RepairSource;
+import io.milena.replication.LeaderResponse;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.replica.ReplicaLifecycle.Damaged;
@@ -17,8 +19,10 @@ import io.milena.replication.actor.replica.ReplicaLifecycle.Repairing;
 import io.milena.replication.actor.replica.ReplicaLifecycle.Serving;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,6 +31,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -138,6 +146,78 @@ class ReplicaLifecycleTest {
             new CompletableFuture<>()));
 
     assertThat(handle.state()).isEqualTo(new Damaged(new Damage.Interrupted()));
+  }
+
+  @Test
+  void replicaWhoseProducersDoNotFitIsOfflineUntilThereIsRoom() {
+    PartitionLog written = opened().log();
+    var _ =
+        written.appendAsLeader(batchOf(7, 0), 0, AppendOrigin.CLIENT, Clock.system().wallClockMs());
+    written.close();
+    StateAccount groups = supervisor.memory.openState("groups");
+    groups.set(supervisor.memory.plan().loadableStateBytes());
+
+    actor.run(opened());
+    assertThat(supervisor.reported).containsExactly(new Damaged(new Damage.Interrupted()));
+
+    groups.set(0);
+    actor.run(new ReplicaCommand.ListedOffline(set(2)));
+    actor.run(new ReplicaCommand.Retry());
+    actor.run(opened());
+    assertThat(handle.state()).isEqualTo(new Serving());
+    assertThat(supervisor.producers.heldBytes()).isPositive();
+
+    actor.run(new ReplicaCommand.Delete(new CompletableFuture<>()));
+    assertThat(supervisor.producers.heldBytes()).isZero();
+  }
+
+  @Test
+  void followerPausesWhileItsNewProducersDoNotFit() {
+    actor.run(opened());
+    actor.run(new ReplicaCommand.Follow(3, 2, -1, -1));
+    StateAccount groups = supervisor.memory.openState("groups");
+    groups.set(supervisor.memory.plan().loadableStateBytes());
+    assertThat(copy(0)).isCompleted();
+
+    assertThat(copy(1)).isCompletedExceptionally();
+    assertThat(handle.view().log().logEndOffset()).isEqualTo(1);
+    assertThat(supervisor.failures.current().getFirst().remedy()).contains("MILENA_HEAP");
+
+    groups.set(0);
+    assertThat(copy(1)).isCompleted();
+    assertThat(handle.view().log().logEndOffset()).isEqualTo(2);
+    assertThat(supervisor.failures.current()).isEmpty();
+  }
+
+  /** Delivers the first batch of a new producer from the leader of epoch 3. */
+  private CompletableFuture<Void> copy(long offset) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    actor.run(
+        new ReplicaCommand.LeaderResponded(
+            new LeaderResponse(
+                3,
+                offset,
+                handle.view().log().latestLeaderEpoch(),
+                Errors.NONE,
+                0,
+                0,
+                0,
+                null,
+                CompactionState.NONE,
+                batchOf(offset, offset)),
+            done));
+    return done;
+  }
+
+  private static MemoryRecords batchOf(long producerId, long offset) {
+    return MemoryRecords.withIdempotentRecords(
+        offset,
+        Compression.NONE,
+        producerId,
+        (short) 0,
+        0,
+        3,
+        new SimpleRecord(Clock.system().wallClockMs(), new byte[1]));
   }
 
   private void loseRecords() {

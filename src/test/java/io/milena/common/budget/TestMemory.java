@@ -1,0 +1,17 @@
+package io.milena.common.budget;
+
+/** Creates the memory of components that a test runs without a node. */
+public final class TestMemory {
+
+  private TestMemory() {}
+
+  /** Returns the empty memory of a node that has a heap of 512 MiB. */
+  public static NodeMemory ofNode() {
+    return new NodeMemory(MemoryPlan.ofHeap(512 << 20));
+  }
+
+  /** Returns an account whose capacity never changes. */
+  public static HeapAccount account(long capacityBytes) {
+    return new HeapAccount(capacityBytes, capacityBytes, () -> 0);
+  }
+}
