@@ -54,7 +54,7 @@ class SmallHeapIT {
       node.start();
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {
         create(admin, "first", 500);
-        create(admin, "second", 1_000);
+        create(admin, "second", 800);
         assertThatThrownBy(() -> create(admin, "third", 1_000))
             .hasCauseInstanceOf(PolicyViolationException.class)
             .hasMessageContainingAll("Node 1 has no capacity for 1000 more", "MILENA_HEAP=64m");

@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,9 +17,16 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.milena.common.budget.HeapAccount;
+import io.milena.common.budget.HeapBudget;
+import io.milena.common.budget.MemoryPlan;
+import io.milena.common.budget.NodeMemory;
+import io.milena.common.budget.SharedBudget;
+import io.milena.common.budget.StateAccount;
 import io.milena.storage.batch.BatchReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.MemoryPoolMXBean;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -374,6 +382,44 @@ class ArchitectureTest {
                     !access.getOrigin().getName().equals("<clinit>")
                         && UNLIMITED_DURATION.matcher(access.getTarget().getFullName()).matches()))
         .because("a setting or a request may contain any duration; use Durations")
+        .check(classes);
+  }
+
+  /** The SQL server is a separate process, whose heap no plan divides. */
+  @Test
+  void onlyTheMemoryPlanReadsTheHeapSize() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.milena.sql.[engine|embedded]")
+        .and()
+        .doNotHaveSimpleName("MemoryPlan")
+        .should()
+        .callMethod(Runtime.class, "maxMemory")
+        .orShould()
+        .callMethod(MemoryPoolMXBean.class, "getCollectionUsage")
+        .check(classes);
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("io.milena.common.budget", "io.milena.node")
+        .should()
+        .callMethod(MemoryPlan.class, "ofProcess")
+        .because("the node passes each component its part")
+        .check(classes);
+  }
+
+  @Test
+  void budgetsBelongToANode() {
+    noFields()
+        .that()
+        .areStatic()
+        .should()
+        .haveRawType(
+            JavaClass.Predicates.belongToAnyOf(
+                SharedBudget.class,
+                HeapBudget.class,
+                HeapAccount.class,
+                StateAccount.class,
+                NodeMemory.class))
         .check(classes);
   }
 

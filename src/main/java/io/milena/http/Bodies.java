@@ -28,7 +28,6 @@ public final class Bodies {
   /** The maximum size of a body that is parsed into a tree. These contain settings, not records. */
   static final int TREE_BODY_BYTES_MAX = 1024 * 1024;
 
-  private static final long BUDGET_BYTES = 128L * 1024 * 1024;
   private static final long SMALL_BYTES = 1024 * 1024;
 
   /**
@@ -42,22 +41,21 @@ public final class Bodies {
   /** The interval within which the upload of a body must make progress. */
   private static final Duration PROGRESS = Duration.ofSeconds(10);
 
-  private final long budgetBytes;
   private final Duration progress;
   private final SharedBudget used;
 
-  public Bodies() {
-    this(Math.min(BUDGET_BYTES, Runtime.getRuntime().maxMemory() / 2), PROGRESS);
+  /**
+   * Creates the reader of request bodies.
+   *
+   * @param used the heap for bodies. Small ones can use a third more, which is within its reserve.
+   */
+  public Bodies(SharedBudget used) {
+    this(used, PROGRESS);
   }
 
-  Bodies(long budgetBytes, Duration progress) {
-    this.budgetBytes = budgetBytes;
+  Bodies(SharedBudget used, Duration progress) {
+    this.used = used;
     this.progress = progress;
-    this.used = new SharedBudget(largeBudgetBytes(), "bytes for request bodies");
-  }
-
-  private long largeBudgetBytes() {
-    return budgetBytes / 4 * 3;
   }
 
   /** One request's share of the memory budget. */
@@ -83,7 +81,7 @@ public final class Bodies {
      */
     synchronized void reserve(long bodyBytes) {
       if (bodyBytes > SMALL_BYTES) {
-        resize(Math.min(LARGE_BYTES_PER_BYTE * bodyBytes, largeBudgetBytes()));
+        resize(Math.min(LARGE_BYTES_PER_BYTE * bodyBytes, used.limit()));
         reserved = bytes;
       }
     }
@@ -97,8 +95,7 @@ public final class Bodies {
       if (released) {
         return; // A late update from an aborted stream.
       }
-      long most = wanted > SMALL_BYTES ? largeBudgetBytes() : budgetBytes;
-      if (wanted > most) {
+      if (wanted > (wanted > SMALL_BYTES ? used.limit() : used.limit() / 3 * 4)) {
         throw new HttpFailure(
             413, 413, "the request takes too much memory: send its records in several requests");
       }
@@ -106,7 +103,7 @@ public final class Bodies {
       used.acquire(
           tenant,
           taken - bytes,
-          most - largeBudgetBytes(),
+          wanted > SMALL_BYTES ? 0 : 1.0 / 3,
           rejection -> new HttpFailure(503, 503, rejection + ": send it again in a second"));
       bytes = taken;
       size = wanted;

@@ -5,7 +5,6 @@ import io.milena.network.handler.ClientSoftware;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
-import io.milena.network.protocol.MessageCodec;
 import io.milena.network.sasl.AuthenticationSession;
 import io.milena.network.settings.ListenAddress;
 import io.milena.network.transport.BufferPool;
@@ -278,7 +277,7 @@ final class Connection {
    * nodes never wait, because the requests that hold the heap may be waiting for them.
    */
   private boolean hasRequestHeap() {
-    if (loop.requestHeap.total() < MessageCodec.HEAP_BYTES_MAX
+    if (!loop.requestHeap.isReachedBy(loop.requestHeap.total())
         || frames.frameBytes() <= SMALL_FRAME_BYTES
         || identity.isNode()
         || loop.requestHeap.headroom(tenant) > 0) {

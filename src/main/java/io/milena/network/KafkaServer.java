@@ -3,13 +3,13 @@ package io.milena.network;
 import io.milena.common.Clock;
 import io.milena.common.DiskTasks;
 import io.milena.common.StallDetector;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.SharedBudget;
 import io.milena.common.files.FileBudget;
 import io.milena.common.threads.PoolSize;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
-import io.milena.network.protocol.MessageCodec;
 import io.milena.network.settings.AccessControl;
 import io.milena.network.settings.ConnectionLimits;
 import io.milena.network.settings.ListenAddress;
@@ -54,8 +54,7 @@ public final class KafkaServer {
   private final FileBudget files = FileBudget.ofProcess();
   private final NetworkMetrics metrics = new NetworkMetrics();
   private final BufferPool pool;
-  private final SharedBudget requestHeap =
-      new SharedBudget(MessageCodec.HEAP_BYTES_MAX, "bytes of heap for large requests in progress");
+
   private final ThreadPoolExecutor handshakes = handshakeThreads();
   private final PeerLog peerLog;
 
@@ -120,6 +119,7 @@ public final class KafkaServer {
       AccessControl guard,
       PeerSecurity peerSecurity,
       NetworkConfig config,
+      NodeMemory memory,
       Clock clock)
       throws IOException {
     KafkaServer server = new KafkaServer(config, guard.quotas(), clock);
@@ -137,7 +137,7 @@ public final class KafkaServer {
                 server.handshakes,
                 diskTasks,
                 server.pool,
-                server.requestHeap,
+                memory,
                 server.peerLog,
                 server.metrics,
                 clock,

@@ -6,6 +6,9 @@ import io.milena.common.Durations;
 import io.milena.common.LoopThreads;
 import io.milena.common.LoopThreads.ReplacedException;
 import io.milena.common.StallDetector;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.MemoryPlan;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.SharedBudget;
 import io.milena.common.files.FileBudget;
 import io.milena.common.notation.Excerpts;
@@ -76,9 +79,6 @@ public final class NetworkLoop implements Executor {
    * The lower bound of the limit on connections that have not yet authenticated or sent a request.
    */
   static final int UNAUTHENTICATED_LIMIT_MIN = 256;
-
-  /** Twice the heap that a connection can use during a TLS handshake or authentication. */
-  private static final int HEAP_BYTES_PER_UNAUTHENTICATED = 64 * 1024;
 
   /**
    * The grace period during which a new connection is not closed, even if that limit is exceeded.
@@ -191,7 +191,7 @@ public final class NetworkLoop implements Executor {
       Executor handshakes,
       DiskTasks diskTasks,
       BufferPool pool,
-      SharedBudget requestHeap,
+      NodeMemory memory,
       PeerLog peerLog,
       NetworkMetrics metrics,
       Clock clock,
@@ -199,13 +199,13 @@ public final class NetworkLoop implements Executor {
       Consumer<Connection> onClosed)
       throws IOException {
     this.config = config;
-    this.unauthenticatedMax = unauthenticatedMax(config);
+    this.unauthenticatedMax = unauthenticatedMax(config, memory.plan());
     this.dispatcher = dispatcher;
     this.guard = guard;
     this.client = PrivateClient.ofNode(peerSecurity, guard.secret());
     this.handshakes = handshakes;
     this.pool = pool;
-    this.requestHeap = requestHeap;
+    this.requestHeap = memory.budget(HeapPart.REQUESTS);
     this.peerLog = peerLog;
     this.metrics = metrics;
     this.clock = clock;
@@ -407,9 +407,9 @@ public final class NetworkLoop implements Executor {
    * Returns this loop's limit on connections that have not yet authenticated or sent a request.
    * They may use at most half of the connection limit, so that they cannot lock out other clients.
    */
-  private static int unauthenticatedMax(NetworkConfig config) {
+  private static int unauthenticatedMax(NetworkConfig config, MemoryPlan plan) {
     int all = Math.min(config.connections().max(), FileBudget.ofProcess().connectionsMax());
-    int held = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_UNAUTHENTICATED);
+    int held = plan.unauthenticatedConnectionsMax();
     return Math.max(UNAUTHENTICATED_LIMIT_MIN, Math.min(all / 2, held)) / config.networkThreads();
   }
 

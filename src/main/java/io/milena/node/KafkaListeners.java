@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.image.NodeImage.Endpoint;
 import io.milena.network.KafkaServer;
 import io.milena.network.handler.ApiHandler;
@@ -49,6 +50,7 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
       AccessControl guard,
       Credentials credentials,
       ServerPlugins plugins,
+      NodeMemory memory,
       Clock clock) {
     List<ListenAddress> addresses =
         config.listeners().all().stream()
@@ -63,6 +65,7 @@ record KafkaListeners(ListenerSettings settings, KafkaServer server) {
               guard,
               config.security().betweenNodes(),
               NetworkSettings.of(config, values),
+              memory,
               clock);
       return new KafkaListeners(config.listeners().at(server.ports()), server);
     } catch (BindException failure) {

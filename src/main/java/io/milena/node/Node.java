@@ -4,6 +4,7 @@ import akka.actor.typed.ActorSystem;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
+import io.milena.common.budget.NodeMemory;
 import io.milena.feature.Feature;
 import io.milena.http.port.HttpPort;
 import io.milena.metadata.image.NodeImage;
@@ -62,6 +63,7 @@ public final class Node {
       List<Feature.Service> services,
       List<ApiHandler> apis,
       BrokerMetrics metrics,
+      NodeMemory memory,
       ListenerSettings listeners,
       NodeImage.ClusterAddress clusterAddress,
       HttpListener http,
@@ -245,6 +247,10 @@ public final class Node {
   /** Returns the handlers of all Kafka APIs that the node serves. */
   List<ApiHandler> apis() {
     return parts.apis();
+  }
+
+  NodeMemory memory() {
+    return parts.memory();
   }
 
   BrokerMetrics metrics() {

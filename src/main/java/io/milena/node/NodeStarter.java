@@ -17,6 +17,7 @@ import io.milena.cluster.ShutdownIsrCheck;
 import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.common.Clock;
 import io.milena.common.Durations;
+import io.milena.common.budget.HeapPart;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.http.HttpNode;
@@ -174,7 +175,8 @@ final class NodeStarter {
     var reporters =
         new MetricReporters(
             identity, clusterId, config.listeners().protocols(), incarnation.plugins());
-    Jmx jmx = stack.add("JMX", new Jmx(config, reporters));
+    Jmx jmx =
+        stack.add("JMX", new Jmx(config, reporters, incarnation.memory().account(HeapPart.MBEANS)));
     HttpListener http = new HttpListener(config);
     stack.push("the HTTP port", _ -> http.stop());
     PeerDiscovery discovery = membership.peerDiscovery(cluster, services);
@@ -190,6 +192,7 @@ final class NodeStarter {
             access.guard(),
             access.credentials(),
             incarnation.plugins(),
+            incarnation.memory(),
             clock);
     KafkaServer server = kafka.server();
     listeners.push(
@@ -232,6 +235,7 @@ final class NodeStarter {
         extensions,
         apis,
         metrics,
+        incarnation.memory(),
         kafka.settings(),
         membership.clusterAddress(cluster),
         http,
@@ -359,7 +363,7 @@ final class NodeStarter {
       services.producerIds().prefetch();
     }
     server.start();
-    services.replication().start(server, services.registration()::nodeEpoch);
+    services.replication().start(server, services.registration()::nodeEpoch, incarnation.memory());
     ready.set(true);
     Runnable sample = () -> services.reporter().sample(server.metrics().connectionsOpen());
     var _ =

@@ -1,6 +1,8 @@
 package io.milena.node;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.KafkaServer;
 import io.milena.network.handler.PrivateApi;
@@ -24,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The leader side and the follower side of a node's replica fetch protocol. */
 final class Replication {
-  /** The heap for records that wait for followers with slow disks. */
-  private static final long COPIED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
 
   private final SessionContext node;
   private final ReplicaFetchSettings settings;
@@ -89,13 +89,13 @@ final class Replication {
    * @param server the server whose event loops run the connections to leaders
    * @param nodeEpoch supplies the current epoch of this node's registration
    */
-  void start(KafkaServer server, LongSupplier nodeEpoch) {
+  void start(KafkaServer server, LongSupplier nodeEpoch, NodeMemory memory) {
     FollowerSessions sessions =
         new FollowerSessions(
             node,
             nodeEpoch,
             settings,
-            COPIED_BYTES_MAX,
+            memory.account(HeapPart.FOLLOWER_RECORDS),
             new ReplicaFetchClient(node, settings, server.loops()));
     following.set(sessions);
     node.metadata().subscribe(node.throttle());

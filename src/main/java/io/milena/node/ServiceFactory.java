@@ -18,6 +18,7 @@ import io.milena.broker.transaction.actor.ProducerIds;
 import io.milena.cluster.MetadataMember;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.HeapPart;
 import io.milena.metadata.actor.MetadataQuorumSettings;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigCache;
@@ -78,6 +79,7 @@ final class ServiceFactory {
             incarnation.clusterIdentity(),
             incarnation.self(),
             identity.staticConfig(),
+            incarnation.memory().plan(),
             incarnation
                 .disksFailed()
                 .applyToEither(incarnation.metadataDiscarded(), reason -> reason),
@@ -130,10 +132,12 @@ final class ServiceFactory {
         new FetchSessions(
             config.kafkaInt(
                 "max.incremental.fetch.session.cache.slots", FetchSessions.DEFAULT_SLOTS),
+            incarnation.memory().budget(HeapPart.FETCH_SESSIONS),
             clock,
             new SecureRandom()),
         new ClientMetrics(clock),
-        new NodeReporter(nodeId, metadata, replicas, used, groups, lookup, clock),
+        new NodeReporter(
+            nodeId, metadata, replicas, used, groups, lookup, incarnation.memory().plan(), clock),
         failures,
         nodes);
   }
@@ -173,7 +177,7 @@ final class ServiceFactory {
                 incarnation.threads().io(),
                 incarnation.threads().flushers(),
                 clock),
-            incarnation.memory().openState("producers"),
+            incarnation.memory().openState("producers and segments"),
             failures);
     replicas.start(
         new LocalReplicas.Spawner() {

@@ -1,6 +1,7 @@
 package io.milena.node;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.MemoryPlan;
 import io.milena.common.files.FileBudget;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
@@ -39,7 +40,7 @@ final class SettingsCheck {
    * @throws StartupException for the first invalid setting
    */
   static void check(NodeConfig config) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
+    long heapBytes = MemoryPlan.ofProcess().heapBytes();
     if (ReplicaCapacity.capacityOf(heapBytes) == 0) {
       throw StartupException.wrongConfiguration(
           "a heap of %d MiB is too small for a node with even one partition: increase it, for example with MILENA_HEAP=64m (java -Xmx64m)"

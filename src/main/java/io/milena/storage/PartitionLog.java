@@ -235,6 +235,11 @@ public final class PartitionLog implements ReplicatedLog {
     return log.producers.active();
   }
 
+  /** Returns the number of segments, including the active one. */
+  public int segmentCount() {
+    return log.segments.array().length;
+  }
+
   /** Returns the estimated heap of the producer state. */
   public long producerHeapBytes() {
     return log.producers.heapBytes();

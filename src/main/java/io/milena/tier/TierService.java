@@ -8,8 +8,10 @@ import io.milena.broker.transaction.TransactionRecord;
 import io.milena.broker.transaction.TransactionState;
 import io.milena.broker.transaction.actor.TransactionCoordinator;
 import io.milena.common.Clock;
-import io.milena.common.RecordLimits;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.HeapAccount;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.MemoryPlan;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.http.Endpoint;
@@ -73,7 +75,6 @@ final class TierService implements Feature.Service {
   private static final int DOWNLOAD_THREADS =
       Math.clamp(2L * Runtime.getRuntime().availableProcessors(), 4, 16);
 
-  private static final int RESTORE_THREADS = Math.clamp(RecordLimits.HEAP_BYTES >> 26, 1, 8);
   private static final int BACKUP_THREADS = 4;
   private static final long TICK_MS_MAX = 1_000;
 
@@ -107,19 +108,22 @@ final class TierService implements Feature.Service {
     Clock clock = node.clock();
     MetadataService metadata = node.metadata();
     stores = new TierStores(settings, metadata, clock);
-    Bucket bucket = stores.forWrites();
+    MemoryPlan plan = node.memory().plan();
+    HeapAccount manifests = node.memory().account(HeapPart.STORED_MANIFESTS);
+    Bucket bucket = stores.forWrites(manifests);
     long cacheBytes =
         Math.min(
             settings.cacheBytes(),
             Files.getFileStore(node.dataDirectory()).getUsableSpace() / FREE_BYTES_PER_CACHED_BYTE);
     reader =
         new RemoteReader(
-            stores.forReads(),
+            stores.forReads(manifests),
             metadata,
             node.dataDirectory().resolve("tier-cache"),
             cacheBytes,
+            plan.limitBytes(HeapPart.READ_MANIFESTS),
             pool("download", DOWNLOAD_THREADS),
-            pool("restore", RESTORE_THREADS),
+            pool("restore", plan.restoresMax()),
             clock);
     UploadSettings uploading =
         new UploadSettings(
@@ -139,6 +143,7 @@ final class TierService implements Feature.Service {
                     EffectiveConfigs.effectiveTopicConfig(
                         image, node.identity().staticConfig(), topic)),
             uploading,
+            plan.tierRepairsMax(),
             pool("upload", UPLOAD_THREADS),
             clock);
     participant =

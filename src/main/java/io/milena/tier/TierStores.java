@@ -1,6 +1,7 @@
 package io.milena.tier;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapAccount;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.tier.format.Bucket;
@@ -59,13 +60,15 @@ final class TierStores implements AutoCloseable {
   }
 
   /** Returns a bucket for uploads and the other background tasks. */
-  Bucket forWrites() {
-    return new Bucket(connect(own).writes(), namespace -> connectionOf(namespace).writes(), random);
+  Bucket forWrites(HeapAccount manifests) {
+    return new Bucket(
+        connect(own).writes(), namespace -> connectionOf(namespace).writes(), manifests, random);
   }
 
   /** Returns a bucket for the reads of clients and replicas. */
-  Bucket forReads() {
-    return new Bucket(connect(own).reads(), namespace -> connectionOf(namespace).reads(), random);
+  Bucket forReads(HeapAccount manifests) {
+    return new Bucket(
+        connect(own).reads(), namespace -> connectionOf(namespace).reads(), manifests, random);
   }
 
   /** Returns the bucket of a restore that the metadata does not know yet. */

@@ -46,9 +46,29 @@ class ReferencePagesTest {
     check("docs/reference/http.md", HttpPage.generate());
   }
 
+  /** Only the tables of the plan are generated, and the rest of the page is written by hand. */
+  @Test
+  void theMemoryPlanIsCurrent() throws IOException {
+    String page = "docs/reference/limits.md";
+    String begin = "<!-- Generated from MemoryPlan. Do not edit; run: " + COMMAND + " -->\n\n";
+    String end = "\n<!-- End of the generated tables. -->";
+    String text = Files.readString(Path.of(page));
+    assertThat(text).contains(begin, end);
+    check(
+        page,
+        text.substring(0, text.indexOf(begin))
+            + begin
+            + MemoryPlanTables.generate()
+            + text.substring(text.indexOf(end)));
+  }
+
   private static void check(String page, Markdown generated) throws IOException {
-    String expected =
-        "<!-- Generated from the code. Do not edit; run: " + COMMAND + " -->\n\n" + generated;
+    check(
+        page,
+        "<!-- Generated from the code. Do not edit; run: " + COMMAND + " -->\n\n" + generated);
+  }
+
+  private static void check(String page, String expected) throws IOException {
     if (Boolean.getBoolean(UPDATE)) {
       Files.writeString(Path.of(page), expected);
     }

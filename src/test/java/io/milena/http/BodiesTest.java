@@ -11,6 +11,7 @@ import akka.http.javadsl.model.HttpRequest;
 import akka.stream.Materializer;
 import akka.stream.javadsl.Source;
 import akka.util.ByteString;
+import io.milena.common.budget.SharedBudget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ class BodiesTest {
 
   private static ActorSystem system;
   private static Materializer materializer;
-  private final Bodies bodies = new Bodies(BUDGET_BYTES, LONG);
+  private final Bodies bodies = new Bodies(budgetOf(BUDGET_BYTES), LONG);
 
   @BeforeAll
   static void start() {
@@ -75,6 +76,11 @@ class BodiesTest {
     return new Exchange(request, null, as("eve"), endpoint, Map.of(), materializer);
   }
 
+  /** Returns a budget of which small bodies can use this many bytes. */
+  private static SharedBudget budgetOf(long bytes) {
+    return new SharedBudget(bytes / 4 * 3, "bytes for request bodies");
+  }
+
   private static ByteString bytes(int count) {
     return ByteString.fromArray(new byte[count]);
   }
@@ -99,7 +105,7 @@ class BodiesTest {
   @Test
   void acceptsThoseLargeBodiesThatFit() throws Exception {
     int mebibyte = 1024 * 1024;
-    Bodies twelve = new Bodies(16 * mebibyte, LONG);
+    Bodies twelve = new Bodies(budgetOf(16 * mebibyte), LONG);
     List<Body> started = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       try {
@@ -163,7 +169,7 @@ class BodiesTest {
   @Test
   void smallBodiesFitAlongsideLargeOnes() throws Exception {
     int mebibyte = 1024 * 1024;
-    Bodies four = new Bodies(4 * mebibyte, LONG);
+    Bodies four = new Bodies(budgetOf(4 * mebibyte), LONG);
     Body large = body(four, chunked(Source.single(bytes(mebibyte / 2 * 3))));
     large.retain(mebibyte / 2 * 3);
     assertThat(rejected(() -> large.retain(1))).isEqualTo(413);
@@ -174,7 +180,7 @@ class BodiesTest {
 
   @Test
   void dropsStalledBody() {
-    Bodies impatient = new Bodies(BUDGET_BYTES, Duration.ofMillis(20));
+    Bodies impatient = new Bodies(budgetOf(BUDGET_BYTES), Duration.ofMillis(20));
     Source<ByteString, ?> stalled = Source.single(bytes(1_000)).concat(Source.maybe());
     assertThatThrownBy(() -> body(impatient, chunked(stalled)))
         .hasMessageContaining("stalled after 1000 bytes");

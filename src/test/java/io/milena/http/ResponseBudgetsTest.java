@@ -3,9 +3,7 @@ package io.milena.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.common.RecordLimits;
 import io.milena.http.transport.ResponseMemory;
-import io.milena.http.transport.ResponseMemory.Budget;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.BufferedReader;
@@ -44,8 +42,8 @@ class ResponseBudgetsTest {
   private static HttpClients http;
   private static TestWorker worker;
 
-  private final ResponseMemory otherRequests = Budget.REQUESTS.of(TENANT);
-  private final ResponseMemory otherStreams = Budget.STREAMS.of(TENANT);
+  private final ResponseMemory otherRequests = ResponseMemory.ofRequest(node.memory(), TENANT);
+  private final ResponseMemory otherStreams = ResponseMemory.ofStream(node.memory(), TENANT);
 
   @BeforeAll
   static void start() throws Exception {
@@ -86,8 +84,8 @@ class ResponseBudgetsTest {
   }
 
   /** Grows a share until a further number of bytes would make its budget short. */
-  private static void nearlyFill(Budget budget, ResponseMemory share, int freeBytes) {
-    while (!budget.isShort()) {
+  private static void nearlyFill(ResponseMemory share, int freeBytes) {
+    while (!share.isShort()) {
       share.add(1024);
     }
     share.add(-freeBytes);
@@ -95,20 +93,20 @@ class ResponseBudgetsTest {
 
   @Test
   void streamsAndRequestsHaveSeparateBudgets() throws Exception {
-    otherRequests.resize(RecordLimits.HEAP_BYTES);
+    otherRequests.resize(otherRequests.limitBytes() * 2);
     assertThat(http.bytes(http.request(SEARCH)).statusCode()).isEqualTo(503);
     assertThat(http.bytes(http.request(STREAM + "&limit=1")).body())
         .hasSizeGreaterThan(RECORD_BYTES);
 
     otherRequests.resize(0);
-    otherStreams.resize(RecordLimits.HEAP_BYTES);
+    otherStreams.resize(otherRequests.limitBytes() * 2);
     assertThat(worker.take(1)).hasSize(1);
   }
 
   @Test
   void stalledClientsOfOneTenantDoNotStopAnother() throws Exception {
-    otherRequests.resize(RecordLimits.HEAP_BYTES / 8);
-    otherStreams.resize(RecordLimits.HEAP_BYTES / 8);
+    otherRequests.resize(otherRequests.limitBytes());
+    otherStreams.resize(otherRequests.limitBytes());
     assertThat(http.get(SEARCH).body()).contains(TENANT + " holds");
     try (HttpClients other = HttpClients.from(InetAddress.getByName("127.0.0.2"), node.http())) {
       assertThat(other.bytes(other.request(SEARCH)).statusCode()).isEqualTo(200);
@@ -119,10 +117,10 @@ class ResponseBudgetsTest {
 
   @Test
   void readerIsNotRejectedBecauseOfItsOwnBatch() throws Exception {
-    nearlyFill(Budget.REQUESTS, otherRequests, RECORD_BYTES);
+    nearlyFill(otherRequests, RECORD_BYTES);
 
     assertThat(worker.take(1)).hasSize(1);
-    Await.until(() -> !Budget.REQUESTS.isShort(), "the end of the take");
+    Await.until(() -> !otherRequests.isShort(), "the end of the take");
     assertThat(http.get(SEARCH).statusCode()).isEqualTo(200);
   }
 
@@ -138,7 +136,7 @@ class ResponseBudgetsTest {
     }
     assertThat(http.get("/records?topic=wide&limit=1").statusCode()).isEqualTo(200);
 
-    otherRequests.resize(RecordLimits.HEAP_BYTES / 12);
+    otherRequests.resize(otherRequests.limitBytes() * 2 / 3);
 
     assertThat(http.bytes(http.request("/records?topic=wide&limit=1")).statusCode()).isEqualTo(503);
     assertThat(http.get("/records?topic=narrow&limit=1").statusCode()).isEqualTo(200);
@@ -146,13 +144,13 @@ class ResponseBudgetsTest {
 
   @Test
   void stalledStreamReleasesItsBatchAndContinuesWithoutAGap() throws Exception {
-    nearlyFill(Budget.STREAMS, otherStreams, RECORDS * RECORD_BYTES);
+    nearlyFill(otherStreams, RECORDS * RECORD_BYTES);
     try (var body =
         new BufferedReader(new InputStreamReader(http.open(http.request(STREAM)).body(), UTF_8))) {
       Iterator<String> lines = body.lines().filter(line -> !line.isEmpty()).iterator();
       assertThat(lines.hasNext()).isTrue();
 
-      Await.until(() -> !Budget.STREAMS.isShort(), "the release of the batch");
+      Await.until(() -> !otherStreams.isShort(), "the release of the batch");
 
       otherStreams.resize(0);
       for (int offset = 0; offset < RECORDS; offset++) {

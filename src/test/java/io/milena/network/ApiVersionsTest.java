@@ -6,6 +6,7 @@ import io.milena.broker.nodes.ApiVersionsHandler;
 import io.milena.broker.nodes.ApiVersionsHandler.Feature;
 import io.milena.broker.nodes.ApiVersionsHandler.Features;
 import io.milena.common.Clock;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.settings.ListenAddress;
@@ -67,6 +68,7 @@ class ApiVersionsTest {
             WireServer.GUARD,
             PeerSecurity.NONE,
             NetworkConfig.defaults(),
+            TestMemory.ofProcess(),
             Clock.system());
     server.start();
     port = server.ports().get("PLAINTEXT");

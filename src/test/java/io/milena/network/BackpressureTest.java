@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.LogCapture;
 import io.milena.common.Clock;
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.protocol.MessageCodec;
 import io.milena.network.settings.ConnectionLimits;
@@ -312,6 +313,7 @@ class BackpressureTest {
                   WireServer.GUARD,
                   PeerSecurity.NONE,
                   WireServer.config(),
+                  TestMemory.ofProcess(),
                   Clock.system()))
           .isInstanceOf(BindException.class)
           .hasMessage(

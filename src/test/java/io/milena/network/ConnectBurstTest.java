@@ -3,6 +3,7 @@ package io.milena.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.settings.ConnectionLimits;
@@ -99,6 +100,7 @@ class ConnectBurstTest {
             WireServer.GUARD,
             PeerSecurity.NONE,
             NetworkConfig.defaults(),
+            TestMemory.ofProcess(),
             Clock.system());
     List<SocketChannel> clients = new ArrayList<>();
     int held = Math.min(CLIENTS, systemLimit());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.common.Clock;
 import io.milena.common.DiskTasks;
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.settings.ListenAddress;
 import io.milena.network.transport.BufferPool;
@@ -36,7 +37,7 @@ class NetworkLoopTest {
             Runnable::run,
             new DiskTasks(Clock.system()),
             pool,
-            new SharedBudget(1, "bytes"),
+            TestMemory.ofNode(),
             new PeerLog(Clock.system(), _ -> {}),
             new NetworkMetrics(),
             Clock.system(),

@@ -2,6 +2,7 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.image.security.QuotaEntity;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.peer.NodeAuthentication;
@@ -62,6 +63,7 @@ class ThrottleTest {
             new AccessControl(WireServer.GUARD.authorizer(), WireServer.GUARD.secret(), quotas),
             PeerSecurity.NONE,
             new NetworkConfig(1, -1, -1, 50, 1_000_000, 10_000_000, -1, ConnectionLimits.NONE),
+            TestMemory.ofProcess(),
             clock);
     server.start();
   }

@@ -2,6 +2,7 @@ package io.milena.network;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.milena.common.Clock;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.settings.ListenAddress;
 import io.milena.network.settings.NetworkConfig;
@@ -60,6 +61,7 @@ final class WireLoad {
               WireServer.GUARD,
               PeerSecurity.NONE,
               config(),
+              TestMemory.ofProcess(),
               Clock.system());
       server.start();
       int port = server.ports().get("PLAINTEXT");

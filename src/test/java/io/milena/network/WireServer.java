@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
 import io.milena.common.budget.MemoryPlan;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.peer.PeerSecurity;
@@ -99,6 +100,7 @@ public final class WireServer implements AutoCloseable {
             WireServer.GUARD,
             PeerSecurity.NONE,
             config,
+            TestMemory.ofProcess(),
             clock);
     server.accept();
     return new WireServer(server, ofClients);

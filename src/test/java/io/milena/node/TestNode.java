@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.budget.NodeMemory;
 import io.milena.feature.Feature;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
@@ -103,6 +104,10 @@ public final class TestNode implements AutoCloseable {
   /** Returns the handlers of all Kafka APIs that the node serves. */
   public List<ApiHandler> apis() {
     return node.apis();
+  }
+
+  public NodeMemory memory() {
+    return node.memory();
   }
 
   public Node node() {

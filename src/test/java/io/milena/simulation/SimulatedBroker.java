@@ -2,6 +2,7 @@ package io.milena.simulation;
 
 import akka.cluster.Member;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.HeapAccount;
 import io.milena.common.budget.TestMemory;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
@@ -213,7 +214,7 @@ final class SimulatedBroker {
               () -> nodeEpoch,
               new ReplicaFetchSettings(
                   2_000, 1 + time.random.nextInt(1_000), 1 + time.random.nextInt(4_000), 200),
-              1 + time.random.nextInt(2_000),
+              HeapAccount.of(1 + time.random.nextInt(2_000)),
               new FollowerSessions.Connector() {
                 @Override
                 public int parallelism() {

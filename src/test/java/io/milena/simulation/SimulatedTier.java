@@ -104,6 +104,7 @@ final class SimulatedTier {
               metadata,
               new MemoryDisk().root().resolve("cache"),
               8 << 20,
+              16 << 20,
               slow,
               slow,
               process);
@@ -119,6 +120,7 @@ final class SimulatedTier {
             replicas,
             (image, topic) -> cluster.settings.replicaConfig(image, topic).log(),
             settings,
+            4,
             slow,
             process);
     participants.put(

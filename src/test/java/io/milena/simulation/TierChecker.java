@@ -319,6 +319,7 @@ final class TierChecker {
             null,
             disk.resolve("cache"),
             Long.MAX_VALUE,
+            16 << 20,
             Runnable::run,
             Runnable::run,
             Clock.system());

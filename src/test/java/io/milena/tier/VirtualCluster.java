@@ -114,7 +114,7 @@ final class VirtualCluster implements ReplicaDirectory, CutParticipant.Coordinat
     cache = reader(cacheDirectory);
     uploads =
         new Uploads(
-            bucket, cache, metadata, this, VirtualCluster::configOf, settings, tasks::add, time);
+            bucket, cache, metadata, this, VirtualCluster::configOf, settings, 4, tasks::add, time);
     var participant =
         new CutParticipant(uploads, metadata, this, new CommitPause(time), this, tasks::add, time);
     var context =
@@ -145,7 +145,14 @@ final class VirtualCluster implements ReplicaDirectory, CutParticipant.Coordinat
   private RemoteReader reader(Path directory) {
     try {
       return new RemoteReader(
-          bucket(), metadata, directory, Long.MAX_VALUE, Runnable::run, Runnable::run, time);
+          bucket(),
+          metadata,
+          directory,
+          Long.MAX_VALUE,
+          16 << 20,
+          Runnable::run,
+          Runnable::run,
+          time);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

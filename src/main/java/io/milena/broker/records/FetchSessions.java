@@ -28,7 +28,7 @@ public final class FetchSessions {
   private final SharedBudget slots;
   private final SharedBudget bytes;
   private final int capacity;
-  private final long capacityBytes;
+
   private final Clock clock;
   private final RandomGenerator random;
 
@@ -37,16 +37,15 @@ public final class FetchSessions {
 
   private long evictions;
 
-  /** Creates a cache whose partitions may use an eighth of the heap. */
-  public FetchSessions(int slots, Clock clock, RandomGenerator random) {
-    this(slots, Runtime.getRuntime().maxMemory() / 8, clock, random);
-  }
-
-  FetchSessions(int slots, long capacityBytes, Clock clock, RandomGenerator random) {
+  /**
+   * Creates an empty cache.
+   *
+   * @param bytes the heap for the partitions of the sessions
+   */
+  public FetchSessions(int slots, SharedBudget bytes, Clock clock, RandomGenerator random) {
     this.slots = new SharedBudget(slots, "incremental fetch sessions");
-    this.bytes = new SharedBudget(capacityBytes, "bytes for the partitions of fetch sessions");
+    this.bytes = bytes;
     this.capacity = slots;
-    this.capacityBytes = capacityBytes;
     this.clock = clock;
     this.random = random;
   }
@@ -77,7 +76,7 @@ public final class FetchSessions {
    */
   synchronized boolean resize(FetchSession session, long sizeBytes) {
     long growth = sizeBytes - session.chargedBytes;
-    evictIdleWhile(() -> growth > 0 && bytes.total() + growth > capacityBytes);
+    evictIdleWhile(() -> growth > 0 && bytes.total() + growth > bytes.capacity());
     if (!session.equals(sessions.get(session.id))) {
       return false;
     }

@@ -12,12 +12,19 @@ public final class HeapAccount {
   private final long guaranteedBytes;
   private final long limitBytes;
   private final LongSupplier freeOfPool;
-  private final AtomicLong held = new AtomicLong();
+
+  /** A {@link SharedBudget} that owns this account updates the count directly. */
+  final AtomicLong held = new AtomicLong();
 
   HeapAccount(long guaranteedBytes, long limitBytes, LongSupplier freeOfPool) {
-    this.guaranteedBytes = Math.min(guaranteedBytes, limitBytes);
+    this.guaranteedBytes = guaranteedBytes;
     this.limitBytes = limitBytes;
     this.freeOfPool = freeOfPool;
+  }
+
+  /** Creates an account that belongs to no node, and whose capacity never changes. */
+  public static HeapAccount of(long capacityBytes) {
+    return new HeapAccount(capacityBytes, capacityBytes, () -> 0);
   }
 
   /** Returns the capacity while the pool has room. */
@@ -32,6 +39,11 @@ public final class HeapAccount {
   public long capacityBytes() {
     long available = drawnBytes() + freeOfPool.getAsLong() / 3 * 2;
     return Math.clamp(guaranteedBytes + available, guaranteedBytes, limitBytes);
+  }
+
+  /** Returns whether an amount is at least the capacity. This is cheap for a small amount. */
+  public boolean isReachedBy(long bytes) {
+    return bytes >= guaranteedBytes && bytes >= capacityBytes();
   }
 
   public long heldBytes() {

@@ -66,12 +66,14 @@ public record MemoryPlan(long heapBytes, long requestBufferBytes) {
 
   /** Returns the capacity of a part while the pool has room. */
   public long limitBytes(HeapPart part) {
-    return (part.kind() == HeapPart.Kind.FIXED ? dividedBytes() : heapBytes) / part.divisor();
+    return part.of(part.kind() == HeapPart.Kind.FIXED ? dividedBytes() : heapBytes);
   }
 
   /** Returns the capacity of a part while the pool is empty. */
   public long guaranteedBytes(HeapPart part) {
-    return part.kind() == HeapPart.Kind.FIXED ? limitBytes(part) : dividedBytes() / 256;
+    return part.kind() == HeapPart.Kind.FIXED
+        ? limitBytes(part)
+        : Math.min(limitBytes(part), dividedBytes() / 256);
   }
 
   /**
@@ -125,6 +127,24 @@ public record MemoryPlan(long heapBytes, long requestBufferBytes) {
       bytes -= part.kind() == HeapPart.Kind.FIXED ? guaranteed : withReserve(guaranteed);
     }
     return bytes;
+  }
+
+  /**
+   * Returns the most Kafka connections that have neither authenticated nor sent a request. Each can
+   * use 32 KiB during a TLS handshake.
+   */
+  public int unauthenticatedConnectionsMax() {
+    return (int) (heapBytes / (64 << 10));
+  }
+
+  /** Returns the most partitions that download their logs at once, each with a few chunks. */
+  public int restoresMax() {
+    return Math.clamp(heapBytes >> 26, 1, 8);
+  }
+
+  /** Returns the most tiered objects that are repaired at once, each with a few chunks. */
+  public int tierRepairsMax() {
+    return Math.clamp(heapBytes >> 27, 1, 4);
   }
 
   // ---- native memory

@@ -3,6 +3,7 @@ package io.milena.common.budget;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
@@ -12,7 +13,7 @@ import java.util.stream.Collectors;
  *
  * <p>Retained state has two sizes. What the node <em>holds</em> decides whether more state can be
  * loaded. What it <em>claims</em> also includes the state that it could inherit from a failed node,
- * and decides whether clients may add state. This class is thread-safe, and takes no lock.
+ * and decides whether clients may add state. This class is thread-safe.
  */
 public final class NodeMemory {
 
@@ -24,6 +25,7 @@ public final class NodeMemory {
   private final MemoryPlan plan;
   private final long poolBytes;
   private final Map<HeapPart, HeapAccount> parts = new EnumMap<>(HeapPart.class);
+  private final Map<HeapPart, SharedBudget> budgets = new ConcurrentHashMap<>();
   private final List<StateAccount> states = new CopyOnWriteArrayList<>();
 
   public NodeMemory(MemoryPlan plan) {
@@ -53,6 +55,15 @@ public final class NodeMemory {
       throw new IllegalArgumentException(part + " does not draw on the pool");
     }
     return account;
+  }
+
+  /**
+   * Returns the budget in which the tenants share a part that draws on the pool. The budget keeps
+   * the part's {@link #account}.
+   */
+  public SharedBudget budget(HeapPart part) {
+    return budgets.computeIfAbsent(
+        part, _ -> new SharedBudget(account(part), "bytes for " + part.description()));
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +40,13 @@ public final class SharedBudget {
   private final String unit;
   private final FairShares shares;
   private final Clock clock;
-  private final AtomicLong total = new AtomicLong();
+  private final AtomicLong total;
+
+  /** The part of the heap whose capacity this budget follows, or null if it has its own. */
+  private final @Nullable HeapAccount account;
+
+  /** The highest capacity that the budget can have. */
+  private volatile long limit;
 
   /** The changes by user that are in {@link #total}, but not yet in {@link #shares}. */
   private final Stripes<Map<String, Long>> noted = new Stripes<>(HashMap::new);
@@ -58,7 +65,19 @@ public final class SharedBudget {
     this(capacity, unit, Clock.system());
   }
 
+  /** Creates a budget that is the only owner of an account, and follows its capacity. */
+  SharedBudget(HeapAccount account, String unit) {
+    this(account.limitBytes(), account, unit, Clock.system());
+  }
+
   SharedBudget(long capacity, String unit, Clock clock) {
+    this(capacity, null, unit, clock);
+  }
+
+  private SharedBudget(long capacity, @Nullable HeapAccount account, String unit, Clock clock) {
+    this.account = account;
+    this.total = account == null ? new AtomicLong() : account.held;
+    this.limit = capacity;
     this.unit = unit;
     this.shares = new FairShares(capacity);
     this.notedTotalMax = shares.capacity();
@@ -66,9 +85,27 @@ public final class SharedBudget {
     this.nextLogNanos = clock.monotonicNanos();
   }
 
-  /** Changes the capacity. Users keep what they hold. */
+  /** Changes the capacity of a budget that is not a {@link HeapPart}. Users keep what they hold. */
   public void resize(long capacity) {
-    change(() -> shares.resize(capacity));
+    change(() -> {
+      shares.resize(capacity);
+      limit = capacity;
+    });
+  }
+
+  /** Returns the highest capacity that the budget can have. */
+  public long limit() {
+    return limit;
+  }
+
+  /** Returns the current capacity, without taking the lock. */
+  public long capacity() {
+    return account == null ? limit : account.capacityBytes();
+  }
+
+  /** Returns whether an amount is at least the current capacity, without taking the lock. */
+  public boolean isReachedBy(long amount) {
+    return account == null ? amount >= limit : account.isReachedBy(amount);
   }
 
   /** Returns the amount that all users hold, without taking the lock. */
@@ -78,7 +115,7 @@ public final class SharedBudget {
 
   /** Returns the amount that a user may add now, which is 0 if it must stop. */
   public long headroom(String user) {
-    long capacity = notedTotalMax;
+    long capacity = Math.min(notedTotalMax, capacity());
     long held = total.get();
     // No fair share exceeds what is free of a budget that is less than half full.
     return held < capacity / 2 ? capacity - held : decide(() -> shares.headroom(user));
@@ -129,10 +166,14 @@ public final class SharedBudget {
   /**
    * Like {@link #acquire(String, long, Function)}, for an amount that may exceed the capacity.
    *
-   * @param extra the amount beyond the capacity that is free regardless of the user's share
+   * @param extra the fraction of the capacity, up to a half, that is also free regardless of the
+   *     user's share
    */
   public void acquire(
-      String user, long amount, long extra, Function<String, ? extends RuntimeException> failure) {
+      String user,
+      long amount,
+      double extra,
+      Function<String, ? extends RuntimeException> failure) {
     if (!tryNote(user, amount)) {
       change(() -> {
         if (!admits(user, amount, extra)) {
@@ -143,9 +184,9 @@ public final class SharedBudget {
     }
   }
 
-  private boolean admits(String user, long amount, long extra) {
+  private boolean admits(String user, long amount, double extra) {
     return amount <= 0
-        || shares.total() + amount <= shares.capacity() + extra
+        || shares.total() + amount <= shares.capacity() + Math.round(shares.capacity() * extra)
         || amount <= shares.headroom(user);
   }
 
@@ -167,7 +208,7 @@ public final class SharedBudget {
       long before;
       do {
         before = total.get();
-        if (amount > max - before) {
+        if (amount > max - before || (amount > 0 && isReachedBy(before + amount - 1))) {
           return false;
         }
       } while (!total.compareAndSet(before, before + amount));
@@ -188,6 +229,9 @@ public final class SharedBudget {
           changes.clear();
         }
       }
+    }
+    if (account != null) {
+      shares.resize(account.capacityBytes());
     }
     try {
       return operation.get();

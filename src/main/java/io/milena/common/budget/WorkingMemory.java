@@ -1,5 +1,7 @@
 package io.milena.common.budget;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -22,10 +24,21 @@ public final class WorkingMemory {
     void close();
   }
 
+  private static final Map<HeapPart, WorkingMemory> OF_PROCESS = new ConcurrentHashMap<>();
+
   private final int capacity;
   private final Semaphore free;
 
-  public WorkingMemory(long capacityBytes) {
+  /**
+   * Returns the memory of a fixed part of the heap. It belongs to the process, because the codecs
+   * that use it also run without a node.
+   */
+  public static WorkingMemory of(HeapPart part) {
+    return OF_PROCESS.computeIfAbsent(
+        part, _ -> new WorkingMemory(MemoryPlan.ofProcess().guaranteedBytes(part)));
+  }
+
+  private WorkingMemory(long capacityBytes) {
     capacity = Math.clamp(capacityBytes / UNIT_BYTES, 1, Integer.MAX_VALUE);
     free = new Semaphore(capacity, true);
   }

@@ -18,6 +18,7 @@ import akka.util.ByteString;
 import io.milena.broker.monitor.Finding;
 import io.milena.broker.peer.PeerCalls;
 import io.milena.common.Durations;
+import io.milena.common.budget.HeapPart;
 import io.milena.common.threads.PoolSize;
 import io.milena.http.Bodies;
 import io.milena.http.Endpoint;
@@ -131,7 +132,7 @@ public final class HttpPort {
             executor,
             system.scheduler(),
             node.listener());
-    Bodies bodies = new Bodies();
+    Bodies bodies = new Bodies(node.memory().budget(HeapPart.HTTP_BODIES));
     Supplier<SchemaStore> schemas = node.schemas();
     Topics topics = new Topics(node);
     RecordProducer producer = new RecordProducer(node, apis);
@@ -221,6 +222,7 @@ public final class HttpPort {
             log,
             settings.limits(),
             node.quotas(),
+            node.memory().account(HeapPart.HTTP_CONNECTIONS),
             node.clock(),
             executor,
             socket -> serve(socket, authenticator, router, layer, materializer));

@@ -17,6 +17,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
@@ -27,14 +28,14 @@ import org.jspecify.annotations.Nullable;
  * A local or remote partition for blocking reads. It holds no data between reads. A read fails with
  * 503 if no node serves the partition.
  *
- * @param tenant the tenant whose memory for responses holds the open batch
+ * @param shares returns an empty share of the memory for responses, which holds the open batch
  * @param start the log start offset
  * @param end the end of the readable offsets, exclusive
  * @param committedOnly whether to skip aborted records
  * @param transaction holds {@link Cursor#transaction} of the record that is being read
  */
 public record FeedLog(
-    String tenant,
+    Supplier<ResponseMemory> shares,
     Feed feed,
     long start,
     long end,
@@ -64,7 +65,7 @@ public record FeedLog(
                     .map(each -> {
                       long end = ends.getOrDefault(each, 0L);
                       return new FeedLog(
-                          apis.client().tenant(),
+                          () -> ResponseMemory.ofRequest(feeds.memory(), apis.client().tenant()),
                           feeds.reaching(topic, each.partition(), end, committedOnly),
                           Math.min(end, starts.getOrDefault(each, 0L)),
                           end,
@@ -77,13 +78,7 @@ public record FeedLog(
   @Override
   public Read read(long from, long to, long bytesMax, Predicate<Record> reader) {
     Semaphore arrivals = new Semaphore(0);
-    Cursor cursor =
-        new Cursor(
-            feed,
-            from,
-            committedOnly,
-            ResponseMemory.Budget.REQUESTS.of(tenant),
-            arrivals::release);
+    Cursor cursor = new Cursor(feed, from, committedOnly, shares.get(), arrivals::release);
     long bytes = 0;
     try {
       for (int regions = 1; fill(cursor, to, arrivals); regions++) {

@@ -146,7 +146,7 @@ public final class RecordEndpoints {
             query.filter(),
             Columns.parse(exchange.query("columns").orElse("")),
             RecordJson.of(exchange, false).truncatingOversized(),
-            new RecordsBody(exchange));
+            new RecordsBody(exchange, node.memory()));
     List<TopicPartition> partitions =
         requested.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
     return startPositions(exchange, query, partitions, isBackward)

@@ -1,6 +1,5 @@
 package io.milena.http.stream;
 
-import io.milena.common.RecordLimits;
 import io.milena.http.HttpFailure;
 import io.milena.http.transport.ResponseMemory;
 import io.milena.http.view.Rendering;
@@ -33,10 +32,10 @@ public final class Cursor {
   public static final int READ_BYTES = 64 * 1024;
 
   /**
-   * The most that a decompressor's window counts. A budget then admits two of the largest windows,
-   * and still has room for the readers of small batches.
+   * A decompressor's window counts as at most this part of its budget, which then admits two of the
+   * largest windows, and still has room for the readers of small batches.
    */
-  private static final long COUNTED_WINDOW_BYTES_MAX = RecordLimits.HEAP_BYTES / 32;
+  private static final int WINDOWS_PER_BUDGET = 4;
 
   private final Feed feed;
   private final boolean committedOnly;
@@ -288,7 +287,8 @@ public final class Cursor {
   private void open(RecordBatch batch) {
     batch.ensureValid();
     long heldBytes = Math.max(READ_BYTES, batch.sizeInBytes()) + BatchReader.bufferBytes(batch);
-    long windowBytes = Math.min(BatchReader.windowBytes(batch), COUNTED_WINDOW_BYTES_MAX);
+    long windowBytes =
+        Math.min(BatchReader.windowBytes(batch), memory.limitBytes() / WINDOWS_PER_BUDGET);
     // The sum would make the smallest zstd batch count as large data.
     requireCapacityFor(Math.max(heldBytes, windowBytes));
     memory.resize(heldBytes + windowBytes);

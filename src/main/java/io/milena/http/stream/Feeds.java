@@ -1,5 +1,6 @@
 package io.milena.http.stream;
 
+import io.milena.common.budget.NodeMemory;
 import io.milena.http.HttpNode;
 import io.milena.metadata.image.TopicImage;
 import io.milena.replication.Replica;
@@ -20,6 +21,11 @@ public final class Feeds {
     this.node = node;
     this.hub = hub;
     this.remote = remote;
+  }
+
+  /** Returns the memory of the node, in which the readers of feeds hold their batches. */
+  public NodeMemory memory() {
+    return node.memory();
   }
 
   /** Returns the feed of a partition. */

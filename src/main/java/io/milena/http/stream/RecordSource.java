@@ -87,7 +87,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
   }
 
   private ResponseMemory newShare() {
-    return ResponseMemory.Budget.STREAMS.of(tenant);
+    return ResponseMemory.ofStream(context.node().memory(), tenant);
   }
 
   /** One partition that the stream reads. */
@@ -295,7 +295,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Frees the open batch for other streams. It is read again when the client continues. */
     private void releaseIfBackpressured() {
-      if (current != null && !isAvailable(out) && ResponseMemory.Budget.STREAMS.isShort()) {
+      if (current != null && !isAvailable(out) && encoded.isShort()) {
         current.cursor.close();
         putBack();
       }

@@ -1,5 +1,6 @@
 package io.milena.http.transport;
 
+import io.milena.common.budget.HeapAccount;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,15 +17,14 @@ final class ConnectionMemory {
   /** A connection that holds more than this is a large holder. */
   static final int ORDINARY_BYTES_MAX = 128 * 1024;
 
-  private final long budgetBytes;
+  private final HeapAccount account;
 
   // These fields, and those of all shares, are guarded by this.
   private final SequencedSet<Share> large = new LinkedHashSet<>();
   private final SequencedSet<Share> ordinary = new LinkedHashSet<>();
-  private long usedBytes;
 
-  ConnectionMemory(long budgetBytes) {
-    this.budgetBytes = budgetBytes;
+  ConnectionMemory(HeapAccount account) {
+    this.account = account;
   }
 
   /**
@@ -41,7 +41,7 @@ final class ConnectionMemory {
     if (!share.isClosed) {
       set(share, bytes);
     }
-    while (usedBytes > budgetBytes) {
+    while (account.isReachedBy(account.heldBytes() - 1)) {
       Share oldest = (large.isEmpty() ? ordinary : large).getFirst();
       close(oldest);
       evicted.add(oldest);
@@ -55,7 +55,7 @@ final class ConnectionMemory {
   }
 
   private void set(Share share, int bytes) {
-    usedBytes += bytes - share.bytes;
+    account.add(bytes - share.bytes);
     share.bytes = bytes;
     include(large, share, bytes > ORDINARY_BYTES_MAX);
     include(ordinary, share, bytes > 0 && bytes <= ORDINARY_BYTES_MAX);

@@ -2,6 +2,7 @@ package io.milena.http.transport;
 
 import io.milena.common.Clock;
 import io.milena.common.Durations;
+import io.milena.common.budget.HeapAccount;
 import io.milena.common.files.FileBudget;
 import io.milena.common.files.OpenFiles;
 import io.milena.common.files.ResourceShortage;
@@ -50,9 +51,6 @@ public final class HttpLoop {
    */
   private static final int BEGINNING_MAX = 4;
 
-  /** The most heap for {@link ConnectionMemory}. It also has at most an eighth of the heap. */
-  private static final long UNAUTHENTICATED_BYTES_MAX = 64L * 1024 * 1024;
-
   /** The first of {@link #selectors}, which {@link #thread} runs. */
   private final Selector selector;
 
@@ -68,9 +66,7 @@ public final class HttpLoop {
   private final Consumer<HttpSocket> begin;
   private final FileBudget files = FileBudget.ofProcess();
   private final HttpTraffic traffic = new HttpTraffic();
-  private final ConnectionMemory memory =
-      new ConnectionMemory(
-          Math.min(UNAUTHENTICATED_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8));
+  private final ConnectionMemory memory;
   private final Thread thread;
 
   /** The connections that have received their first bytes and await setup, newest first. */
@@ -96,6 +92,7 @@ public final class HttpLoop {
       PeerLog log,
       HttpLimits limits,
       HttpQuotas quotas,
+      HeapAccount heap,
       Clock clock,
       Executor executor,
       Consumer<HttpSocket> begin) {
@@ -107,6 +104,7 @@ public final class HttpLoop {
     this.log = log;
     this.limits = limits;
     this.quotas = quotas;
+    this.memory = new ConnectionMemory(heap);
     this.clock = clock;
     this.executor = executor;
     this.begin = begin;
@@ -119,6 +117,7 @@ public final class HttpLoop {
    * @param selectorCount the number of selector threads, at least 1
    * @param tls the TLS context, or null for plaintext
    * @param log the log for failed handshakes
+   * @param heap the heap for connections that have not authenticated
    * @param executor serves the connections
    * @param begin sets up a connection whose first bytes have arrived; runs on the executor
    */
@@ -129,6 +128,7 @@ public final class HttpLoop {
       PeerLog log,
       HttpLimits limits,
       HttpQuotas quotas,
+      HeapAccount heap,
       Clock clock,
       Executor executor,
       Consumer<HttpSocket> begin)
@@ -141,7 +141,8 @@ public final class HttpLoop {
         selectors.add(Selector.open());
       }
       listener.register(selectors.getFirst(), SelectionKey.OP_ACCEPT);
-      return new HttpLoop(selectors, listener, tls, log, limits, quotas, clock, executor, begin);
+      return new HttpLoop(
+          selectors, listener, tls, log, limits, quotas, heap, clock, executor, begin);
     } catch (IOException | RuntimeException failure) {
       listener.close();
       for (Selector opened : selectors) {

@@ -1,6 +1,7 @@
 package io.milena.http.transport;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.SharedBudget;
 
 /**
@@ -12,41 +13,35 @@ import io.milena.common.budget.SharedBudget;
  */
 public final class ResponseMemory {
 
-  /** The memory that a kind of holder shares in this process: an eighth of the heap for each. */
-  public enum Budget {
-    /** Takes, searches, replies and the polls of REST consumers. */
-    REQUESTS("bytes for records that wait for HTTP requests"),
-    /** Streams, whose clients often stop reading for a long time. */
-    STREAMS("bytes for records that wait for HTTP streams");
-
-    @SuppressWarnings("ImmutableEnumChecker") // The heap belongs to the whole process.
-    private final SharedBudget used;
-
-    Budget(String unit) {
-      used = new SharedBudget(BYTES_MAX, unit);
-    }
-
-    /** Returns an empty share for one of a tenant's holders. */
-    public ResponseMemory of(String tenant) {
-      return new ResponseMemory(this, tenant);
-    }
-
-    /** Returns whether a new holder would have no room for large data. */
-    public boolean isShort() {
-      return used.total() >= BYTES_MAX / 2;
-    }
-  }
-
-  private static final long BYTES_MAX = RecordLimits.HEAP_BYTES / 8;
   private static final long SMALL_BYTES = 256 * 1024;
 
-  private final Budget budget;
+  private final SharedBudget budget;
   private final String tenant;
   private long bytes;
 
-  private ResponseMemory(Budget budget, String tenant) {
+  private ResponseMemory(SharedBudget budget, String tenant) {
     this.tenant = tenant;
     this.budget = budget;
+  }
+
+  /** Returns an empty share for a take, a search, a reply or the poll of a REST consumer. */
+  public static ResponseMemory ofRequest(NodeMemory memory, String tenant) {
+    return new ResponseMemory(memory.budget(HeapPart.HTTP_RESPONSES), tenant);
+  }
+
+  /** Returns an empty share for a stream. Its client may stop reading for a long time. */
+  public static ResponseMemory ofStream(NodeMemory memory, String tenant) {
+    return new ResponseMemory(memory.budget(HeapPart.HTTP_STREAMS), tenant);
+  }
+
+  /** Returns the highest capacity of the budget that this share belongs to. */
+  public long limitBytes() {
+    return budget.limit();
+  }
+
+  /** Returns whether a new holder in the same budget would have no room for large data. */
+  public boolean isShort() {
+    return budget.isReachedBy(2 * budget.total());
   }
 
   /**
@@ -57,13 +52,13 @@ public final class ResponseMemory {
    */
   public synchronized boolean hasCapacityFor(long sizeBytes) {
     boolean isLarge = sizeBytes > SMALL_BYTES;
-    return budget.used.total() - bytes < (isLarge ? BYTES_MAX / 2 : BYTES_MAX)
-        || budget.used.isWithinShare(tenant, sizeBytes, isLarge ? 50 : 100);
+    return !budget.isReachedBy((budget.total() - bytes) * (isLarge ? 2 : 1))
+        || budget.isWithinShare(tenant, sizeBytes, isLarge ? 50 : 100);
   }
 
   /** Reports that this holder had no capacity, and returns the reason for its error message. */
   public String rejection() {
-    return budget.used.rejection(tenant);
+    return budget.rejection(tenant);
   }
 
   /** Increases this share. */
@@ -74,7 +69,7 @@ public final class ResponseMemory {
   /** Sets the size of this share, which must end at 0. */
   public synchronized void resize(long sizeBytes) {
     if (sizeBytes != bytes) {
-      budget.used.add(tenant, sizeBytes - bytes);
+      budget.add(tenant, sizeBytes - bytes);
       bytes = sizeBytes;
     }
   }

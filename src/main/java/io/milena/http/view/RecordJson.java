@@ -2,7 +2,7 @@ package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.JsonRecord;
 import io.milena.common.notation.Utf8;

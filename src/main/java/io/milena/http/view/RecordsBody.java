@@ -5,6 +5,7 @@ import akka.http.javadsl.model.HttpMethods;
 import akka.http.javadsl.model.HttpResponse;
 import akka.util.ByteString;
 import akka.util.ByteStringBuilder;
+import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.WorkingMemory;
 import io.milena.http.Exchange;
 import io.milena.http.HttpFailure;
@@ -23,16 +24,18 @@ public final class RecordsBody {
   private static final ByteString COMMA = ByteString.fromString(",");
 
   private final Exchange exchange;
+  private final NodeMemory ofNode;
   private final ResponseMemory memory;
 
-  public RecordsBody(Exchange exchange) {
+  public RecordsBody(Exchange exchange, NodeMemory ofNode) {
+    this.ofNode = ofNode;
     this.exchange = exchange;
-    this.memory = newShare(exchange);
+    this.memory = newShare();
     var _ = exchange.responded().thenRun(this::clear);
   }
 
-  private static ResponseMemory newShare(Exchange exchange) {
-    return ResponseMemory.Budget.REQUESTS.of(exchange.client().tenant());
+  private ResponseMemory newShare() {
+    return ResponseMemory.ofRequest(ofNode, exchange.client().tenant());
   }
 
   /** Counts bytes until the request has its response. */
@@ -81,7 +84,7 @@ public final class RecordsBody {
     }
     ByteString body = parts.append(ByteString.fromString(after)).result();
     if (!exchange.request().method().equals(HttpMethods.HEAD)) {
-      exchange.socket().holdUntilSent(newShare(exchange), body.size());
+      exchange.socket().holdUntilSent(newShare(), body.size());
     }
     return HttpResponse.create()
         .withEntity(type, body.size() <= COPIED_BYTES_MAX ? body.compact() : body);

@@ -1,6 +1,6 @@
 package io.milena.http.view;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapPart;
 import io.milena.common.budget.WorkingMemory;
 import io.milena.http.HttpFailure;
 import io.milena.http.transport.ResponseMemory;
@@ -9,7 +9,7 @@ import io.milena.schema.payload.Codec;
 /** Admits the conversion of records to text, within the memory that all HTTP requests share. */
 public final class Rendering {
 
-  private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
+  private static final WorkingMemory MEMORY = WorkingMemory.of(HeapPart.RENDERING);
 
   /** The working memory for each byte of a record. The worst case consists of empty headers. */
   private static final long BYTES_PER_BYTE = 64;

@@ -1,6 +1,6 @@
 package io.milena.link.client;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.link.LinkSettings;
 import io.milena.link.NotReadyException;
 import io.milena.metadata.image.Link;
@@ -52,7 +52,7 @@ public final class SourceClient implements Brokers, AutoCloseable {
   private static final int REQUEST_TIMEOUT_MS = 30_000;
   private static final int LOGIN_INTERVAL_MS_MIN = 60_000;
   private static final int RESPONSE_BYTES_MAX =
-      (int) Math.min(128 << 20, RecordLimits.HEAP_BYTES / 4);
+      (int) Math.min(128 << 20, RecordLimits.MESSAGE_BYTES_MAX);
 
   private final Link link;
   private final Map<Integer, Node> addresses = new TreeMap<>();

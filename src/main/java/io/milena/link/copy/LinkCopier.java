@@ -3,7 +3,8 @@ package io.milena.link.copy;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.Durations;
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapAccount;
+import io.milena.common.budget.HeapPart;
 import io.milena.link.CopyProgress;
 import io.milena.link.LinkedTopic;
 import io.milena.link.client.LocalBrokers;
@@ -62,10 +63,13 @@ public final class LinkCopier extends LinkThread {
   final ReplicationQuota throttle = new ReplicationQuota(Durations.ofSeconds(1));
   private final Map<Route, BrokerTransfer> transfers = new HashMap<>();
   private final Map<Copy, CopyProgress> progress = new ConcurrentHashMap<>();
+  private final HeapAccount heap;
+  private long countedBytes;
   private long nextStepNanos;
 
   public LinkCopier(LocalBrokers local, Link link) {
     super(local, link);
+    heap = local.node().memory().account(HeapPart.LINK_BUFFERS);
     nextStepNanos = local.node().clock().monotonicNanos();
     throttle.limit(link.bytesPerSecond(), nextStepNanos);
   }
@@ -186,12 +190,14 @@ public final class LinkCopier extends LinkThread {
       }
     });
     transfers.keySet().retainAll(routes.keySet());
-    // All links together buffer at most a sixteenth of the heap size, and one round of all
-    // transfers takes at most half a second of the throttle.
+    // All links together buffer at most their part of the heap, and one round of all transfers
+    // takes at most half a second of the throttle.
     long heapBytes =
-        RecordLimits.HEAP_BYTES / 16 / Math.max(1, local.image().topics().links().byName().size());
-    long bufferBytes =
-        Math.min(heapBytes, link.bytesPerSecond() / 2) / Math.max(1, routes.size()) + 1;
+        heap.capacityBytes() / Math.max(1, local.image().topics().links().byName().size());
+    long allBytes = routes.isEmpty() ? 0 : Math.min(heapBytes, link.bytesPerSecond() / 2);
+    heap.add(allBytes - countedBytes);
+    countedBytes = allBytes;
+    long bufferBytes = allBytes / Math.max(1, routes.size()) + 1;
     routes.forEach((route, partitions) ->
         transfers.computeIfAbsent(route, this::startTransfer).assign(partitions, bufferBytes));
   }
@@ -228,5 +234,7 @@ public final class LinkCopier extends LinkThread {
   @Override
   protected void onStopped() {
     transfers.values().forEach(LinkThread::stop);
+    heap.add(-countedBytes);
+    countedBytes = 0;
   }
 }

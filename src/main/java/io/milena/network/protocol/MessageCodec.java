@@ -1,5 +1,6 @@
 package io.milena.network.protocol;
 
+import io.milena.common.budget.RecordLimits;
 import io.milena.common.notation.Excerpts;
 import io.milena.common.protocol.KeyedLists;
 import io.milena.network.handler.MalformedFrameException;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class MessageCodec {
 
   /** The heap that one request may need, as estimated by {@link DecodedRequest#heapBytes}. */
-  public static final long HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+  public static final long HEAP_BYTES_MAX = RecordLimits.MESSAGE_BYTES_MAX;
 
   /** The heap for one entry of a list: its objects, its result, and the handler's state. */
   private static final int ENTRY_HEAP_BYTES = 400;

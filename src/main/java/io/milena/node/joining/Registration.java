@@ -3,6 +3,7 @@ package io.milena.node.joining;
 import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
+import io.milena.common.budget.MemoryPlan;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.command.MetadataReply;
@@ -55,6 +56,7 @@ public final class Registration {
   private final ClusterIdentity clusterIdentity;
   private final MemberIdentity self;
   private final Map<String, String> staticConfig;
+  private final MemoryPlan plan;
   private final CompletableFuture<String> aborted;
   private final StartingFile starting;
   private volatile long nodeEpoch = UNKNOWN_NODE_EPOCH;
@@ -70,8 +72,10 @@ public final class Registration {
       ClusterIdentity clusterIdentity,
       MemberIdentity self,
       Map<String, String> staticConfig,
+      MemoryPlan plan,
       CompletableFuture<String> aborted,
       StartingFile starting) {
+    this.plan = plan;
     this.member = member;
     this.metadata = member.service();
     this.clusterIdentity = clusterIdentity;
@@ -120,7 +124,7 @@ public final class Registration {
             ConfigDefinitions.DURABILITY_FSYNC.equals(
                 staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
             ClusterFeatures.ofThisRelease(),
-            Runtime.getRuntime().maxMemory(),
+            plan.heapBytes(),
             RegisteredSettings.select(settings),
             data.beginRegistration(self.incarnation(), directories),
             directories.hasLostDirectory());

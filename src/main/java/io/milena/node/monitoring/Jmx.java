@@ -7,6 +7,7 @@ import io.milena.broker.monitor.jmx.JmxPort;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.broker.telemetry.MetricReporters;
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapAccount;
 import io.milena.network.PeerLog;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.network.transport.TlsContext;
@@ -40,6 +41,7 @@ public final class Jmx implements AutoCloseable {
   private final boolean isAuthenticationRequired;
   private final JmxSettings settings;
   private final MetricReporters reporters;
+  private final HeapAccount heap;
   private final Predicate<String> filter;
   private volatile @Nullable BeanRegistry beans;
   private volatile @Nullable JmxPort port;
@@ -49,7 +51,8 @@ public final class Jmx implements AutoCloseable {
    *
    * @throws StartupException if one is invalid
    */
-  public Jmx(NodeConfig config, MetricReporters reporters) {
+  public Jmx(NodeConfig config, MetricReporters reporters, HeapAccount heap) {
+    this.heap = heap;
     this.reporters = reporters;
     this.config = config;
     this.isAuthenticationRequired = SaslSettings.isAuthenticationRequired(config);
@@ -95,7 +98,7 @@ public final class Jmx implements AutoCloseable {
                 reason));
     if (settings.hasBeans() || !reporters.isEmpty()) {
       Predicate<String> isListed = settings.hasBeans() ? filter : _ -> false;
-      beans = BeanRegistry.start(metrics, features, isListed, reporters, clock);
+      beans = BeanRegistry.start(metrics, features, isListed, reporters, heap, clock);
     }
     settings
         .address()

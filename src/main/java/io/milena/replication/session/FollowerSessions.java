@@ -1,5 +1,6 @@
 package io.milena.replication.session;
 
+import io.milena.common.budget.HeapAccount;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
@@ -15,7 +16,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -54,8 +54,7 @@ public final class FollowerSessions implements MetadataService.MetadataListener 
   final LongSupplier nodeEpoch;
   final ReplicaFetchSettings settings;
   final Connector connector;
-  private final long copiedBytesMax;
-  private final AtomicLong copiedBytes = new AtomicLong();
+  private final HeapAccount copies;
 
   /** The sessions of each source, in the order of their next turns. Guarded by itself. */
   private final Map<Source, ArrayDeque<FollowerSession>> bySource = new LinkedHashMap<>();
@@ -82,18 +81,18 @@ public final class FollowerSessions implements MetadataService.MetadataListener 
    * Creates the follower side.
    *
    * @param nodeEpoch supplies the current epoch of this node's registration
-   * @param copiedBytesMax the heap for records that wait for slow replicas
+   * @param copies the heap for records that wait for slow replicas
    */
   public FollowerSessions(
       SessionContext node,
       LongSupplier nodeEpoch,
       ReplicaFetchSettings settings,
-      long copiedBytesMax,
+      HeapAccount copies,
       Connector connector) {
     this.node = node;
     this.nodeEpoch = nodeEpoch;
     this.settings = settings;
-    this.copiedBytesMax = copiedBytesMax;
+    this.copies = copies;
     this.connector = connector;
   }
 
@@ -220,16 +219,19 @@ public final class FollowerSessions implements MetadataService.MetadataListener 
    *     use only half of the limit, so that the others can continue.
    */
   boolean tryReserveCopy(int bytes, boolean isBacklog) {
-    long limit = isBacklog ? copiedBytesMax / 2 : copiedBytesMax;
-    return copiedBytes.getAndUpdate(used -> used < limit ? used + bytes : used) < limit;
+    if (copies.isReachedBy(copies.heldBytes() * (isBacklog ? 2 : 1))) {
+      return false;
+    }
+    copies.add(bytes);
+    return true;
   }
 
   boolean hasFewCopies() {
-    return copiedBytes.get() < copiedBytesMax / 4;
+    return !copies.isReachedBy(copies.heldBytes() * 4);
   }
 
   void releaseCopy(int bytes) {
-    copiedBytes.addAndGet(-bytes);
+    copies.add(-bytes);
   }
 
   /** Stops all fetching. Must be called before the network loops are stopped. */

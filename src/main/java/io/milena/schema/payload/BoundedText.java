@@ -1,6 +1,6 @@
 package io.milena.schema.payload;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import java.io.Writer;
 
 /** Collects the JSON of a payload up to a limit. Unlike a {@link Budget}, it counts escapes too. */

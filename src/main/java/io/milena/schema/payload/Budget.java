@@ -1,6 +1,6 @@
 package io.milena.schema.payload;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 
 /**
  * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import java.math.BigDecimal;
 
 /**
@@ -22,8 +22,7 @@ public final class ExactJson {
 
   private static final int DEPTH_MAX = 500;
 
-  /** A tree takes up to 50 bytes for each token. */
-  private static final long TOKENS_MAX = Math.min(500_000, RecordLimits.HEAP_BYTES / 512);
+  private static final long TOKENS_MAX = Math.min(500_000, RecordLimits.JSON_TOKENS_MAX);
 
   private static final JsonMapper JSON =
       JsonMapper.builder(

@@ -1,6 +1,6 @@
 package io.milena.share.actor;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapPart;
 import io.milena.common.budget.WorkingMemory;
 import io.milena.storage.batch.BatchReader;
 import io.milena.storage.batch.LogRecord;
@@ -22,13 +22,13 @@ final class BatchDecoder {
   private static final int CACHED_BYTES_MAX = 2 * 1024 * 1024;
 
   /** The memory for the large records that all share-partitions are examining. */
-  private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
+  private static final WorkingMemory MEMORY = WorkingMemory.of(HeapPart.SHARE_FILTERS);
 
   /**
    * The memory for their decompressors, which is always reserved before {@link #MEMORY}. It is
    * separate from that of appends, which must not wait for the filter of a group.
    */
-  private static final WorkingMemory BLOCKS = new WorkingMemory(RecordLimits.HEAP_BYTES / 32);
+  private static final WorkingMemory BLOCKS = WorkingMemory.of(HeapPart.SHARE_FILTER_BLOCKS);
 
   /** All records of a batch from one offset to another, both inclusive. */
   private record Cached(

@@ -1,6 +1,6 @@
 package io.milena.share.actor;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquiredRange;
 import io.milena.share.Acquisition;

@@ -3,6 +3,7 @@ package io.milena.share.actor;
 import io.milena.broker.coordinator.Moment;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.common.budget.SharedBudget;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.share.state.ShareStateStore;
 import java.util.concurrent.TimeUnit;
@@ -16,8 +17,8 @@ import org.apache.kafka.common.record.internal.Record;
  *
  * @param filters parses a value of {@code share.filter}
  * @param retentionMs returns how long a topic keeps its records, or -1 if there is no time limit
- * @param memoryBytesMax the heap size of all share-partitions together at which the groups that
- *     exceed their fair share stop reading
+ * @param memory the heap of all share-partitions. When it is full, the groups that exceed their
+ *     fair share stop reading.
  */
 public record ShareEnvironment(
     ShareStateStore store,
@@ -25,7 +26,7 @@ public record ShareEnvironment(
     Function<String, Predicate<Record>> filters,
     ToLongFunction<String> retentionMs,
     DeadLetterSink deadLetters,
-    long memoryBytesMax,
+    SharedBudget memory,
     TaskFailures failures,
     Clock clock) {
 

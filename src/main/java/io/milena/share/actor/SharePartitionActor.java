@@ -327,10 +327,9 @@ final class SharePartitionActor {
       owner.memory().add(budgetUser, memoryBytes - previousBytes);
     }
     // Avoid the budget's lock while it is far from full.
-    long freeBytes = environment.memoryBytesMax() - owner.memory().total();
-    return freeBytes > environment.memoryBytesMax() / 2
-        ? freeBytes
-        : owner.memory().headroom(budgetUser);
+    long capacityBytes = owner.memory().capacity();
+    long freeBytes = capacityBytes - owner.memory().total();
+    return freeBytes > capacityBytes / 2 ? freeBytes : owner.memory().headroom(budgetUser);
   }
 
   /** Wakes the oldest request for which there are enough records. */

@@ -45,8 +45,7 @@ public final class SharePartitions {
   public SharePartitions(ActorSystem<?> system, ShareEnvironment environment) {
     this.system = system;
     this.environment = environment;
-    this.memory =
-        new SharedBudget(environment.memoryBytesMax(), "bytes for the records of share groups");
+    this.memory = environment.memory();
     this.inspector = new Inspector(environment);
   }
 

@@ -2,6 +2,7 @@ package io.milena.share.api;
 
 import io.milena.broker.LeaderLookup;
 import io.milena.common.Clock;
+import io.milena.common.budget.SharedBudget;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.network.handler.ApiHandler;
 import io.milena.share.actor.SharePartitions;
@@ -17,6 +18,7 @@ public final class ShareHandlers {
    *
    * @param sessionsMax the node's {@code group.share.max.share.sessions}
    * @param fetchBytesMax the node's {@code fetch.max.bytes}
+   * @param sessionBytes the heap for the partitions of share sessions
    */
   public static List<ApiHandler> all(
       LeaderLookup lookup,
@@ -25,8 +27,9 @@ public final class ShareHandlers {
       GroupConfigLookup configs,
       int sessionsMax,
       int fetchBytesMax,
+      SharedBudget sessionBytes,
       Clock clock) {
-    ShareSessions sessions = new ShareSessions(partitions, sessionsMax, clock);
+    ShareSessions sessions = new ShareSessions(partitions, sessionsMax, sessionBytes, clock);
     expiredMembers.onExpiry(sessions::expire);
     ShareAccess access = new ShareAccess(lookup, partitions, sessions, configs);
     return List.of(

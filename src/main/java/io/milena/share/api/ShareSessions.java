@@ -29,16 +29,16 @@ final class ShareSessions {
   private final SharePartitions service;
   private final SharedBudget count;
   private final Clock clock;
-  private final SharedBudget partitionBytes =
-      new SharedBudget(
-          Runtime.getRuntime().maxMemory() / 16, "bytes for the partitions of share sessions");
+  private final SharedBudget partitionBytes;
 
   /** Changed only under the lock of this object. */
   private final Map<ShareSession.Id, Entry> sessions = new ConcurrentHashMap<>();
 
   private record Entry(ShareSession session, OfConnection connection) {}
 
-  ShareSessions(SharePartitions service, int sessionsMax, Clock clock) {
+  ShareSessions(
+      SharePartitions service, int sessionsMax, SharedBudget partitionBytes, Clock clock) {
+    this.partitionBytes = partitionBytes;
     this.service = service;
     this.count = new SharedBudget(sessionsMax, "share sessions");
     this.clock = clock;

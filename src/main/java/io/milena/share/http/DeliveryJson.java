@@ -1,6 +1,6 @@
 package io.milena.share.http;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.http.HttpFailure;
 import io.milena.http.view.Decoding;
 import io.milena.http.view.RecordJson;

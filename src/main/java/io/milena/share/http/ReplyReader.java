@@ -122,7 +122,9 @@ final class ReplyReader {
       cursor = null;
     }
     if (cursor == null && feed != null && feed.topicId().equals(partition.topicId())) {
-      cursor = new Cursor(feed, nextOffset, true, ResponseMemory.Budget.REQUESTS.of(TENANT), waker);
+      cursor =
+          new Cursor(
+              feed, nextOffset, true, ResponseMemory.ofRequest(feeds.memory(), TENANT), waker);
       feed.watch(waker);
     }
     return cursor;

@@ -95,7 +95,7 @@ public final class RequestEndpoint {
 
     Call(Exchange exchange) {
       this.exchange = exchange;
-      this.replyBody = new RecordsBody(exchange);
+      this.replyBody = new RecordsBody(exchange, node.memory());
       this.topic = ShareHttpContext.required(exchange, "topic");
       String replyTopic = ShareHttpContext.required(exchange, "reply_topic");
       if (replyTopic.equals(topic)) {

@@ -91,7 +91,12 @@ public final class ShareEndpoints {
         .thenCompose(decoding -> {
           var format =
               new DeliveryJson.Format(new GroupTopic(group, topic.id()), name, json, decoding);
-          return new TakeResponse(context, exchange, topic, format, new RecordsBody(exchange))
+          return new TakeResponse(
+                  context,
+                  exchange,
+                  topic,
+                  format,
+                  new RecordsBody(exchange, context.node().memory()))
               .take(limit, timeoutMs);
         });
   }

@@ -3,6 +3,7 @@ package io.milena.share.service;
 import akka.actor.typed.Props;
 import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.monitor.Finding;
+import io.milena.common.budget.HeapPart;
 import io.milena.common.notation.RoutingFilter;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
@@ -45,9 +46,6 @@ import java.util.List;
 /** The share coordinator and the share-partitions of one node, and the APIs that lead to them. */
 public final class ShareService implements Feature.Service {
 
-  /** Share-partitions may use the maximum heap size divided by this. */
-  private static final int HEAP_DIVISOR = 8;
-
   private final NodeServices node;
   private final GroupConfigLookup configs;
   private final ShareStateClient state;
@@ -78,7 +76,7 @@ public final class ShareService implements Feature.Service {
                     node.peers(),
                     node.authorizer(),
                     node.clock()),
-                Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
+                node.memory().budget(HeapPart.SHARE_RECORDS),
                 node.failures(),
                 node.clock()));
     status = new ShareStatusApi(nodeId, node.lookup(), node.replicas(), partitions, node.peers());
@@ -139,6 +137,7 @@ public final class ShareService implements Feature.Service {
             configs,
             Integer.parseInt(node.config("group.share.max.share.sessions").trim()),
             Integer.parseInt(node.config("fetch.max.bytes").trim()),
+            node.memory().budget(HeapPart.SHARE_SESSIONS),
             node.clock()));
     return handlers;
   }

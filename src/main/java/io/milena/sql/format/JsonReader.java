@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
@@ -36,7 +36,7 @@ final class JsonReader {
   }
 
   /** The most values that one record may have. Each takes up to about 64 bytes of heap. */
-  private static final long VALUES_MAX = RecordLimits.HEAP_BYTES / 512;
+  private static final long VALUES_MAX = RecordLimits.JSON_TOKENS_MAX;
 
   private final JsonStyle style;
   private final boolean truncates;

@@ -2,7 +2,7 @@ package io.milena.sql.format;
 
 import static java.util.Objects.requireNonNull;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;

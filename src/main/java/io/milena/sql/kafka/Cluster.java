@@ -1,6 +1,6 @@
 package io.milena.sql.kafka;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.sql.format.SchemaLookup;
 import java.time.Duration;
 import java.util.ArrayList;

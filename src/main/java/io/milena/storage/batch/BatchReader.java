@@ -1,6 +1,6 @@
 package io.milena.storage.batch;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.common.budget.WorkingMemory;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.milena.storage.batch;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.RecordLimits;
 import io.milena.common.budget.WorkingMemory;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,14 +33,11 @@ public final class CompressedBatches {
    */
   public static final long DECOMPRESSED_BYTES_MAX = 256L << 20;
 
-  /** The maximum size of a snappy block, which is decompressed as a whole. */
-  private static final long BLOCK_BYTES_MAX = Math.min(64 << 20, RecordLimits.HEAP_BYTES / 16);
-
   /** The approximate heap size of a decompressor that has no blocks. */
   static final int STREAM_BUFFER_BYTES = 128 << 10;
 
   /** The memory for the blocks of the batches that are being decompressed. */
-  static final WorkingMemory DECOMPRESSORS = new WorkingMemory(RecordLimits.HEAP_BYTES / 16);
+  static final WorkingMemory DECOMPRESSORS = WorkingMemory.of(HeapPart.DECOMPRESSION);
 
   /** The position in an LZ4 frame of the byte that has the maximum block size. */
   private static final int LZ4_BLOCK_DESCRIPTOR = 5;
@@ -173,10 +171,10 @@ public final class CompressedBatches {
     int type = BatchLayout.attributes(buffer, position) & BatchLayout.COMPRESSION_MASK;
     long blockBytes =
         type == CompressionType.SNAPPY.id ? largestSnappyBlock(buffer, position, sizeBytes) : 0;
-    if (blockBytes > BLOCK_BYTES_MAX) {
+    if (blockBytes > RecordLimits.BLOCK_BYTES_MAX) {
       return tooLarge(
           "a snappy block decompresses to %d bytes, but this node's heap allows %d: send smaller batches"
-              .formatted(blockBytes, BLOCK_BYTES_MAX));
+              .formatted(blockBytes, RecordLimits.BLOCK_BYTES_MAX));
     }
     return blockBytes == MALFORMED ? malformedSnappy() : null;
   }

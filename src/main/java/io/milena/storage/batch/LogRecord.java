@@ -1,6 +1,6 @@
 package io.milena.storage.batch;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.record.TimestampType;

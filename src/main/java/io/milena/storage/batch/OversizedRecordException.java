@@ -2,7 +2,7 @@ package io.milena.storage.batch;
 
 import org.apache.kafka.common.errors.RecordTooLargeException;
 
-/** Thrown if a record, or its text, exceeds the {@link io.milena.common.RecordLimits}. */
+/** Thrown if a record, or its text, exceeds the {@link io.milena.common.budget.RecordLimits}. */
 public final class OversizedRecordException extends RecordTooLargeException {
 
   /**

@@ -1,6 +1,7 @@
 package io.milena.storage.batch;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.RecordLimits;
 import io.milena.common.budget.WorkingMemory;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -27,10 +28,10 @@ public final class RecordInspection {
   /** The heap size of a tree of JSON for each byte of its text, in the worst case. */
   private static final int TREE_BYTES_PER_BYTE = 64;
 
-  private static final WorkingMemory MEMORY = new WorkingMemory(RecordLimits.HEAP_BYTES / 8);
+  private static final WorkingMemory MEMORY = WorkingMemory.of(HeapPart.VALIDATION);
 
   /** Validation can take seconds, so its decompressors do not use the memory of other readers. */
-  private static final WorkingMemory BLOCKS = new WorkingMemory(RecordLimits.HEAP_BYTES / 32);
+  private static final WorkingMemory BLOCKS = WorkingMemory.of(HeapPart.VALIDATION_BLOCKS);
 
   /** A rule that records must satisfy. */
   public interface Rule {

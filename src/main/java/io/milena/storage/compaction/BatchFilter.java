@@ -1,6 +1,6 @@
 package io.milena.storage.compaction;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.BatchReader;
 import io.milena.storage.batch.BatchWriter;

@@ -3,6 +3,7 @@ package io.milena.tier.format;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.common.OldRelease;
+import io.milena.common.budget.HeapAccount;
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.tier.store.Content;
@@ -61,22 +62,31 @@ public final class Bucket {
 
   private static final Pattern DIRECTORY = Pattern.compile("cluster-([0-9a-f]{16})/?");
 
+  /** The heap for the manifests of a bucket that is used for one task, such as a restore. */
+  private static final long OWN_CACHE_BYTES = 8 << 20;
+
   private final ObjectStore store;
   private final LongFunction<ObjectStore> storeByNamespace;
   private final LongSupplier random;
-  private final ManifestCache manifests = new ManifestCache();
+  private final ManifestCache manifests;
   private volatile OptionalLong checkedNamespace = OptionalLong.empty();
 
   /** Creates an instance whose namespaces and series come from {@code random}. */
   public Bucket(ObjectStore store, LongSupplier random) {
-    this(store, _ -> store, random);
+    this(store, _ -> store, HeapAccount.of(OWN_CACHE_BYTES), random);
   }
 
   /**
    * Creates an instance that writes to one store, and reads each cluster's objects from its own.
+   *
+   * @param heap the heap for cached manifests
    */
   public Bucket(
-      ObjectStore store, LongFunction<ObjectStore> storeByNamespace, LongSupplier random) {
+      ObjectStore store,
+      LongFunction<ObjectStore> storeByNamespace,
+      HeapAccount heap,
+      LongSupplier random) {
+    this.manifests = new ManifestCache(heap);
     this.store = store;
     this.storeByNamespace = storeByNamespace;
     this.random = random;

@@ -1,18 +1,26 @@
 package io.milena.tier.format;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapAccount;
 import io.milena.metadata.image.tier.ObjectId;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the recently used manifests in a sixteenth of the heap. This class is thread-safe. */
+/**
+ * Keeps the recently used manifests in half of a part of the heap, which the two buckets of a node
+ * share. This class is thread-safe.
+ */
 final class ManifestCache {
   private static final long ENTRY_BYTES = 160;
 
   private final Map<ObjectId, Manifest> manifests = new LinkedHashMap<>(16, 0.75f, true);
+  private final HeapAccount account;
   private long sizeBytes;
+
+  ManifestCache(HeapAccount account) {
+    this.account = account;
+  }
 
   synchronized @Nullable Manifest get(ObjectId id) {
     return manifests.get(id);
@@ -20,13 +28,18 @@ final class ManifestCache {
 
   synchronized void put(ObjectId id, Manifest manifest) {
     if (manifests.put(id, manifest) == null) {
-      sizeBytes += sizeOf(manifest);
+      count(sizeOf(manifest));
     }
     for (Iterator<Manifest> oldest = manifests.values().iterator();
-        sizeBytes > RecordLimits.HEAP_BYTES / 16;
+        oldest.hasNext() && account.isReachedBy(2 * sizeBytes);
         oldest.remove()) {
-      sizeBytes -= sizeOf(oldest.next());
+      count(-sizeOf(oldest.next()));
     }
+  }
+
+  private void count(long bytes) {
+    sizeBytes += bytes;
+    account.add(bytes);
   }
 
   private static long sizeOf(Manifest manifest) {

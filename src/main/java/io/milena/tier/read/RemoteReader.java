@@ -1,7 +1,6 @@
 package io.milena.tier.read;
 
 import io.milena.common.Clock;
-import io.milena.common.RecordLimits;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.config.TierConfigs;
@@ -86,6 +85,7 @@ public final class RemoteReader implements RemoteLogs {
       MetadataService metadata,
       Path directory,
       long cacheBytes,
+      long manifestBytes,
       Executor downloads,
       Executor restores,
       Clock clock)
@@ -100,11 +100,7 @@ public final class RemoteReader implements RemoteLogs {
     }
     this.manifests =
         new DownloadCache<>(
-            RecordLimits.HEAP_BYTES / 32,
-            _ -> CONSUMED_PROTECTED_MS,
-            downloads,
-            clock,
-            this::onFailure);
+            manifestBytes, _ -> CONSUMED_PROTECTED_MS, downloads, clock, this::onFailure);
     this.chunks =
         new DownloadCache<>(
             cacheBytes,

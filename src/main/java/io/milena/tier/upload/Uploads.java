@@ -1,7 +1,6 @@
 package io.milena.tier.upload;
 
 import io.milena.common.Clock;
-import io.milena.common.RecordLimits;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.config.TierConfigs;
@@ -50,9 +49,6 @@ public final class Uploads {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
   private static final long RETRY_MS_MIN = 500;
   private static final long RETRY_MS_MAX = 30_000;
-
-  /** Each repair holds a few chunks on the heap, and some threads must remain for uploads. */
-  private static final int REPAIRS_MAX = Math.clamp(RecordLimits.HEAP_BYTES >> 27, 1, 4);
 
   /** A partition's part of a restore point. */
   public record Captured(RestorePoint.Coverage coverage, TierPointer pointer) {}
@@ -112,6 +108,7 @@ public final class Uploads {
   private final ReplicaDirectory replicas;
   private final BiFunction<MetadataImage, String, LogConfig> configs;
   private final UploadSettings settings;
+  private final int repairsMax;
   private final Executor executor;
   private final Clock clock;
   private final LargeUploads largeUploads = new LargeUploads();
@@ -138,6 +135,7 @@ public final class Uploads {
       ReplicaDirectory replicas,
       BiFunction<MetadataImage, String, LogConfig> configs,
       UploadSettings settings,
+      int repairsMax,
       Executor executor,
       Clock clock) {
     this.bucket = bucket;
@@ -146,6 +144,7 @@ public final class Uploads {
     this.replicas = replicas;
     this.configs = configs;
     this.settings = settings;
+    this.repairsMax = repairsMax;
     this.executor = executor;
     this.clock = clock;
     this.followers = new FollowerRepairs(metadata, cache, settings, executor);
@@ -337,7 +336,7 @@ public final class Uploads {
     if (led.repairOffset == PartitionRepair.DONE) {
       return false;
     }
-    if (repairsInProgress == REPAIRS_MAX) {
+    if (repairsInProgress == repairsMax) {
       awaitingRepair.add(led);
       return false;
     }
@@ -554,7 +553,7 @@ public final class Uploads {
         led.knownDamage = knownDamage;
       }
       repairsInProgress--;
-      while (repairsInProgress < REPAIRS_MAX && !awaitingRepair.isEmpty()) {
+      while (repairsInProgress < repairsMax && !awaitingRepair.isEmpty()) {
         startIfDue(awaitingRepair.removeFirst());
       }
     }

@@ -6,6 +6,8 @@ import io.milena.broker.DirectMetadata;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.TestConnection;
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
 import io.milena.replication.Replica;
@@ -81,7 +83,11 @@ class ClosestReplicaTest {
     FetchHandler handler =
         new FetchHandler(
             new LeaderLookup(1, metadata, directory),
-            new FetchSessions(10, Clock.system(), new Random(1)),
+            new FetchSessions(
+                10,
+                TestMemory.ofNode().budget(HeapPart.FETCH_SESSIONS),
+                Clock.system(),
+                new Random(1)),
             1_000_000,
             new ClosestReplica(selector));
     FetchRequestData request =

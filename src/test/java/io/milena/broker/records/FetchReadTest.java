@@ -6,6 +6,8 @@ import io.milena.broker.DirectMetadata;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.TestConnection;
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.TestMemory;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
@@ -171,7 +173,11 @@ class FetchReadTest {
     FetchHandler handler =
         new FetchHandler(
             new LeaderLookup(1, DirectMetadata.withNodes(1), directory),
-            new FetchSessions(10, Clock.system(), new Random(1)),
+            new FetchSessions(
+                10,
+                TestMemory.ofNode().budget(HeapPart.FETCH_SESSIONS),
+                Clock.system(),
+                new Random(1)),
             1_000_000,
             new ClosestReplica(null));
     FetchRequestData request =

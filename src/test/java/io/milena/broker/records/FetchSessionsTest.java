@@ -2,6 +2,9 @@ package io.milena.broker.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.SharedBudget;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.ManualClock;
 import java.util.LinkedHashMap;
 import java.util.Objects;
@@ -13,7 +16,8 @@ import org.junit.jupiter.api.Test;
 class FetchSessionsTest {
 
   private final ManualClock clock = new ManualClock();
-  private final FetchSessions sessions = new FetchSessions(4, clock, new Random(1));
+  private final FetchSessions sessions =
+      new FetchSessions(4, new SharedBudget(1 << 20, "bytes"), clock, new Random(1));
 
   private boolean creates(String tenant) {
     return sessions.create(tenant, true, new LinkedHashMap<>()) != null;
@@ -43,7 +47,9 @@ class FetchSessionsTest {
 
   @Test
   void defaultHeapHoldsFourSessionsOfManyPartitionsAndThoseOfAnotherTenant() {
-    FetchSessions cache = new FetchSessions(1_000, 512 * 1024 * 1024 / 8, clock, new Random(1));
+    FetchSessions cache =
+        new FetchSessions(
+            1_000, TestMemory.ofNode().budget(HeapPart.FETCH_SESSIONS), clock, new Random(1));
     for (int i = 0; i < 4; i++) {
       assertThat(create(cache, "eve", 50_000)).isNotNull();
     }
@@ -58,7 +64,8 @@ class FetchSessionsTest {
 
   @Test
   void sessionThatOutgrowsTheBudgetIsRemoved() {
-    FetchSessions cache = new FetchSessions(10, 40_000, clock, new Random(1));
+    FetchSessions cache =
+        new FetchSessions(10, new SharedBudget(40_000, "bytes"), clock, new Random(1));
     FetchSession session = Objects.requireNonNull(create(cache, "eve", 100));
     assertThat(cache.resize(session, 40_001)).isFalse();
     assertThat(cache.find(session.id)).isNull();

@@ -6,6 +6,8 @@ import io.milena.broker.DirectMetadata;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.TestConnection;
 import io.milena.broker.coordinator.actor.FakeReplica;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.TestMemory;
 import io.milena.network.ManualClock;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -40,7 +42,9 @@ class IncrementalFetchTest {
   private final Set<Integer> examined = new HashSet<>();
   private final TestConnection connection = TestConnection.onInsideListener();
   private final ManualClock clock = new ManualClock();
-  private final FetchSessions sessions = new FetchSessions(10, clock, new Random(1));
+  private final FetchSessions sessions =
+      new FetchSessions(
+          10, TestMemory.ofNode().budget(HeapPart.FETCH_SESSIONS), clock, new Random(1));
   private final ReplicaDirectory directory =
       new ReplicaDirectory() {
         @Override

@@ -10,8 +10,8 @@ public final class TestMemory {
     return new NodeMemory(MemoryPlan.ofHeap(512 << 20));
   }
 
-  /** Returns an account whose capacity never changes. */
-  public static HeapAccount account(long capacityBytes) {
-    return new HeapAccount(capacityBytes, capacityBytes, () -> 0);
+  /** Returns the empty memory of a node that has the heap of this process. */
+  public static NodeMemory ofProcess() {
+    return new NodeMemory(MemoryPlan.ofProcess());
   }
 }

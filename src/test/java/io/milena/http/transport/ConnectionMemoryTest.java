@@ -3,13 +3,15 @@ package io.milena.http.transport;
 import static io.milena.http.transport.ConnectionMemory.ORDINARY_BYTES_MAX;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.budget.HeapAccount;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ConnectionMemoryTest {
 
-  private final ConnectionMemory memory = new ConnectionMemory(4L * ORDINARY_BYTES_MAX);
+  private final ConnectionMemory memory =
+      new ConnectionMemory(HeapAccount.of(4L * ORDINARY_BYTES_MAX));
   private final List<String> evicted = new ArrayList<>();
 
   private ConnectionMemory.Share hold(String name, int bytes) {

@@ -3,6 +3,7 @@ package io.milena.http.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapAccount;
 import io.milena.metadata.image.security.QuotaEntity;
 import io.milena.network.ManualClock;
 import io.milena.network.PeerLog;
@@ -51,6 +52,7 @@ class HttpLoopTest {
             new PeerLog(Clock.system(), _ -> {}),
             new HttpLimits(100, LONG, idleTimeout, LONG),
             new HttpQuotas(quotas, clock, (_, _) -> {}),
+            HeapAccount.of(64 << 20),
             clock,
             tasks::add,
             started::add);

@@ -3,6 +3,8 @@ package io.milena.replication.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapAccount;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -102,13 +104,14 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
                 defaults.queuedRequestMaxBytes(),
                 defaults.idleMaxMs(),
                 defaults.connections()),
+            TestMemory.ofProcess(),
             Clock.system());
     this.following =
         new FollowerSessions(
             context,
             () -> nodeEpoch,
             SETTINGS,
-            COPIED_BYTES_MAX,
+            HeapAccount.of(COPIED_BYTES_MAX),
             new ReplicaFetchClient(context, SETTINGS, server.loops()));
     listeners.add(this::updateReplicas);
     listeners.add(throttle);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.LogCapture;
 import io.milena.common.Clock;
+import io.milena.common.budget.TestMemory;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.TestReplicaSets;
 import io.milena.network.KafkaServer;
@@ -171,6 +172,7 @@ class ReplicaFetchTest {
             WireServer.GUARD,
             PeerSecurity.NONE,
             NetworkConfig.defaults(),
+            TestMemory.ofProcess(),
             Clock.system());
     try (LogCapture logged = LogCapture.of(ReconnectingConnection.class)) {
       newer.start();

@@ -3,7 +3,7 @@ package io.milena.share.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.share.DeliveryTerms;
 import io.milena.share.FailureCause;

@@ -84,7 +84,7 @@ class SharePartitionsTest {
               _ -> _ -> true,
               _ -> -1,
               new NoDeadLetters(),
-              BUDGET_BYTES,
+              new SharedBudget(BUDGET_BYTES, "bytes for the records of share groups"),
               new TaskFailures(Clock.system()),
               new NodeClock()));
 

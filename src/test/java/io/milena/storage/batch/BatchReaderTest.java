@@ -3,7 +3,7 @@ package io.milena.storage.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.RecordLimits;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;

@@ -2,7 +2,8 @@ package io.milena.storage.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.common.RecordLimits;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.MemoryPlan;
 import io.milena.node.Await;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -22,7 +23,8 @@ class RecordInspectionTest {
   private static final long WORK_NANOS_MAX = 10;
 
   /** A record of this size needs all the memory for validation. */
-  private static final int RECORD_BYTES = (int) (RecordLimits.HEAP_BYTES / 8 / 64);
+  private static final int RECORD_BYTES =
+      (int) (MemoryPlan.ofProcess().limitBytes(HeapPart.VALIDATION) / 64);
 
   private final AtomicLong nanos = new AtomicLong();
 

@@ -50,7 +50,7 @@ class CutParticipantTest implements CutParticipant.CoordinatorState, ReplicaDire
 
     clock.advanceMs(CommitPause.STUCK_MS);
     var metadata = DirectMetadata.withNodes(1);
-    var uploads = new Uploads(null, null, metadata, this, null, null, Runnable::run, clock);
+    var uploads = new Uploads(null, null, metadata, this, null, null, 4, Runnable::run, clock);
     var participant =
         new CutParticipant(uploads, metadata, this, pause, this, Runnable::run, clock);
     participant.handle(new Request(7, 0, Phase.PREPARE)).join();

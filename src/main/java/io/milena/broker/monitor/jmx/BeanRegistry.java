@@ -4,6 +4,7 @@ import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.broker.monitor.metrics.BrokerSnapshot;
 import io.milena.broker.telemetry.MetricReporters;
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapAccount;
 import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.List;
@@ -37,8 +38,8 @@ public final class BeanRegistry implements AutoCloseable {
   /** How long the attributes that a scrape reads one by one share a snapshot. */
   private static final long SNAPSHOT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** A bean takes about 1 KiB, so the beans use at most a sixteenth of the heap. */
-  private static final long HEAP_BYTES_PER_BEAN = 16 * 1024;
+  /** The approximate heap of a bean. */
+  private static final long BEAN_BYTES = 1024;
 
   private static final class Registered {
     final Object source;
@@ -60,7 +61,7 @@ public final class BeanRegistry implements AutoCloseable {
   private final Predicate<String> isListed;
   private final MetricReporters reporters;
   private final Clock clock;
-  private final long beansMax = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_BEAN;
+  private final HeapAccount heap;
   private final ScheduledExecutorService sampler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("milena-jmx").factory());
@@ -83,11 +84,13 @@ public final class BeanRegistry implements AutoCloseable {
       Consumer<FeatureBeans> features,
       Predicate<String> isListed,
       MetricReporters reporters,
+      HeapAccount heap,
       Clock clock) {
     this.metrics = metrics;
     this.features = features;
     this.isListed = isListed;
     this.reporters = reporters;
+    this.heap = heap;
     this.clock = clock;
     this.definitions =
         new KafkaBeans(metrics.sources(), () -> snapshot(SNAPSHOT_NANOS), clock, this::keep);
@@ -103,8 +106,9 @@ public final class BeanRegistry implements AutoCloseable {
       Consumer<FeatureBeans> features,
       Predicate<String> isListed,
       MetricReporters reporters,
+      HeapAccount heap,
       Clock clock) {
-    BeanRegistry registry = new BeanRegistry(metrics, features, isListed, reporters, clock);
+    BeanRegistry registry = new BeanRegistry(metrics, features, isListed, reporters, heap, clock);
     registry.update();
     // The first sample comes early, because an idle ratio of 0 would look like an overload.
     var _ =
@@ -134,6 +138,7 @@ public final class BeanRegistry implements AutoCloseable {
       round++;
       definitions.list(features);
       unregisterObsolete();
+      heap.set(beans.size() * BEAN_BYTES);
     } catch (RuntimeException failure) {
       // An exception would cancel all further updates.
       LOG.warn("Failed to update the MBeans", failure);
@@ -146,7 +151,9 @@ public final class BeanRegistry implements AutoCloseable {
     if (registered == null && !isListed.test(name) && !isReported(name)) {
       return;
     }
-    if (registered == null && beans.size() >= beansMax && name.contains(",topic=")) {
+    if (registered == null
+        && heap.isReachedBy(beans.size() * BEAN_BYTES)
+        && name.contains(",topic=")) {
       warnOfLimit();
       return;
     }
@@ -167,7 +174,7 @@ public final class BeanRegistry implements AutoCloseable {
       LOG.warn(
           "Some topics and partitions have no MBeans, because the heap allows only {} beans. The"
               + " node's totals still include them. Increase MILENA_HEAP, or scrape /metrics",
-          beansMax);
+          beans.size());
     }
   }
 

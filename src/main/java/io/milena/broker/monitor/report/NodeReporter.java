@@ -9,6 +9,7 @@ import io.milena.broker.monitor.Sample;
 import io.milena.broker.nodes.LogDirectories;
 import io.milena.common.BuildInfo;
 import io.milena.common.Clock;
+import io.milena.common.budget.MemoryPlan;
 import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApi.AccessLevel;
@@ -46,6 +47,7 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
   private static final String VERSION = BuildInfo.current().version().orElse("unknown");
 
   private final int nodeId;
+  private final MemoryPlan plan;
   private final MetadataService metadata;
   private final ReplicaDirectory replicas;
   private final LogDirectories directories;
@@ -67,8 +69,10 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
       LogDirectories directories,
       GroupCoordinator groups,
       LeaderLookup lookup,
+      MemoryPlan plan,
       Clock clock) {
     super(RPC);
+    this.plan = plan;
     this.nodeId = nodeId;
     this.metadata = metadata;
     this.replicas = replicas;
@@ -142,7 +146,7 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
             startedMs,
             runtime.availableProcessors(),
             runtime.totalMemory() - runtime.freeMemory(),
-            runtime.maxMemory(),
+            plan.heapBytes(),
             connections,
             isWithoutSpace,
             VERSION),

@@ -5,6 +5,7 @@ import io.milena.http.group.GroupMember;
 import io.milena.http.group.Groups.Committed;
 import io.milena.http.rest.EmbeddedFormat;
 import io.milena.http.stream.Feed;
+import io.milena.http.transport.ResponseMemory;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +33,9 @@ final class ConsumerInstance implements GroupMember.Listener {
   interface Context {
     /** Returns the tenant that created the instance. */
     String tenant();
+
+    /** Returns an empty share of the tenant's memory for records. */
+    ResponseMemory newShare();
 
     /** Returns the current ID of a topic, or null if the topic does not exist. */
     @Nullable Uuid topicId(String topic);
@@ -312,7 +316,7 @@ final class ConsumerInstance implements GroupMember.Listener {
                 .thenCompose(_ -> after(TIMEOUT_MS));
     ConsumerPoll<T> poll =
         new ConsumerPoll<>(
-            context.tenant(),
+            context::newShare,
             assignment,
             context::feed,
             context.executor(),

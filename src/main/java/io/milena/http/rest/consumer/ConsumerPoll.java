@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ final class ConsumerPoll<T> {
     }
   }
 
-  private final String tenant;
+  private final Supplier<ResponseMemory> shares;
   private final ConsumerAssignment assignment;
   private final Function<TopicPartition, @Nullable Feed> feeds;
   private final Executor executor;
@@ -56,13 +57,14 @@ final class ConsumerPoll<T> {
   private long bytes;
 
   /**
+   * @param shares returns an empty share of the memory for records
    * @param feeds the partition to read, or null when there is none
    * @param executor continues the request after a wait
    * @param minBytes the size of records for which the request waits, at least 1
    * @param maxBytes of keys and values; one record is taken even when it is larger
    */
   ConsumerPoll(
-      String tenant,
+      Supplier<ResponseMemory> shares,
       ConsumerAssignment assignment,
       Function<TopicPartition, @Nullable Feed> feeds,
       Executor executor,
@@ -71,7 +73,7 @@ final class ConsumerPoll<T> {
       int minBytes,
       int maxBytes,
       Converter<T> converter) {
-    this.tenant = tenant;
+    this.shares = shares;
     this.assignment = assignment;
     this.feeds = feeds;
     this.executor = executor;
@@ -92,7 +94,7 @@ final class ConsumerPoll<T> {
     long sizeBytes;
 
     Collected(Feed feed, long first) {
-      this.cursor = new Cursor(feed, first, true, ResponseMemory.Budget.REQUESTS.of(tenant), waker);
+      this.cursor = new Cursor(feed, first, true, shares.get(), waker);
       this.first = first;
       this.next = first;
     }

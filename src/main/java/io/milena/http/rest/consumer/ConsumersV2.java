@@ -10,6 +10,7 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.milena.common.Principals;
 import io.milena.common.RegexSize;
+import io.milena.common.budget.HeapPart;
 import io.milena.common.budget.SharedBudget;
 import io.milena.http.Bodies;
 import io.milena.http.Client;
@@ -29,6 +30,7 @@ import io.milena.http.rest.TopicsV2;
 import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feed;
 import io.milena.http.stream.Feeds;
+import io.milena.http.transport.ResponseMemory;
 import io.milena.http.view.RecordsBody;
 import io.milena.metadata.image.TopicImage;
 import java.time.Duration;
@@ -88,9 +90,7 @@ public final class ConsumersV2 {
   private final ExecutionContextExecutor executor;
   private final Map<Key, ConsumerInstance> instances = new ConcurrentHashMap<>();
   private final SharedBudget budget = new SharedBudget(INSTANCES_MAX, "REST consumer instances");
-  private final SharedBudget memory =
-      new SharedBudget(
-          Runtime.getRuntime().maxMemory() / 16, "bytes for the subscriptions of REST consumers");
+  private final SharedBudget memory;
 
   /** The bytes that each instance holds in {@link #memory}. */
   private final Map<ConsumerInstance, Long> charges = new ConcurrentHashMap<>();
@@ -108,6 +108,7 @@ public final class ConsumersV2 {
     this.members = members;
     this.bodies = bodies;
     this.feeds = feeds;
+    this.memory = node.memory().budget(HeapPart.REST_CONSUMERS);
     this.scheduler = scheduler;
     this.executor = executor;
   }
@@ -152,6 +153,11 @@ public final class ConsumersV2 {
     @Override
     public String tenant() {
       return apis.client().tenant();
+    }
+
+    @Override
+    public ResponseMemory newShare() {
+      return ResponseMemory.ofRequest(node.memory(), tenant());
     }
 
     @Override
@@ -579,7 +585,7 @@ public final class ConsumersV2 {
     }
     OptionalLong timeout = atMost(ConsumerSettings.TIMEOUT_MS_MAX, exchange, "timeout");
     long bytes = atMost(RECORDS_BYTES_MAX, exchange, "max_bytes").orElse(RECORDS_BYTES);
-    RecordsBody body = new RecordsBody(exchange);
+    RecordsBody body = new RecordsBody(exchange, node.memory());
     PolledRecords polled =
         new PolledRecords(
             instance.format, new RecordDecoder(node.schemas()), exchange.client(), body);

@@ -70,7 +70,7 @@ public final class ReplicaActor extends AbstractOnMessageBehavior<ReplicaCommand
    * @param flushers returns the executor for the flushes of one replica in fsync mode
    * @param checkpoints stores a changed recovery point or high watermark
    * @param diskSpace is notified when an append fails on a full disk
-   * @param producers counts the heap of the producer state of all replicas
+   * @param producers counts the heap of the producers and segments of all replicas
    * @param inSync returns the listener for a leader's reports about its followers
    * @param onDisputed is notified each time that a follower rejects the log of its leader
    */

@@ -58,7 +58,7 @@ final class ServingReplica {
   private final Executor flusher;
   private final Executor io = this::runPaced;
   private final ExpiredFiles expiredFiles;
-  private final ProducerHeap producerHeap;
+  private final LogHeap heap;
   private final EarlyBatches early = new EarlyBatches();
 
   /** When the timer of {@link #scheduleExpiry} fires. Only valid while that timer is active. */
@@ -96,7 +96,7 @@ final class ServingReplica {
             config,
             highWatermark,
             environment.inSync().apply(handle));
-    this.producerHeap = new ProducerHeap(environment.producers());
+    this.heap = new LogHeap(environment.producers());
     this.flusher = environment.flushers().get();
     this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
     this.expiredFiles = new ExpiredFiles(log, environment.clock(), io, timers);
@@ -499,7 +499,7 @@ final class ServingReplica {
 
   /** Returns whether this follower must pause, and reports that. */
   private boolean isShortOfHeap() {
-    boolean isFull = producerHeap.isFull();
+    boolean isFull = heap.isFull();
     if (isFull) {
       StateAccount producers = environment.producers();
       String cause = "no heap for more producers: " + producers.memory().describeState();
@@ -775,12 +775,12 @@ final class ServingReplica {
   }
 
   void publish() {
-    producerHeap.count(log.producerHeapBytes());
+    heap.count(log);
     handle.publish(core.view());
   }
 
-  /** Stops counting the producer state, after the last view has been published. */
+  /** Stops counting the state of the log, after the last view has been published. */
   void releaseHeap() {
-    producerHeap.count(0);
+    heap.release();
   }
 }

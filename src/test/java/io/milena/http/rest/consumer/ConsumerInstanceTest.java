@@ -2,10 +2,12 @@ package io.milena.http.rest.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.budget.TestMemory;
 import io.milena.http.group.GroupMember;
 import io.milena.http.group.Groups.Committed;
 import io.milena.http.rest.EmbeddedFormat;
 import io.milena.http.stream.Feed;
+import io.milena.http.transport.ResponseMemory;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,11 @@ class ConsumerInstanceTest {
         @Override
         public String tenant() {
           return "ana";
+        }
+
+        @Override
+        public ResponseMemory newShare() {
+          return ResponseMemory.ofRequest(TestMemory.ofNode(), tenant());
         }
 
         @Override

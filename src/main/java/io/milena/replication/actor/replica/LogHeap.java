@@ -1,0 +1,52 @@
+package io.milena.replication.actor.replica;
+
+import io.milena.common.budget.StateAccount;
+import io.milena.storage.PartitionLog;
+
+/**
+ * Counts the producer state and the sealed segments of one replica. A leader admits producers by
+ * its own heap, so a follower must notice when they do not fit in its heap. It is confined to the
+ * replica's actor.
+ */
+final class LogHeap {
+
+  /** The heap of a segment, which does not depend on its size. */
+  private static final long SEGMENT_BYTES = 400;
+
+  private final StateAccount account;
+  private long producerBytes;
+  private long countedBytes;
+
+  /** Whether the producer state has grown although the node had no room for that. */
+  private boolean isOverdrawn;
+
+  LogHeap(StateAccount account) {
+    this.account = account;
+  }
+
+  /** Counts the current size of the log's state. */
+  void count(PartitionLog log) {
+    long producers = log.producerHeapBytes();
+    set(producers + (log.segmentCount() - 1) * SEGMENT_BYTES);
+    isOverdrawn |= producers > producerBytes && account.loadableBytes() < 0;
+    producerBytes = producers;
+  }
+
+  /** Stops counting the log. */
+  void release() {
+    set(0);
+  }
+
+  private void set(long bytes) {
+    if (bytes != countedBytes) {
+      account.add(bytes - countedBytes);
+      countedBytes = bytes;
+    }
+  }
+
+  /** Returns whether the replica must stop copying batches until the node has room again. */
+  boolean isFull() {
+    isOverdrawn = isOverdrawn && account.loadableBytes() < 0;
+    return isOverdrawn;
+  }
+}
