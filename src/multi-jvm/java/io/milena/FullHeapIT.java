@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.common.budget.HeapPart;
 import io.milena.network.WireClient;
 import io.milena.node.Await;
 import io.milena.testing.process.NodeProcess;
@@ -204,13 +205,23 @@ class FullHeapIT {
       hold(node, upload);
       hold(node, "GET / HTTP/1.1\r\nHost: localhost\r\nIncomplete: " + "x".repeat(8_000));
     }
-    // These come from another tenant, because they stop its other requests.
+    // These come from a second tenant, because a tenant that fills this budget must wait.
     int port = URI.create("kafka://" + node.bootstrap()).getPort();
     FetchRequestData waiting = fetch(1, 1_000).setMinBytes(1 << 20).setMaxWaitMs(600_000);
     for (int i = 0; i < 100; i++) {
       WireClient fetcher = new WireClient(port);
       connections.add(fetcher);
       fetcher.send(WireClient.frame(ApiKeys.FETCH, 12, 1, waiting));
+    }
+    for (HeapPart part :
+        List.of(
+            HeapPart.FETCH_SESSIONS,
+            HeapPart.HTTP_BODIES,
+            HeapPart.HTTP_RESPONSES,
+            HeapPart.REQUESTS)) {
+      Await.until(
+          () -> node.output().contains("bytes for " + part.description() + " is reached"),
+          "a full budget for " + part.description());
     }
   }
 
