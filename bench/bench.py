@@ -190,7 +190,7 @@ class Bench:
         self._check_ports()
         if self.options.outages:
             self.tools.jars('broker')  # the download needs the machine's own network
-        elif self.options.only != scaling.NAME:
+        elif self.options.only not in (expiry.NAME, scaling.NAME):
             self.tools.prepare()
         for side in self.sides:
             if isinstance(side, Milena):
