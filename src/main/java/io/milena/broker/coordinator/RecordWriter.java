@@ -2,7 +2,6 @@ package io.milena.broker.coordinator;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes the primitive types of Kafka's protocol into a growing buffer. */
 public final class RecordWriter {
 
-  private static final int SMALL_RECORD_BYTES = 128;
+  private static final int SMALL_RECORD_BYTES = 64;
 
   private ByteBuffer out = ByteBuffer.allocate(SMALL_RECORD_BYTES);
 
@@ -130,8 +129,9 @@ public final class RecordWriter {
     return value == 0 ? noTaggedFields() : taggedField(0, field -> field.int64(value));
   }
 
+  /** Returns the written bytes, without copying them. The writer must not be used afterwards. */
   public ByteBuffer toBuffer() {
-    return ByteBuffer.wrap(Arrays.copyOf(out.array(), out.position()));
+    return out.flip();
   }
 
   /** Returns the buffer, after enlarging it if it has no room for a number of bytes. */

@@ -182,22 +182,36 @@ public final class RequestRules {
    * because clients may repeat a topic for each of its partitions.
    */
   private static final class Repeats {
+    /** The fields of a message that name its resource, and those that are lists. */
+    private record Shape(List<MessageField> names, List<MessageField> lists) {}
+
+    private static final ClassValue<Shape> SHAPES =
+        new ClassValue<>() {
+          @Override
+          protected Shape computeValue(Class<?> type) {
+            List<MessageField> fields = MessageField.of(type);
+            return new Shape(
+                fields.stream().filter(it -> RESOURCE_FIELDS.contains(it.name())).toList(),
+                fields.stream()
+                    .filter(it -> Collection.class.isAssignableFrom(it.type()))
+                    .toList());
+          }
+        };
+
     private final Map<Long, Integer> counts = new HashMap<>();
     private long anonymousEntries;
 
     @Nullable String find(Message message, long parent, boolean isEntry) {
       long resource = parent;
-      List<MessageField> fields = MessageField.of(message.getClass());
-      for (MessageField field : fields) {
-        if (RESOURCE_FIELDS.contains(field.name())) {
-          resource = hash(resource, field.get(message));
-        }
+      Shape shape = SHAPES.get(message.getClass());
+      for (MessageField field : shape.names()) {
+        resource = hash(resource, field.get(message));
       }
       // An entry without a name, such as a subtopology, differs from all others.
       boolean isLeaf = isEntry && resource != parent;
       long scope = resource != parent ? resource : hash(parent, --anonymousEntries);
-      for (MessageField field : fields) {
-        if (!field.type().isPrimitive() && field.get(message) instanceof Collection<?> list) {
+      for (MessageField field : shape.lists()) {
+        if (field.get(message) instanceof Collection<?> list) {
           isLeaf &= list.isEmpty();
           long inList = hash(scope, field.name());
           for (Object entry : list) {

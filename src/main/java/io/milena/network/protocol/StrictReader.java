@@ -35,6 +35,9 @@ final class StrictReader extends ByteBufferAccessor {
   /** Decodes an invalid string with a question mark for each byte that is not ASCII. */
   @Override
   public String readString(int length) {
+    if (length == 0) {
+      return ""; // The metadata of most committed offsets, which a coordinator retains.
+    }
     found.textBytesMax = Math.max(found.textBytesMax, length);
     byte[] bytes = readArray(length);
     String text = new String(bytes, UTF_8);

@@ -1,5 +1,6 @@
 package io.milena.broker.coordinator.actor;
 
+import io.milena.broker.coordinator.BatchWriter;
 import io.milena.broker.coordinator.CoordinatorEvent;
 import io.milena.broker.coordinator.CoordinatorKind;
 import io.milena.broker.coordinator.CoordinatorRecord;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -41,7 +40,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,9 +61,6 @@ final class CoordinatorLog {
       NodeMemory.REMEDY + ". The partition is loaded as soon as there is room.";
 
   private static final short ALL_IN_SYNC_REPLICAS = -1;
-
-  /** Sequence numbers are not checked for coordinator writes, but Kafka's classes require one. */
-  private static final int ANY_SEQUENCE = 0;
 
   private final Replica replica;
   private final int leaderEpoch;
@@ -143,19 +138,9 @@ final class CoordinatorLog {
    *     never completes exceptionally.
    */
   CompletableFuture<Errors> append(Effects.Append append) {
-    long timestampMs = clock.wallClockMs();
-    List<CoordinatorRecord> records = append.records();
-    SimpleRecord[] batch = new SimpleRecord[records.size()];
-    for (int i = 0; i < batch.length; i++) {
-      CoordinatorRecord record = records.get(i);
-      batch[i] = new SimpleRecord(timestampMs, kind.encodeKey(record), kind.encodeValue(record));
-    }
     Effects.Producer producer = append.producer();
     MemoryRecords encoded =
-        producer == null
-            ? MemoryRecords.withRecords(Compression.NONE, batch)
-            : MemoryRecords.withTransactionalRecords(
-                Compression.NONE, producer.id(), producer.epoch(), ANY_SEQUENCE, batch);
+        BatchWriter.write(kind, append.records(), producer, clock.wallClockMs());
     return append(
         append.requiresSync() ? BatchLayout.requireSync(encoded) : encoded,
         producer == null ? AppendOrigin.COORDINATOR : AppendOrigin.within(producer.verification()));
