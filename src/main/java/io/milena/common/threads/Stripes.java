@@ -25,7 +25,7 @@ public final class Stripes<T> {
   /** Returns the part that holds a key. */
   public T of(Object key) {
     // The factor spreads similar hash codes, and those with a common remainder, over all parts.
-    return parts.get((key.hashCode() * 0x9E3779B9 >>> 16) % COUNT);
+    return parts.get(((key.hashCode() * 0x9E3779B9) >>> 16) % COUNT);
   }
 
   /** Returns the part of the calling thread, which a few other threads may share. */
