@@ -897,6 +897,8 @@
         <version>3.5.4</version>
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
+          <!-- The nodes that tests start with bin/milena share this machine. -->
+          <environmentVariables><MILENA_HEAP>512m</MILENA_HEAP></environmentVariables>
           <properties>
             <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
             <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
@@ -1494,6 +1496,17 @@
         <excludedTags/>
         <integrationTests>io/milena/faults/*IT.java,io/milena/disks/*IT.java,**/LocalClusterIT.java</integrationTests>
         <test.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4</test.jvm.args>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Paging: runs only the aging test, which takes about an hour. -->
+      <id>aging</id>
+      <properties>
+        <skipUnitTests>true</skipUnitTests>
+        <excludedTags/>
+        <integrationTests>io/milena/faults/AgingIT.java</integrationTests>
+        <milena.aging.days>365</milena.aging.days>
+        <test.jvm.args>-XX:+UseSerialGC -Dmilena.nodes.compiler=4 -Dmilena.aging.days=${milena.aging.days}</test.jvm.args>
       </properties>
     </profile>
     <profile>

@@ -114,6 +114,7 @@ final class Terminal {
     environment.put("MILENA_BOOTSTRAP", "127.0.0.1:" + firstKafkaPort);
     environment.put("MILENA_BUILD", "off");
     environment.put("MILENA_AOT", "off");
+    environment.put("MILENA_HEAP", "512m"); // The nodes share this machine.
     environment.put("MILENA_OPTS", "-XX:TieredStopAtLevel=1"); // Starts use less CPU time.
     Process process = builder.start();
     processes.add(process);
