@@ -14,13 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Allocates, reuses and frees the native memory of all {@link BufferPool}s of a process. It never
- * holds more than the highest amount that was in use at once, plus its allowance of free blocks.
- * This class is thread-safe.
+ * holds more than the highest amount that was in use at once, plus its allowance. This class is
+ * thread-safe.
  *
- * <p>Each block has its own shared {@link Arena}, so that an access to a freed block throws an
- * exception. Closing such an arena interrupts every thread of the JVM briefly. A released block is
- * therefore retained even beyond the allowance, until a block of another size needs its memory or
- * the next periodic trim frees it.
+ * <p>The blocks within the allowance are permanent, and suffice for ordinary traffic. Each further
+ * block has its own shared {@link Arena}, so that an access after it has been freed throws an
+ * exception. That check slows down every access, and closing such an arena interrupts every thread
+ * of the JVM briefly. Permanent blocks are therefore preferred, and the others are reused until a
+ * block of another size needs their memory or the next periodic trim frees them.
  */
 final class NativeMemory {
 
@@ -37,23 +38,17 @@ final class NativeMemory {
   /** A piece of native memory. Its owner must keep this object reachable while it uses it. */
   static final class Block {
     private final ByteBuffer bytes;
+    private final boolean isPermanent;
     private final Cleaner.Cleanable deallocation;
 
     /** Where the block returns, so that the thread that took it finds it again. */
     private FreeBlocks home;
 
-    private Block(int capacity, FreeBlocks home, AtomicLong allocatedBytes) {
-      Arena arena = Arena.ofShared();
-      this.bytes = arena.allocate(capacity, Long.BYTES).asByteBuffer();
+    private Block(ByteBuffer bytes, boolean isPermanent, FreeBlocks home, Runnable deallocation) {
+      this.bytes = bytes;
+      this.isPermanent = isPermanent;
       this.home = home;
-      allocatedBytes.addAndGet(capacity);
-      this.deallocation =
-          CLEANER.register(
-              this,
-              () -> {
-                arena.close();
-                allocatedBytes.addAndGet(-capacity);
-              });
+      this.deallocation = CLEANER.register(this, deallocation);
     }
 
     /** Returns a new view of the whole block, whose position and limit no earlier owner shares. */
@@ -62,37 +57,38 @@ final class NativeMemory {
     }
   }
 
-  /** The free blocks of a few threads by size class, the most recently used first. */
+  /** The free blocks of a few threads by size class, the permanent ones first. */
   private static final class FreeBlocks {
     private final List<ArrayDeque<Block>> classes =
         Stream.generate(() -> new ArrayDeque<Block>()).limit(CLASSES).toList();
-    private long bytes;
 
     synchronized void add(Block block) {
-      classes.get(classOf(block.bytes.capacity())).addFirst(block);
-      bytes += block.bytes.capacity();
+      ArrayDeque<Block> blocks = classes.get(classOf(block.bytes.capacity()));
+      if (block.isPermanent) {
+        blocks.addFirst(block);
+      } else {
+        blocks.addLast(block);
+      }
     }
 
     synchronized @Nullable Block poll(int sizeClass) {
-      Block block = classes.get(sizeClass).pollFirst();
-      if (block != null) {
-        bytes -= block.bytes.capacity();
-      }
-      return block;
+      return classes.get(sizeClass).pollFirst();
     }
 
-    synchronized long bytes() {
-      return bytes;
+    synchronized @Nullable Block pollTemporary(int sizeClass) {
+      Block last = classes.get(sizeClass).peekLast();
+      return last == null || last.isPermanent ? null : classes.get(sizeClass).pollLast();
     }
   }
 
   private final long allowanceBytes;
   private final Stripes<FreeBlocks> free = new Stripes<>(FreeBlocks::new);
-  private final AtomicLong allocatedBytes = new AtomicLong();
+  private final AtomicLong permanentBytes = new AtomicLong();
+  private final AtomicLong temporaryBytes = new AtomicLong();
   private final Watchdog trimmer = new Watchdog(TRIM_INTERVAL_MS, this::startTrim);
 
   /**
-   * @param allowanceBytes the size of the free blocks that are retained indefinitely
+   * @param allowanceBytes the maximum size of the blocks that are never freed
    */
   NativeMemory(long allowanceBytes) {
     this.allowanceBytes = allowanceBytes;
@@ -112,27 +108,60 @@ final class NativeMemory {
 
   /** Returns the size of all blocks, whether they are in use or free. */
   long allocatedBytes() {
-    return allocatedBytes.get();
+    return permanentBytes.get() + temporaryBytes.get();
   }
 
   /** Returns a block with undefined contents. */
   Block take(int sizeBytes) {
     FreeBlocks home = free.ofCurrentThread();
     int capacity = capacityFor(sizeBytes);
-    if (capacity <= BufferPool.POOLED_BYTES_MAX) {
-      Block own = home.poll(classOf(capacity));
-      Block reused = own != null ? own : pollAny(classOf(capacity));
-      if (reused != null) {
-        reused.home = home;
-        return reused;
+    if (capacity > BufferPool.POOLED_BYTES_MAX) {
+      return allocateTemporary(capacity, home);
+    }
+    Block own = home.poll(classOf(capacity));
+    Block reused = own != null ? own : pollAny(classOf(capacity));
+    if (reused != null) {
+      reused.home = home;
+      return reused;
+    }
+    for (long bytes = permanentBytes.get();
+        bytes + capacity <= allowanceBytes;
+        bytes = permanentBytes.get()) {
+      if (permanentBytes.compareAndSet(bytes, bytes + capacity)) {
+        return new Block(
+            ByteBuffer.allocateDirect(capacity),
+            true,
+            home,
+            () -> permanentBytes.addAndGet(-capacity));
       }
     }
-    freeExcess(capacity);
-    Block block = new Block(capacity, home, allocatedBytes);
-    if (allocatedBytes() > allowanceBytes) {
-      trimmer.arm();
+    trimmer.arm();
+    return allocateTemporary(capacity, home);
+  }
+
+  private @Nullable Block pollAny(int sizeClass) {
+    for (FreeBlocks blocks : free.all()) {
+      Block block = blocks.poll(sizeClass);
+      if (block != null) {
+        return block;
+      }
     }
-    return block;
+    return null;
+  }
+
+  private Block allocateTemporary(int capacity, FreeBlocks home) {
+    freeTemporary(capacity);
+    Arena arena = Arena.ofShared();
+    ByteBuffer bytes = arena.allocate(capacity, Long.BYTES).asByteBuffer();
+    temporaryBytes.addAndGet(capacity);
+    return new Block(
+        bytes,
+        false,
+        home,
+        () -> {
+          arena.close();
+          temporaryBytes.addAndGet(-capacity);
+        });
   }
 
   /** Takes back a block that its owner no longer uses. */
@@ -144,45 +173,31 @@ final class NativeMemory {
     }
   }
 
-  /** Frees the free blocks beyond the allowance. */
+  /** Frees the unused blocks beyond the allowance. */
   void trim() {
-    freeExcess(Long.MAX_VALUE);
+    freeTemporary(temporaryBytes.get());
   }
 
   private boolean startTrim() {
-    if (excessBytes() > 0) {
-      // A watchdog must not block, but closing an arena waits for all threads.
-      Thread.ofPlatform().daemon().name("milena-buffer-trim").start(this::trim);
+    if (temporaryBytes.get() == 0) {
+      return false;
     }
-    return allocatedBytes() > allowanceBytes;
+    // A watchdog must not block, but closing an arena waits for all threads.
+    Thread.ofPlatform().daemon().name("milena-buffer-trim").start(this::trim);
+    return true;
   }
 
   /** Frees the largest blocks first, because that takes the fewest arenas. */
-  private void freeExcess(long wantedBytes) {
-    long remaining = Math.min(wantedBytes, excessBytes());
-    int sizeClass = CLASSES - 1;
-    while (remaining > 0 && sizeClass >= 0) {
-      Block block = pollAny(sizeClass);
-      if (block == null) {
-        sizeClass--;
-      } else {
-        remaining -= block.bytes.capacity();
-        block.deallocation.clean();
+  private void freeTemporary(long wantedBytes) {
+    long remaining = wantedBytes;
+    for (int sizeClass = CLASSES - 1; sizeClass >= 0; sizeClass--) {
+      for (FreeBlocks blocks : free.all()) {
+        Block block;
+        while (remaining > 0 && (block = blocks.pollTemporary(sizeClass)) != null) {
+          remaining -= block.bytes.capacity();
+          block.deallocation.clean();
+        }
       }
     }
-  }
-
-  private long excessBytes() {
-    return free.all().stream().mapToLong(FreeBlocks::bytes).sum() - allowanceBytes;
-  }
-
-  private @Nullable Block pollAny(int sizeClass) {
-    for (FreeBlocks blocks : free.all()) {
-      Block block = blocks.poll(sizeClass);
-      if (block != null) {
-        return block;
-      }
-    }
-    return null;
   }
 }

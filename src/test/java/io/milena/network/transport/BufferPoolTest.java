@@ -3,6 +3,7 @@ package io.milena.network.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +50,18 @@ class BufferPoolTest {
     memory.trim();
 
     assertThat(memory.allocatedBytes()).isEqualTo(ALLOWANCE_BYTES);
+  }
+
+  /** A buffer of an arena is slower to read. */
+  @Test
+  void ordinaryTrafficAfterBurstGetsTheBuffersThatAreNeverFreed() {
+    BufferPool pool = new BufferPool(Long.MAX_VALUE, memory);
+    var _ = burst(pool, 8 * MIB, MIB);
+
+    List<PooledBuffer> ordinary = burst(pool, ALLOWANCE_BYTES, MIB);
+    memory.trim();
+
+    assertThat(ordinary).allMatch(each -> MemorySegment.ofBuffer(each.bytes).scope().isAlive());
   }
 
   @Test
