@@ -16,7 +16,7 @@ package io.milena.metadata.raft;
  *     Proposals beyond it are rejected.
  * @param snapshotChunkBytes the maximum size of a snapshot chunk
  * @param retainedEntries the number of entries before a snapshot that are retained in memory for
- *     followers that lag slightly
+ *     followers that lag slightly, up to 8 MiB
  * @param pendingReadsMax the maximum number of pending read requests. Further ones are rejected.
  * @param caughtUpEntries the maximum lag, in entries, at which a learner can be promoted to voter
  * @param crashStaggerTicks the delay between the campaigns of servers that learn of the leader's

@@ -19,6 +19,10 @@ import java.util.TreeSet;
  * <p>Invariant: {@code base.index <= snapshot.index <= applied <= commit <= last}.
  */
 final class RaftLog {
+
+  /** An entry can have megabytes, so their number alone does not bound the heap. */
+  private static final long RETAINED_BYTES_MAX = 8 * 1024 * 1024;
+
   private Snapshot snapshot;
 
   /** The position just before the first entry in memory. */
@@ -242,11 +246,19 @@ final class RaftLog {
 
   /**
    * Records this server's own snapshot and discards the entries that it covers, except for the last
-   * {@code retainedEntries}.
+   * {@code retainedEntries}, as far as they fit in {@link #RETAINED_BYTES_MAX}.
    */
   Snapshot compact(long index, byte[] data, int retainedEntries) {
     snapshot = new Snapshot(positionAt(index), memberships.floorEntry(index).getValue(), data);
-    long newBase = index - retainedEntries;
+    long newBase = index;
+    long retainedBytes = 0;
+    while (newBase > Math.max(base.index(), index - retainedEntries)) {
+      retainedBytes += entry(newBase).payload().sizeBytes();
+      if (retainedBytes > RETAINED_BYTES_MAX) {
+        break;
+      }
+      newBase--;
+    }
     if (newBase > base.index()) {
       var position = positionAt(newBase);
       Map.Entry<Long, Membership> inForce = memberships.floorEntry(newBase);
