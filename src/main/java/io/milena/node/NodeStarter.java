@@ -365,7 +365,11 @@ final class NodeStarter {
     server.start();
     services.replication().start(server, services.registration()::nodeEpoch, incarnation.memory());
     ready.set(true);
-    Runnable sample = () -> services.reporter().sample(server.metrics().connectionsOpen());
+    Runnable sample =
+        () -> {
+          incarnation.memory().reportIfFull(services.failures());
+          services.reporter().sample(server.metrics().connectionsOpen());
+        };
     var _ =
         system
             .scheduler()

@@ -229,7 +229,7 @@ public final class MetadataFixture {
   }
 
   /** Starts a node that is ready to serve and reports the given maximum heap size. */
-  void startWithHeap(int id, long heapBytes) {
+  public void startWithHeap(int id, long heapBytes) {
     MetadataCommand.RegisterNode command =
         withHeap(registration(id, new Uuid(5, id), Optional.empty()), heapBytes);
     submit(new MetadataCommand.UnfenceNode(id, submit(command).nodeEpoch()));

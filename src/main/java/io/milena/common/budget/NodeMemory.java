@@ -1,5 +1,6 @@
 package io.milena.common.budget;
 
+import io.milena.common.TaskFailures;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -11,13 +12,13 @@ import java.util.stream.Collectors;
  * Counts what one node holds on its heap, and applies its {@link MemoryPlan}. The counts are
  * estimates that the components report, so no decision depends on the garbage collector.
  *
- * <p>Retained state has two sizes. What the node <em>holds</em> decides whether more state can be
- * loaded. What it <em>claims</em> also includes the state that it could inherit from a failed node,
- * and decides whether clients may add state. This class is thread-safe.
+ * <p>Retained state has two sizes. The size that the node <em>holds</em> decides whether more state
+ * can be loaded. The size that it <em>claims</em> also includes the state that it could inherit
+ * from a failed node, and decides whether clients may add state. This class is thread-safe.
  */
 public final class NodeMemory {
 
-  /** What an operator can do about state that does not fit. */
+  /** The remedy for state that does not fit. */
   public static final String REMEDY =
       "Restart the node with a larger heap (MILENA_HEAP), add nodes, or delete unused topics,"
           + " groups or transactional IDs";
@@ -101,6 +102,18 @@ public final class NodeMemory {
   long loadableBytes() {
     return Math.min(plan.loadableStateBytes(), poolBytes + plan.stateReservesBytes() - drawnBytes())
         - heldBytes();
+  }
+
+  /** Lists the node in Diagnostics for as long as its claimed state exceeds the limit. */
+  public void reportIfFull(TaskFailures failures) {
+    if (!admitsState(0)) {
+      var _ =
+          failures.failed(
+              "Admitting new partitions, groups and producers",
+              "a nearly full heap: " + describeState(),
+              REMEDY + ".",
+              () -> !admitsState(0));
+    }
   }
 
   /** Describes the retained state and its limits, as a clause. */

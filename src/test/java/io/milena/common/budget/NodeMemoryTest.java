@@ -2,6 +2,8 @@ package io.milena.common.budget;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.common.Clock;
+import io.milena.common.TaskFailures;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -88,6 +90,19 @@ class NodeMemoryTest {
 
     assertThat(memory.isScarce()).isTrue();
     assertThat(groups.loadableBytes()).isGreaterThan(2 * groups.heldBytes());
+  }
+
+  @Test
+  void diagnosticsListTheStateWhileItsClaimIsTooHigh() {
+    TaskFailures failures = new TaskFailures(Clock.system());
+    groups.claim(3);
+    groups.set(100 << 20);
+    memory.reportIfFull(failures);
+    assertThat(failures.current().getFirst().cause())
+        .contains("100 MiB for groups (and reserves 200 MiB for a failover)");
+
+    groups.set(50 << 20);
+    assertThat(failures.current()).isEmpty();
   }
 
   @Test
