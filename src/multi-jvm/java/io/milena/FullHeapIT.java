@@ -217,7 +217,7 @@ class FullHeapIT {
         List.of(
             HeapPart.FETCH_SESSIONS,
             HeapPart.HTTP_BODIES,
-            HeapPart.HTTP_RESPONSES,
+            HeapPart.HTTP_STREAMS,
             HeapPart.REQUESTS)) {
       Await.until(
           () -> node.output().contains("bytes for " + part.description() + " is reached"),
