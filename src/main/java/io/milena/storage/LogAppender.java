@@ -155,6 +155,7 @@ final class LogAppender {
       }
       if (at > start) {
         append(bytes, start, at, last, maxTimestamp, nowMs);
+        log.producers.removeExpiredIfGrown(maxTimestamp, nowMs, log.config.producerExpirationMs());
       }
     } catch (LogFailedException e) {
       // The batches that were appended before the failure are part of the log.

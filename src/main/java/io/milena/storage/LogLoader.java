@@ -78,6 +78,7 @@ final class LogLoader implements LogScan.Listener {
   final ProducerStates producers = new ProducerStates(0);
   final ProducerSnapshots snapshots;
   final ManifestFile manifestFile;
+  final Clock clock;
   long logStartOffset;
 
   /** The part of the first scanned segment that was skipped, or null if nothing was scanned. */
@@ -97,6 +98,7 @@ final class LogLoader implements LogScan.Listener {
     this.partition = partition;
     this.config = config;
     this.state = state;
+    this.clock = clock;
     this.nowMs = clock.wallClockMs();
     this.expiryMs = clock.expiryTimeMs();
     this.names = LogFiles.names(directory);
@@ -326,7 +328,8 @@ final class LogLoader implements LogScan.Listener {
     snapshots.reload(
         producers, logStartOffset, baseOffset, expiryMs, config.producerExpirationMs());
     try {
-      ProducerReplay.replay(segments.headMap(baseOffset).values(), producers, true);
+      ProducerReplay.replay(
+          segments.headMap(baseOffset).values(), producers, true, this::expireProducers);
       return SegmentSummary.empty(baseOffset);
     } catch (CorruptSegmentException e) {
       return loadProducers(e.baseOffset());
@@ -374,6 +377,11 @@ final class LogLoader implements LogScan.Listener {
     segment.indexBatch(batch, config.indexIntervalBytes());
     report.foundSyncRequired |= batch.requiresSync();
     ProducerReplay.applyBatch(producers, segment, producerBytes, 0);
+    expireProducers(batch.maxTimestamp());
+  }
+
+  private void expireProducers(long timestampMs) {
+    producers.removeExpiredIfGrown(timestampMs, nowMs, config.producerExpirationMs());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.milena.storage;
 
+import io.milena.common.Clock;
 import io.milena.common.Durations;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.ResourceShortage;
@@ -38,6 +39,7 @@ final class LogState {
   final TopicPartition partition;
   final ProducerSnapshots snapshots;
   final SegmentList segments;
+  private final Clock clock;
 
   Path directory;
   LogConfig config;
@@ -89,6 +91,7 @@ final class LogState {
     this.directory = directory;
     this.partition = partition;
     this.config = config;
+    this.clock = loaded.clock;
     this.producers = loaded.producers;
     this.snapshots = loaded.snapshots;
     this.segments = new SegmentList(loaded.segments.values().toArray(Segment[]::new));
@@ -280,7 +283,13 @@ final class LogState {
     reloadedOffset = logEndOffset;
     // Skip expiration: expired producers are either absent from the snapshots or will expire again.
     snapshots.reload(producers, logStartOffset, logEndOffset, 0, Long.MAX_VALUE);
-    ProducerReplay.replay(List.of(segments.array()), producers, false);
+    long nowMs = clock.wallClockMs();
+    ProducerReplay.replay(
+        List.of(segments.array()),
+        producers,
+        false,
+        timestampMs ->
+            producers.removeExpiredIfGrown(timestampMs, nowMs, config.producerExpirationMs()));
   }
 
   /**

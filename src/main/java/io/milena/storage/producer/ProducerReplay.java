@@ -11,6 +11,7 @@ import io.milena.storage.segment.TransactionIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Updates the producer state from batches that are in the log. */
@@ -22,32 +23,43 @@ public final class ProducerReplay {
    * Replays the given segments from the state's end offset on.
    *
    * @param verify whether to verify the checksums, instead of reading only the batch headers
+   * @param onTimestamp receives the timestamp of each batch that has been applied
    */
-  public static void replay(Collection<Segment> segments, ProducerStates producers, boolean verify)
+  public static void replay(
+      Collection<Segment> segments,
+      ProducerStates producers,
+      boolean verify,
+      LongConsumer onTimestamp)
       throws IOException {
     for (Segment segment : segments) {
       if (segment.sizeBytes() > 0 && segment.nextOffset() > producers.endOffset()) {
-        replay(segment, producers, verify);
+        replay(segment, producers, verify, onTimestamp);
       }
     }
   }
 
-  private static void replay(Segment segment, ProducerStates producers, boolean verify)
+  private static void replay(
+      Segment segment, ProducerStates producers, boolean verify, LongConsumer onTimestamp)
       throws IOException {
     SegmentIndex offsets = segment.verifiedIndex(SegmentIndex.Kind.OFFSET);
     int from = segment.indexedPosition(offsets, segment.sizeBytes(), producers.endOffset(), 0);
     for (DamagedRange range : segment.damage()) {
       if (range.position() >= from) {
-        replay(segment, from, range.position(), producers, verify);
+        replay(segment, from, range.position(), producers, verify, onTimestamp);
         producers.skipTo(range.nextOffset());
         from = range.endPosition();
       }
     }
-    replay(segment, from, segment.sizeBytes(), producers, verify);
+    replay(segment, from, segment.sizeBytes(), producers, verify, onTimestamp);
   }
 
   private static void replay(
-      Segment segment, int from, int to, ProducerStates producers, boolean verify)
+      Segment segment,
+      int from,
+      int to,
+      ProducerStates producers,
+      boolean verify,
+      LongConsumer onTimestamp)
       throws IOException {
     BatchScanner scanner =
         verify
@@ -56,6 +68,7 @@ public final class ProducerReplay {
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= producers.endOffset()) {
         applyBatch(producers, null, scanner.producerBytes(), 0);
+        onTimestamp.accept(batch.maxTimestamp());
       }
     }
     if (scanner.fault() != null) {

@@ -46,6 +46,12 @@ public final class ProducerStates {
   /** Clients retry a rejected batch well within this time. */
   private static final long RETRY_WITHIN_MS = 60_000;
 
+  /** Beyond this number, the unreplicated transactions are tracked less precisely. */
+  static final int UNREPLICATED_MAX = 2_048;
+
+  /** The number of producers below which {@link #removeExpiredIfGrown} does nothing. */
+  static final int GROWN_PRODUCERS_MIN = 4_096;
+
   private static final long NOT_POSTPONED = -1;
   private static final long JUST_POSTPONED = Long.MAX_VALUE;
 
@@ -81,6 +87,9 @@ public final class ProducerStates {
 
   /** Whether a producer that has written a marker has expired, so that the marker left no trace. */
   private boolean hasForgottenMarkers;
+
+  /** The number of producers after the last expiration. */
+  private int unexpiredCount;
 
   /** Creates an empty state for a log that starts at the given offset. */
   public ProducerStates(long startOffset) {
@@ -503,6 +512,30 @@ public final class ProducerStates {
       unreplicated = new TreeMap<>();
     }
     unreplicated.put(completed.firstOffset(), completed);
+    if (unreplicated.size() > UNREPLICATED_MAX) {
+      mergeUnreplicated();
+    }
+  }
+
+  /**
+   * Halves the unreplicated transactions, because a replay or a copy completes those of a whole log
+   * before it learns the high watermark. Each pair becomes one entry that spans both, which can
+   * only delay the last stable offset until the high watermark has passed both.
+   */
+  private void mergeUnreplicated() {
+    List<CompletedTransaction> all = new ArrayList<>(unreplicated.values());
+    for (int i = 1; i < all.size(); i += 2) {
+      CompletedTransaction first = all.get(i - 1);
+      CompletedTransaction second = all.get(i);
+      unreplicated.remove(second.firstOffset());
+      unreplicated.put(
+          first.firstOffset(),
+          new CompletedTransaction(
+              first.producerId(),
+              first.firstOffset(),
+              Math.max(first.lastOffset(), second.lastOffset()),
+              first.aborted()));
+    }
   }
 
   /** Marks the completed transactions whose marker is below the high watermark as stable. */
@@ -613,6 +646,22 @@ public final class ProducerStates {
     });
     grownBytes = 0;
     producers.forEach(entry -> grownBytes += entry.grownBytes());
+    unexpiredCount = producers.size();
+    verifications.removeExpired(nowMs);
+  }
+
+  /**
+   * Removes expired producers if their number has grown by a quarter since the last expiration. A
+   * replay or a copy must call this, because it passes through days of a log within seconds. It
+   * then holds about as many producers as the replica did when it wrote those batches.
+   *
+   * @param timestampMs the timestamp of the latest batch
+   * @param nowMs the wall-clock time. The earlier of both is used, because either may be wrong.
+   */
+  public void removeExpiredIfGrown(long timestampMs, long nowMs, long expirationMs) {
+    if (producers.size() >= Math.max(GROWN_PRODUCERS_MIN, unexpiredCount + unexpiredCount / 4)) {
+      removeExpired(Math.min(timestampMs, nowMs), expirationMs);
+    }
   }
 
   private static boolean isExpired(ProducerStateEntry entry, long nowMs, long expirationMs) {
@@ -639,6 +688,7 @@ public final class ProducerStates {
   public void reset(long startOffset) {
     producers.clear();
     grownBytes = 0;
+    unexpiredCount = 0;
     hasForgottenMarkers = false;
     open = Collections.emptyNavigableMap();
     unreplicated = Collections.emptyNavigableMap();

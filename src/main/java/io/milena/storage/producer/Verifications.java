@@ -3,6 +3,7 @@ package io.milena.storage.producer;
 import io.milena.storage.batch.AppendOrigin;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Tracks the producers that are starting a transaction in this partition and whose verification
@@ -16,6 +17,9 @@ final class Verifications {
    * Beyond this limit the oldest verification is evicted, and its producer must be verified again.
    */
   private static final int PENDING_MAX = 10_000;
+
+  /** A producer that was rejected or has died never ends its verification. */
+  static final long EXPIRATION_MS = TimeUnit.MINUTES.toMillis(30);
 
   /**
    * The pending verification of a producer.
@@ -35,6 +39,11 @@ final class Verifications {
 
   /** The last ID assigned. IDs are never 0 and never reused. */
   private long last;
+
+  /** The verifications up to this ID are removed at {@link #nextExpirationMs}. */
+  private long lastExpiring;
+
+  private long nextExpirationMs = Long.MIN_VALUE;
 
   /** Returns the ID of a producer's pending verification, starting one if there is none. */
   long begin(long producerId, short epoch, int sequence) {
@@ -58,6 +67,15 @@ final class Verifications {
   boolean hasEarlierPendingBatch(long producerId, short epoch, int sequence) {
     PendingVerification request = byProducer.get(producerId);
     return request != null && request.epoch() == epoch && request.firstSequence() < sequence;
+  }
+
+  /** Removes verifications that have been pending for at least {@link #EXPIRATION_MS}. */
+  void removeExpired(long nowMs) {
+    if (nowMs >= nextExpirationMs) {
+      byProducer.values().removeIf(pending -> pending.number() <= lastExpiring);
+      lastExpiring = last;
+      nextExpirationMs = nowMs + EXPIRATION_MS;
+    }
   }
 
   void end(long producerId) {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -310,6 +311,48 @@ class ProducerStatesTest {
     states.onHighWatermark(2);
     states.removeExpired(Long.MAX_VALUE, 1);
     assertThat(states.truncateTo(1)).isFalse();
+  }
+
+  @Test
+  void verificationOfAProducerThatNeverWritesExpires() {
+    MemoryRecords first = transactional(PID, 0, 1);
+    long query = query(check(first));
+    states.removeExpired(0, Long.MAX_VALUE);
+    states.removeExpired(Verifications.EXPIRATION_MS - 1, Long.MAX_VALUE);
+    assertThat(check(states, verified(query), first)).isNull();
+    states.removeExpired(Verifications.EXPIRATION_MS, Long.MAX_VALUE);
+    assertThat(check(states, verified(query), first)).isInstanceOf(AppendOutcome.Unverified.class);
+  }
+
+  @Test
+  void lastStableOffsetIsNeverTooHighAfterManyUnreplicatedTransactions() {
+    for (int i = 0; i < 3 * ProducerStates.UNREPLICATED_MAX; i++) {
+      append(transactional(PID, i, 1));
+      append(Batches.marker(0, PID, 0, 0, ControlRecordType.COMMIT));
+    }
+    long previous = 0;
+    for (long marker = 1; marker < nextOffset; marker += 34) {
+      states.onHighWatermark(marker);
+      long firstUnstable = states.firstUnstableOffset().orElseThrow();
+      assertThat(firstUnstable).isBetween(Math.max(previous, marker - 128), marker - 1);
+      previous = firstUnstable;
+    }
+    states.onHighWatermark(nextOffset);
+    assertThat(states.firstUnstableOffset()).isEqualTo(OptionalLong.empty());
+  }
+
+  @Test
+  void replayExpiresProducersByTheEarlierOfTheClockAndTheLog() {
+    for (int id = 0; id < ProducerStates.GROWN_PRODUCERS_MIN; id++) {
+      states.update(Batches.batch().by(id, 0, 0).ofCount(1).buffer(), 0);
+    }
+    states.removeExpiredIfGrown(Long.MAX_VALUE, 99, 100);
+    assertThat(states.size()).isEqualTo(ProducerStates.GROWN_PRODUCERS_MIN);
+    for (int id = 0; id < 2 * ProducerStates.GROWN_PRODUCERS_MIN; id++) {
+      states.update(Batches.batch().by(id, 0, 0).ofCount(1).buffer(), 0);
+    }
+    states.removeExpiredIfGrown(100, Long.MAX_VALUE, 100);
+    assertThat(states.size()).isZero();
   }
 
   private static AppendOrigin verified(long query) {
