@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -146,12 +147,16 @@ public final class CleanableLog {
       return new Result(candidate.firstDirtyOffset(), false, 0, 0);
     }
     flushCommitted(owner);
+    // The snapshot does not have these, because the cleaner holds one for every log that is due.
+    AtomicReference<Map<Long, ProducerStates.LastBatch>> producers =
+        new AtomicReference<>(Map.of());
+    owner.run(owned -> producers.set(owned.lastBatches()));
     LogCompactor.Outcome outcome =
         new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)
             .compact(
                 candidate,
                 view::abortedEntries,
-                producers,
+                producers.get(),
                 purgeLimit,
                 highWatermark,
                 nowMs,

@@ -211,7 +211,9 @@ final class LogCleaner {
   /** Compacts the most urgent log. Returns false if no log was compacted. */
   boolean cleanNext(CompactionThrottle pace) throws InterruptedException {
     Map<CleanableLog, Due> due = new LinkedHashMap<>();
-    for (ReplicaHandle handle : replicas.get()) {
+    Collection<ReplicaHandle> handles = replicas.get();
+    retainStates(handles);
+    for (ReplicaHandle handle : handles) {
       ReplicaConfig config = handle.config();
       if (config == null || !config.log().compact() || !isCandidate(handle, config)) {
         continue;
@@ -427,12 +429,20 @@ final class LogCleaner {
     }
   }
 
-  /** Discards the state of replicas that have left the node. */
   private synchronized void onCompleted(ReplicaHandle handle) {
     diskFull = false;
     state(handle).failedConfig = null;
+  }
+
+  /** Discards the state of replicas that have left the node. */
+  private synchronized void retainStates(Collection<ReplicaHandle> handles) {
+    if (states.isEmpty()) {
+      return;
+    }
     Set<ReplicaHandle> present = Collections.newSetFromMap(new IdentityHashMap<>());
-    present.addAll(replicas.get());
-    states.keySet().removeIf(known -> known != handle && !present.contains(known));
+    handles.stream().filter(states::containsKey).forEach(present::add);
+    states
+        .entrySet()
+        .removeIf(each -> !each.getValue().claimed && !present.contains(each.getKey()));
   }
 }
