@@ -61,6 +61,12 @@ final class ShareSession {
     }
   }
 
+  /**
+   * The most partitions that a session remembers after it has stopped fetching them. Beyond this,
+   * their locks expire instead of being released when the session ends.
+   */
+  private static final int FORGOTTEN_MAX = 1_000;
+
   final Id id;
   final String tenant;
   private final LockOwner owner;
@@ -150,7 +156,9 @@ final class ShareSession {
     if (isClosed) {
       return null;
     }
-    used.add(key);
+    if (used.add(key) && used.size() > partitions.size() + FORGOTTEN_MAX) {
+      used.removeIf(each -> !each.equals(key) && !partitions.contains(each));
+    }
     return service.acquire(key, replica, owner, limits, waiter);
   }
 

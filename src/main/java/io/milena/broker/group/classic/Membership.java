@@ -173,7 +173,7 @@ final class Membership {
     for (Member.Protocol offered : member.protocols) {
       memberBytes +=
           sign * (PROTOCOL_BYTES + 2L * offered.name().length() + offered.metadata().length);
-      offeredBy.merge(offered.name(), sign, Integer::sum);
+      offeredBy.merge(offered.name(), sign, (count, _) -> count + sign == 0 ? null : count + sign);
     }
     if (member.isAwaitingJoin()) {
       awaitingJoinCount += sign;
