@@ -297,7 +297,8 @@ final class TierService implements Feature.Service {
           "a restore creates a new cluster, but this one has topics: use empty data directories, or"
               + " 'bin/milena topics restore'");
     }
-    RestorePlan plan = settings.plan(stores.forRestore(request.source()));
+    long manifestBytes = node.memory().plan().limitBytes(HeapPart.STORED_MANIFESTS);
+    RestorePlan plan = settings.plan(stores.forRestore(request.source(), manifestBytes));
     plan.requireAuthorizer(backups.hasAuthorizer());
     TierState.Source source = stores.isOwn(request.source()) ? null : request.source();
     if (source != null) {

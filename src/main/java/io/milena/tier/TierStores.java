@@ -72,8 +72,9 @@ final class TierStores implements AutoCloseable {
   }
 
   /** Returns the bucket of a restore that the metadata does not know yet. */
-  Bucket forRestore(TierState.Source source) {
-    return new Bucket(connect(source).reads(), random);
+  Bucket forRestore(TierState.Source source, long manifestBytes) {
+    ObjectStore store = connect(source).reads();
+    return new Bucket(store, _ -> store, HeapAccount.of(manifestBytes), random);
   }
 
   /** Limits the rates in bytes per second. */

@@ -18,6 +18,7 @@ import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RegionReader;
 import io.milena.tier.backup.Inventory;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.ChunkCursor;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.RestorePoint;
 import io.milena.tier.format.StoredPoints;
@@ -295,8 +296,9 @@ final class TierChecker {
     if (pointer.tiered()
         && pointer.manifest() != null
         && pointer.manifest().series() == ObjectDamage.seriesOf(damagedKey)) {
-      for (Extent chunk :
-          bucket.manifest(pointer.manifest()).chunks(bucket::manifest, pointer.startOffset())) {
+      ChunkCursor chunks =
+          bucket.manifest(pointer.manifest()).chunks(bucket::manifest, pointer.startOffset());
+      for (Extent chunk = chunks.next(); chunk != null; chunk = chunks.next()) {
         if (!bucket.isIntact(chunk)) {
           return true;
         }

@@ -6,10 +6,10 @@ import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierImage;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.ChunkCursor;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.Manifest;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +18,6 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -29,6 +28,9 @@ final class Audit {
   private static final int SAMPLE_OBJECTS = 200;
   private static final long SAMPLE_BYTES = 1L << 30;
 
+  /** The most objects of a partition that are collected before they are checked. */
+  private static final int USES_MAX = 4_096;
+
   private record Partition(Uuid topicId, int index) {}
 
   /** A partition's use of an object, with a random rank in the sample. */
@@ -36,29 +38,34 @@ final class Audit {
 
   private final Bucket bucket;
   private final long namespace;
-  private final long[] wholeDigests;
+  private final DigestFilter wholeDigests;
   private final RandomGenerator random;
   private final Queue<Use> sample = new PriorityQueue<>(Comparator.comparingLong(Use::rank));
   private final Map<Partition, OffsetSet> damaged = new LinkedHashMap<>();
 
-  private Audit(Bucket bucket, long namespace) throws IOException {
+  private Audit(Bucket bucket, long namespace, DigestFilter wholeDigests) throws IOException {
     this.bucket = bucket;
     this.namespace = namespace;
     this.random = new SplittableRandom(bucket.random());
-    LongStream.Builder digests = LongStream.builder();
+    this.wholeDigests = wholeDigests;
     bucket.forEach(
         namespace,
         listed -> {
           if (listed.isWhole()) {
-            digests.add(listed.id().digest());
+            wholeDigests.add(listed.id().digest());
           }
         });
-    this.wholeDigests = digests.build().sorted().toArray();
   }
 
   /** Returns a report for each partition with damage. */
   static List<TierCommand.ReportDamage> run(Bucket bucket, TierImage image) throws IOException {
-    Audit audit = new Audit(bucket, image.state().home().namespace());
+    try (DigestFilter digests = new DigestFilter(bucket.heap(), image.state().generation())) {
+      return run(new Audit(bucket, image.state().home().namespace(), digests), image);
+    }
+  }
+
+  private static List<TierCommand.ReportDamage> run(Audit audit, TierImage image)
+      throws IOException {
     for (Uuid topicId : image.pointers().keySet()) {
       for (Map.Entry<Integer, TierPointer> each : image.ofTopic(topicId).entrySet()) {
         audit.check(new Partition(topicId, each.getKey()), each.getValue());
@@ -87,19 +94,28 @@ final class Audit {
           }
           return manifest;
         };
-    for (Extent chunk : loader.load(root).chunks(loader, pointer.startOffset())) {
+    ChunkCursor chunks = loader.load(root).chunks(loader, pointer.startOffset());
+    for (Extent chunk = chunks.next(); chunk != null; chunk = chunks.next()) {
+      if (uses.size() >= USES_MAX) {
+        check(partition, uses);
+      }
       if (chunk.isLost()) {
         report(partition, chunk.offsets());
       } else if (chunk.object().namespace() == namespace) {
         uses.merge(chunk.object(), chunk.offsets(), OffsetSet::plus);
       }
     }
+    check(partition, uses);
+  }
+
+  private void check(Partition partition, Map<ObjectId, OffsetSet> uses) {
     uses.forEach(
         (object, offsets) -> check(new Use(partition, object, offsets, random.nextLong())));
+    uses.clear();
   }
 
   private void check(Use use) {
-    if (Arrays.binarySearch(wholeDigests, use.object().digest()) < 0) {
+    if (!wholeDigests.mayContain(use.object().digest())) {
       report(use.partition(), use.offsets());
       return;
     }

@@ -4,17 +4,18 @@ import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.ChunkCursor;
 import io.milena.tier.format.ChunkSearch;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.RestorePoint;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -67,9 +68,26 @@ public record Inventory(Bucket bucket, boolean verifies, LongConsumer progress) 
 
   private OffsetSet lost(@Nullable ObjectId manifest, long startOffset, OffsetSet suspect)
       throws IOException {
+    if (manifest == null) {
+      return OffsetSet.EMPTY;
+    }
+    try {
+      return lost(
+          bucket.manifest(manifest).chunks(bucket::manifest, startOffset), startOffset, suspect);
+    } catch (IOException failure) {
+      if (bucket.hasNamespace(manifest.namespace())) {
+        throw failure;
+      }
+      // The cluster was itself restored, from a directory that was deleted.
+      return OffsetSet.of(startOffset, manifest.endOffset());
+    }
+  }
+
+  private OffsetSet lost(ChunkCursor chunks, long startOffset, OffsetSet suspect)
+      throws IOException {
     OffsetSet lost = OffsetSet.EMPTY;
-    Map<Long, Set<Bucket.Listed>> listings = new HashMap<>();
-    for (Extent chunk : manifest == null ? List.<Extent>of() : chunks(manifest, startOffset)) {
+    Map<Long, long[]> listings = new HashMap<>();
+    for (Extent chunk = chunks.next(); chunk != null; chunk = chunks.next()) {
       boolean mustRead =
           verifies
               || chunk.isLost()
@@ -86,25 +104,24 @@ public record Inventory(Bucket bucket, boolean verifies, LongConsumer progress) 
     return lost;
   }
 
-  private List<Extent> chunks(ObjectId manifest, long startOffset) throws IOException {
-    try {
-      return bucket.manifest(manifest).chunks(bucket::manifest, startOffset);
-    } catch (IOException failure) {
-      if (bucket.hasNamespace(manifest.namespace())) {
-        throw failure;
-      }
-      // The cluster was itself restored, from a directory that was deleted.
-      return List.of(Extent.lost(manifest, startOffset, manifest.endOffset(), 0));
-    }
-  }
-
-  private boolean isWhole(ObjectId object, Map<Long, Set<Bucket.Listed>> listings)
-      throws IOException {
-    Set<Bucket.Listed> listing = listings.get(object.series());
+  /**
+   * @param listings the sorted digests of the whole objects, by series
+   */
+  private boolean isWhole(ObjectId object, Map<Long, long[]> listings) throws IOException {
+    long[] listing = listings.get(object.series());
     if (listing == null) {
-      listing = new HashSet<>(bucket.series(object.namespace(), object.series()));
+      LongStream.Builder digests = LongStream.builder();
+      bucket.forEachOfSeries(
+          object.namespace(),
+          object.series(),
+          listed -> {
+            if (listed.isWhole()) {
+              digests.add(listed.id().digest());
+            }
+          });
+      listing = digests.build().sorted().toArray();
       listings.put(object.series(), listing);
     }
-    return listing.contains(new Bucket.Listed(object, true));
+    return Arrays.binarySearch(listing, object.digest()) >= 0;
   }
 }

@@ -13,7 +13,6 @@ import io.milena.tier.format.StoredPoints;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -36,15 +34,18 @@ import org.jspecify.annotations.Nullable;
  * whole series is kept.
  */
 final class Sweep {
+  /** Above this share of overlooked objects, a sweep reports that it needs more memory. */
+  private static final double ERROR_RATE_MAX = 0.05;
+
   private final Bucket bucket;
   private final long namespace;
-  private final LongStream.Builder referenced = LongStream.builder();
+  private final DigestFilter referenced;
 
   private final Set<Long> keptSeries = new HashSet<>();
   private final Map<Uuid, BitSet> markedPartitions = new HashMap<>();
-  private @Nullable ObjectId lastMarked;
 
-  private Sweep(Bucket bucket, long namespace) {
+  private Sweep(Bucket bucket, long namespace, DigestFilter referenced) {
+    this.referenced = referenced;
     this.bucket = bucket;
     this.namespace = namespace;
   }
@@ -54,11 +55,27 @@ final class Sweep {
    *
    * @param image any committed image, because a later one only has fewer references to old objects
    * @return the number of deleted objects
-   * @throws IOException if a request fails, or after the deletions if a restore point is lost
+   * @throws IOException if a request fails, or after the deletions if a restore point is lost or
+   *     the heap is too small to find most unreferenced objects
    */
   static long run(Bucket bucket, TierImage image) throws IOException {
+    try (DigestFilter referenced = new DigestFilter(bucket.heap(), image.state().generation())) {
+      long deleted = run(bucket, image, referenced);
+      if (referenced.errorRate() > ERROR_RATE_MAX) {
+        throw new IOException(
+            ("the bucket has too many objects for this node's heap, so about %.0f %% of the"
+                 + " unreferenced ones remain until a later sweep: restart the node with a larger"
+                 + " heap (MILENA_HEAP)")
+                .formatted(100 * referenced.errorRate()));
+      }
+      return deleted;
+    }
+  }
+
+  private static long run(Bucket bucket, TierImage image, DigestFilter referenced)
+      throws IOException {
     TierState state = image.state();
-    Sweep sweep = new Sweep(bucket, state.home().namespace());
+    Sweep sweep = new Sweep(bucket, state.home().namespace(), referenced);
     StoredPoints points = new StoredPoints(bucket);
     Set<ObjectId> published = points.withdrawExpired(state);
     List<Instant> lost = new ArrayList<>();
@@ -135,20 +152,16 @@ final class Sweep {
   }
 
   private void mark(ObjectId object) {
-    if (!object.equals(lastMarked)) {
-      referenced.add(object.digest());
-    }
-    lastMarked = object;
+    referenced.add(object.digest());
   }
 
   private long delete(TierState state) throws IOException {
-    long[] digests = referenced.build().sorted().toArray();
     int newestGarbage = state.points().getFirst().object().generation() - 2;
     return bucket.deleteIf(
         namespace,
         listed ->
             listed.id().generation() <= newestGarbage
                 && !keptSeries.contains(listed.id().series())
-                && Arrays.binarySearch(digests, listed.id().digest()) < 0);
+                && !referenced.mayContain(listed.id().digest()));
   }
 }

@@ -62,13 +62,14 @@ public final class Bucket {
 
   private static final Pattern DIRECTORY = Pattern.compile("cluster-([0-9a-f]{16})/?");
 
-  /** The heap for the manifests of a bucket that is used for one task, such as a restore. */
-  private static final long OWN_CACHE_BYTES = 8 << 20;
+  /** The heap for the manifests of a bucket that no node uses, as in the command line. */
+  private static final long OWN_CACHE_BYTES = 64 << 20;
 
   private final ObjectStore store;
   private final LongFunction<ObjectStore> storeByNamespace;
   private final LongSupplier random;
   private final ManifestCache manifests;
+  private final HeapAccount heap;
   private volatile OptionalLong checkedNamespace = OptionalLong.empty();
 
   /** Creates an instance whose namespaces and series come from {@code random}. */
@@ -87,6 +88,7 @@ public final class Bucket {
       HeapAccount heap,
       LongSupplier random) {
     this.manifests = new ManifestCache(heap);
+    this.heap = heap;
     this.store = store;
     this.storeByNamespace = storeByNamespace;
     this.random = random;
@@ -154,6 +156,11 @@ public final class Bucket {
     String key = "probe-" + HexFormat.of().toHexDigits(random.getAsLong());
     putVerified(key, Content.of(new byte[1]));
     store.delete(key);
+  }
+
+  /** Returns the heap for manifests, in which a task counts what it holds about many objects. */
+  public HeapAccount heap() {
+    return heap;
   }
 
   /** Returns a random number. */
@@ -371,6 +378,12 @@ public final class Bucket {
   /** Lists the objects of one series. */
   public List<Listed> series(long namespace, long series) throws IOException {
     return listAll(namespace, ObjectKeys.series(namespace, series));
+  }
+
+  /** Passes each object of one series to an action, one page at a time. */
+  public void forEachOfSeries(long namespace, long series, Consumer<Listed> action)
+      throws IOException {
+    forEach(namespace, ObjectKeys.series(namespace, series), action);
   }
 
   List<Listed> listAll(long namespace, String directory) throws IOException {

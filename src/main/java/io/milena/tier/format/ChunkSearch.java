@@ -2,6 +2,7 @@ package io.milena.tier.format;
 
 import io.milena.metadata.image.tier.ObjectId;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -64,19 +65,40 @@ public final class ChunkSearch {
   }
 
   private void readIndexes() throws IOException {
-    for (Bucket.Listed listed : bucket.series(damaged.namespace(), damaged.series())) {
-      ObjectId id = listed.id();
-      boolean isRelevant =
-          id.indexPosition() > 0 ? id.baseOffset() < wanted.endOffset() : wanted.isLost();
-      if (isRelevant
-          && id.endOffset() > wanted.baseOffset()
-          && (id.leaderEpoch() != ObjectId.SNAPSHOT_EPOCH || id.equals(damaged))) {
-        try {
-          readIndex(id);
-        } catch (DamagedObjectException _) {
-          // Its offsets are reported as lost, unless another object has them.
-        }
+    try {
+      bucket.forEachOfSeries(damaged.namespace(), damaged.series(), this::onListed);
+    } catch (UncheckedIOException failure) {
+      throw failure.getCause();
+    }
+  }
+
+  private void onListed(Bucket.Listed listed) {
+    ObjectId id = listed.id();
+    boolean isRelevant =
+        id.indexPosition() > 0 ? id.baseOffset() < wanted.endOffset() : wanted.isLost();
+    if (isRelevant
+        && id.endOffset() > wanted.baseOffset()
+        && (id.leaderEpoch() != ObjectId.SNAPSHOT_EPOCH || id.equals(damaged))) {
+      try {
+        readIndex(id);
+        requireHeap();
+      } catch (DamagedObjectException _) {
+        // Its offsets are reported as lost, unless another object has them.
+      } catch (IOException failure) {
+        throw new UncheckedIOException(failure);
       }
+    }
+  }
+
+  /** A rebuilt manifest has no pages, so it holds every chunk of the partition. */
+  private void requireHeap() throws IOException {
+    long limitBytes = bucket.heap().limitBytes();
+    if (found.size() * Manifest.ENTRY_BYTES > limitBytes) {
+      throw new IOException(
+          ("%s is missing or corrupt, and replacing it needs a list of more than %d chunks, which"
+                  + " does not fit in the heap: restore that object, or restart the node with a"
+                  + " larger heap (MILENA_HEAP)")
+              .formatted(ObjectKeys.of(damaged), limitBytes / Manifest.ENTRY_BYTES));
     }
   }
 

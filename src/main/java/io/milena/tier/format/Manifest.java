@@ -31,6 +31,14 @@ public record Manifest(
     entries = List.copyOf(entries);
   }
 
+  /** The heap of one entry. */
+  static final long ENTRY_BYTES = 160;
+
+  /** Returns the estimated heap of this manifest. */
+  public long heapBytes() {
+    return ENTRY_BYTES * (entries.size() + 1);
+  }
+
   /** Provides pages and manifests. */
   @FunctionalInterface
   public interface Loader {
@@ -100,12 +108,8 @@ public record Manifest(
   }
 
   /** Returns the entries that end after an offset, with every page replaced by its chunks. */
-  public List<Extent> chunks(Loader loader, long offset) throws IOException {
-    List<Extent> chunks = new ArrayList<>();
-    for (Extent entry : from(loader, offset)) {
-      chunks.addAll(entry.isPage() ? loader.page(entry).entries() : List.of(entry));
-    }
-    return chunks;
+  public ChunkCursor chunks(Loader loader, long offset) throws IOException {
+    return new ChunkCursor(loader, from(loader, offset));
   }
 
   /** Replaces {@link ObjectId#SELF} in the entries. */

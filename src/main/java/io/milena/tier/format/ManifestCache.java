@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * share. This class is thread-safe.
  */
 final class ManifestCache {
-  private static final long ENTRY_BYTES = 160;
-
   private final Map<ObjectId, Manifest> manifests = new LinkedHashMap<>(16, 0.75f, true);
   private final HeapAccount account;
   private long sizeBytes;
@@ -28,21 +26,17 @@ final class ManifestCache {
 
   synchronized void put(ObjectId id, Manifest manifest) {
     if (manifests.put(id, manifest) == null) {
-      count(sizeOf(manifest));
+      count(manifest.heapBytes());
     }
     for (Iterator<Manifest> oldest = manifests.values().iterator();
         oldest.hasNext() && account.isReachedBy(2 * sizeBytes);
         oldest.remove()) {
-      count(-sizeOf(oldest.next()));
+      count(-oldest.next().heapBytes());
     }
   }
 
   private void count(long bytes) {
     sizeBytes += bytes;
     account.add(bytes);
-  }
-
-  private static long sizeOf(Manifest manifest) {
-    return ENTRY_BYTES * (manifest.entries().size() + 1);
   }
 }

@@ -32,21 +32,52 @@ public record SeriesWriter(
    * full run of other chunks moves to a page.
    */
   public ObjectId storeManifest(Content data, Manifest manifest) throws IOException {
-    List<Extent> root = new ArrayList<>();
-    List<Extent> run = new ArrayList<>();
+    Root root = new Root(manifest);
     for (Extent entry : manifest.entries()) {
+      root.add(entry);
+    }
+    return root.store(data);
+  }
+
+  /**
+   * Stores a manifest of existing chunks, without holding more than one page of them.
+   *
+   * @param template provides everything but the entries
+   */
+  public ObjectId storeManifest(Manifest template, ChunkCursor chunks) throws IOException {
+    Root root = new Root(template);
+    for (Extent chunk = chunks.next(); chunk != null; chunk = chunks.next()) {
+      root.add(chunk);
+    }
+    return root.store(new Content());
+  }
+
+  /** The entries of a manifest that is being written. */
+  private final class Root {
+    private final Manifest template;
+    private final List<Extent> entries = new ArrayList<>();
+    private final List<Extent> run = new ArrayList<>();
+
+    Root(Manifest template) {
+      this.template = template;
+    }
+
+    void add(Extent entry) throws IOException {
       if (run.size() == pageEntries) {
-        root.add(storePage(manifest.with(run, CompactionState.NONE)));
+        entries.add(storePage(template.with(run, CompactionState.NONE)));
         run.clear();
       }
       run.add(entry);
       if (entry.isPage() || entry.object().equals(ObjectId.SELF)) {
-        root.addAll(run);
+        entries.addAll(run);
         run.clear();
       }
     }
-    root.addAll(run);
-    return put(data, manifest.with(root, CompactionState.NONE), true);
+
+    ObjectId store(Content data) throws IOException {
+      entries.addAll(run);
+      return put(data, template.with(entries, CompactionState.NONE), true);
+    }
   }
 
   private Extent storePage(Manifest page) throws IOException {

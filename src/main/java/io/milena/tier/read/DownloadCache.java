@@ -50,6 +50,11 @@ final class DownloadCache<K, V> {
      */
     long protectedMs(V value);
 
+    /** Returns the weight of a value, for which a weight was reserved before its download. */
+    default long weight(V value, long reserved) {
+      return reserved;
+    }
+
     /** Releases an evicted value. It may block. */
     default void release(V value) throws IOException {}
   }
@@ -72,7 +77,7 @@ final class DownloadCache<K, V> {
   }
 
   private final class Slot {
-    final long weight;
+    long weight;
     Waiters waiters = new Waiters();
     @Nullable V value;
     @Nullable String failure;
@@ -200,6 +205,11 @@ final class DownloadCache<K, V> {
     Waiters waiting = slot.waiters;
     slot.waiters = new Waiters();
     slot.value = value;
+    if (value != null) {
+      long reserved = slot.weight;
+      slot.weight = eviction.weight(value, reserved);
+      used += slot.weight - reserved;
+    }
     slot.failure = failure;
     slot.usedNanos = clock.monotonicNanos();
     return waiting;

@@ -18,6 +18,7 @@ import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RemoteReadException;
 import io.milena.tier.format.Bucket;
+import io.milena.tier.format.ChunkCursor;
 import io.milena.tier.format.ChunkSearch;
 import io.milena.tier.format.DamagedObjectException;
 import io.milena.tier.format.Extent;
@@ -28,9 +29,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class RemoteReader implements RemoteLogs {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteReader.class);
 
-  /** The heap that a manifest is assumed to need. The cache gets 1/32 of the heap. */
+  /** The heap that a manifest is assumed to need until it has been downloaded. */
   private static final long MANIFEST_BYTES = 32 * 1024;
 
   /** The least space that a chunk counts as, which limits the number of files. */
@@ -100,7 +99,21 @@ public final class RemoteReader implements RemoteLogs {
     }
     this.manifests =
         new DownloadCache<>(
-            manifestBytes, _ -> CONSUMED_PROTECTED_MS, downloads, clock, this::onFailure);
+            manifestBytes,
+            new DownloadCache.Eviction<>() {
+              @Override
+              public long protectedMs(Manifest manifest) {
+                return CONSUMED_PROTECTED_MS;
+              }
+
+              @Override
+              public long weight(Manifest manifest, long reserved) {
+                return Math.max(reserved, manifest.heapBytes());
+              }
+            },
+            downloads,
+            clock,
+            this::onFailure);
     this.chunks =
         new DownloadCache<>(
             cacheBytes,
@@ -226,20 +239,21 @@ public final class RemoteReader implements RemoteLogs {
       ReplicatedLog log, TierPointer.Seed seed, boolean replaces, boolean acceptsLoss)
       throws IOException {
     Manifest manifest = bucket.manifest(Objects.requireNonNull(seed.manifest()));
-    Deque<Extent> remaining =
-        new ArrayDeque<>(
-            manifest.chunks(bucket::manifest, seed.startOffset()).stream()
-                .map(chunk -> chunk.within(0, seed.endOffset()))
-                .toList());
+    ChunkCursor remaining = manifest.chunks(bucket::manifest, seed.startOffset());
     for (long offset = seed.startOffset(); offset < seed.endOffset(); offset = log.logEndOffset()) {
-      if (remaining.isEmpty()) {
-        throw new IOException("the bucket lacks the records from offset " + offset + " on");
-      }
-      ByteBuffer batches = readFirst(remaining, offset);
-      Extent chunk = remaining.remove();
-      if (batches == null) {
-        skip(log, chunk, acceptsLoss);
-        continue;
+      Extent chunk = nextChunk(remaining, offset, seed);
+      ByteBuffer batches;
+      try {
+        batches = bucket.batches(chunk, offset);
+      } catch (DamagedObjectException _) {
+        bucket.requireNamespace(chunk.object().namespace());
+        remaining.prepend(ChunkSearch.substitutes(bucket, chunk.within(offset, Long.MAX_VALUE)));
+        chunk = nextChunk(remaining, offset, seed);
+        if (chunk.isLost()) {
+          skip(log, chunk, acceptsLoss);
+          continue;
+        }
+        batches = bucket.batches(chunk, offset);
       }
       if (replaces && offset == seed.startOffset()) {
         log.truncateFullyAndStartAt(Math.min(offset, BatchLayout.baseOffset(batches, 0)));
@@ -258,17 +272,13 @@ public final class RemoteReader implements RemoteLogs {
     return log;
   }
 
-  /** Reads the first chunk, after replacing it if it is damaged. Returns null if it is lost. */
-  private @Nullable ByteBuffer readFirst(Deque<Extent> remaining, long offset) throws IOException {
-    try {
-      return bucket.batches(remaining.element(), offset);
-    } catch (DamagedObjectException _) {
-      bucket.requireNamespace(remaining.element().object().namespace());
-      ChunkSearch.substitutes(bucket, remaining.remove().within(offset, Long.MAX_VALUE))
-          .reversed()
-          .forEach(remaining::addFirst);
-      return remaining.element().isLost() ? null : bucket.batches(remaining.element(), offset);
+  private static Extent nextChunk(ChunkCursor remaining, long offset, TierPointer.Seed seed)
+      throws IOException {
+    Extent chunk = remaining.next();
+    if (chunk == null) {
+      throw new IOException("the bucket lacks the records from offset " + offset + " on");
     }
+    return chunk.within(0, seed.endOffset());
   }
 
   /** The earlier records go too, because the lost ones may include their tombstones and markers. */
@@ -338,7 +348,8 @@ public final class RemoteReader implements RemoteLogs {
   private TierPointer extendedBy(ObjectId seed, TierPointer pointer) throws IOException {
     TierPointer extended = pointer;
     TierPointer read = pointer;
-    for (Extent chunk : bucket.manifest(seed).chunks(bucket::manifest, pointer.endOffset())) {
+    ChunkCursor chunks = bucket.manifest(seed).chunks(bucket::manifest, pointer.endOffset());
+    for (Extent chunk = chunks.next(); chunk != null; chunk = chunks.next()) {
       for (RecordBatch batch :
           MemoryRecords.readableRecords(bucket.batches(chunk, pointer.endOffset())).batches()) {
         if (batch.partitionLeaderEpoch() < pointer.lastEpoch()) {

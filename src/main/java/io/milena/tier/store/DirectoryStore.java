@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,13 +19,14 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Stores each object as a file. All nodes must see the same directory. */
 record DirectoryStore(Path root) implements ObjectStore {
   private static final int COPY_BYTES = 128 * 1024;
-  private static final int PAGE_NAMES = 1_000;
+
+  /** Each page reads the whole directory again, so pages are larger than those of S3. */
+  static final int PAGE_NAMES = 10_000;
 
   @Override
   public void put(String key, Content content) throws IOException {
@@ -73,40 +75,61 @@ record DirectoryStore(Path root) implements ObjectStore {
   public Page list(String directory, boolean isRecursive, @Nullable String token)
       throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();
-    for (String name : names(root.resolve(directory)).tailSet(token == null ? "" : token)) {
-      if (sizes.size() >= PAGE_NAMES) {
-        return new Page(sizes, name);
-      }
-      collect(root.resolve(directory), name, isRecursive, sizes);
-    }
-    return new Page(sizes, null);
+    String next =
+        collect(root.resolve(directory), "", token == null ? "" : token, isRecursive, sizes);
+    return new Page(sizes, next);
   }
 
-  private static void collect(
-      Path directory, String name, boolean isRecursive, Map<String, Long> sizes)
+  /**
+   * Adds the entries of a directory to a page.
+   *
+   * @param prefix the path of the directory within the listing
+   * @param from the path within the directory at which to start
+   * @return the path within the listing at which the next page starts, or null at the end
+   */
+  private static @Nullable String collect(
+      Path directory, String prefix, String from, boolean isRecursive, Map<String, Long> sizes)
       throws IOException {
-    Path entry = directory.resolve(name);
-    if (!Files.isDirectory(entry)) {
-      try {
-        sizes.put(name, Files.size(entry));
-      } catch (NoSuchFileException _) {
-        // It was renamed or deleted during the listing.
+    String[] start = from.split("/", 2);
+    int visited = 0;
+    for (String name : firstNames(directory, start[0])) {
+      if (sizes.size() >= PAGE_NAMES || ++visited > PAGE_NAMES) {
+        return prefix + name;
       }
-    } else if (isRecursive) {
-      for (String child : names(entry)) {
-        collect(directory, name + "/" + child, true, sizes);
+      Path entry = directory.resolve(name);
+      if (!Files.isDirectory(entry)) {
+        try {
+          sizes.put(prefix + name, Files.size(entry));
+        } catch (NoSuchFileException _) {
+          // It was renamed or deleted during the listing.
+        }
+      } else if (isRecursive) {
+        String within = start.length > 1 && name.equals(start[0]) ? start[1] : "";
+        String next = collect(entry, prefix + name + "/", within, true, sizes);
+        if (next != null) {
+          return next;
+        }
+      } else {
+        sizes.put(name + "/", 0L);
       }
-    } else {
-      sizes.put(name + "/", 0L);
     }
+    return null;
   }
 
-  private static SortedSet<String> names(Path directory) throws IOException {
-    try (Stream<Path> entries = Files.list(directory)) {
-      return new TreeSet<>(entries.map(entry -> entry.getFileName().toString()).toList());
+  /** Returns the first names from a given one on, at most one more than a page has. */
+  private static SortedSet<String> firstNames(Path directory, String first) throws IOException {
+    SortedSet<String> names = new TreeSet<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+      for (Path entry : entries) {
+        String name = entry.getFileName().toString();
+        if (name.compareTo(first) >= 0 && names.add(name) && names.size() > PAGE_NAMES + 1) {
+          names.removeLast();
+        }
+      }
     } catch (NoSuchFileException _) {
-      return new TreeSet<>();
+      // The directory has no objects.
     }
+    return names;
   }
 
   @Override

@@ -87,10 +87,7 @@ final class PartitionRepair {
     Manifest repaired = upload.with(manifest, entries);
     long inheritedBytes =
         nextOffset == DONE && pointer.inheritedBytes() > 0
-            ? Extent.sizeOf(
-                repaired.chunks(loader, pointer.startOffset()).stream()
-                    .filter(objects::isInherited)
-                    .toList())
+            ? repaired.chunks(loader, pointer.startOffset()).sizeBytes(objects::isInherited)
             : Math.max(
                 Long.signum(pointer.inheritedBytes()), pointer.inheritedBytes() - copiedBytes);
     OffsetSet damaged = pointer.damaged();

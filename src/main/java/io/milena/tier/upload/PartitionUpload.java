@@ -12,7 +12,6 @@ import io.milena.storage.segment.SegmentFile;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.Manifest;
 import io.milena.tier.format.SeriesWriter;
-import io.milena.tier.store.Content;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -107,18 +106,20 @@ record PartitionUpload(
       return pointer;
     }
     Manifest original = manifestOf(pointer);
-    List<Extent> chunks = original.chunks(objects.loader(pointer), pointer.startOffset());
+    Manifest.Loader loader = objects.loader(pointer);
+    long start = pointer.startOffset();
     SeriesWriter writer = objects.writer(pointer, view.leaderEpoch());
     // No index in the new series lists these chunks, so a rebuild needs a second copy of the list.
     var _ =
         writer.storeManifest(
-            new Content(), new Manifest(chunks, original.compactedOffset(), 0, -1, false));
+            new Manifest(List.of(), original.compactedOffset(), 0, -1, false),
+            original.chunks(loader, start));
     return pointer
         .endingAt(
             pointer.endOffset(),
             pointer.lastEpoch(),
-            writer.storeManifest(new Content(), with(original, chunks)))
-        .withInherited(Extent.sizeOf(chunks));
+            writer.storeManifest(with(original, List.of()), original.chunks(loader, start)))
+        .withInherited(original.chunks(loader, start).sizeBytes(_ -> true));
   }
 
   /**

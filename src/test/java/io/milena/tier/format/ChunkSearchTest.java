@@ -1,7 +1,9 @@
 package io.milena.tier.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.common.budget.HeapAccount;
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.OffsetSet;
 import io.milena.metadata.image.tier.TierState;
@@ -31,9 +33,22 @@ class ChunkSearchTest {
     assertThat(rebuildPage(0, END + 1).isLost()).isFalse();
   }
 
-  /** Uploads one chunk, and returns the only entry of a missing page with the same offsets. */
+  @Test
+  void rebuildThatDoesNotFitInTheHeapFails() {
+    assertThatThrownBy(() -> rebuildPage(0, 0, Manifest.ENTRY_BYTES - 1))
+        .isExactlyInstanceOf(IOException.class)
+        .hasMessageContaining("MILENA_HEAP");
+  }
+
   private static Extent rebuildPage(int epochOfPage, long compactedOffset) throws IOException {
-    Bucket bucket = new Bucket(new MemoryStore(), () -> 1);
+    return rebuildPage(epochOfPage, compactedOffset, 1 << 20);
+  }
+
+  /** Uploads one chunk, and returns the only entry of a missing page with the same offsets. */
+  private static Extent rebuildPage(int epochOfPage, long compactedOffset, long heapBytes)
+      throws IOException {
+    MemoryStore store = new MemoryStore();
+    Bucket bucket = new Bucket(store, _ -> store, HeapAccount.of(heapBytes), () -> 1);
     long namespace = bucket.createNamespace(Uuid.ONE_UUID);
     var home = new TierState.Home("file:/bucket", namespace, Uuid.ONE_UUID);
     var chunk = new Extent(ObjectId.SELF, 0, END, 1, 0, 0, 0, 1, 0);

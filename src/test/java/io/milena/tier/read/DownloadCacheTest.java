@@ -31,7 +31,17 @@ class DownloadCacheTest {
   private final DownloadCache<String, String> cache =
       new DownloadCache<>(
           100,
-          _ -> 1_000,
+          new DownloadCache.Eviction<>() {
+            @Override
+            public long protectedMs(String value) {
+              return 1_000;
+            }
+
+            @Override
+            public long weight(String value, long reserved) {
+              return value.equals("large") ? 90 : reserved;
+            }
+          },
           tasks::add,
           new Clock() {
             @Override
@@ -113,6 +123,15 @@ class DownloadCacheTest {
     runAll(tasks);
     assertThat(get("b")).isEqualTo("b");
     assertThat(cache.used()).isEqualTo(60);
+  }
+
+  @Test
+  void valueCountsWithItsRealWeightOnceItIsDownloaded() {
+    miss("large");
+    runAll(tasks);
+    assertThat(cache.used()).isEqualTo(90);
+    cache.evictIdle(0);
+    assertThat(cache.used()).isZero();
   }
 
   @Test
