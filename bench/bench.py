@@ -18,6 +18,7 @@ import time
 
 sys.dont_write_bytecode = True
 
+import aged
 import busy
 import expiry
 import faults
@@ -51,14 +52,14 @@ def numbers(text):
 
 def names(scale, quick):
     known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
-    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', expiry.NAME, scaling.NAME,
-            *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
+    return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', aged.NAME, expiry.NAME,
+            scaling.NAME, *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "busy", "expiry", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "expiry", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
@@ -117,8 +118,8 @@ def arguments():
         parser.error('--only must select some of the busy workloads in --list')
     if options.secure and any('paced' not in workload.name for workload in options.busy):
         parser.error('of the busy workloads, only busy-paced supports --secure')
-    if expiry.NAME in options.only and (options.nodes > 1 or options.monitored):
-        parser.error('the expiry workload cannot be combined with --nodes 3 or --monitored')
+    if (aged.NAME in options.only or expiry.NAME in options.only) and (options.nodes > 1 or options.monitored):
+        parser.error('the aged and expiry workloads cannot be combined with --nodes 3 or --monitored')
     options.http = 'http' in options.only
     if options.http and options.secure:
         parser.error('the HTTP workloads do not support authentication: omit --secure')
@@ -190,7 +191,7 @@ class Bench:
         self._check_ports()
         if self.options.outages:
             self.tools.jars('broker')  # the download needs the machine's own network
-        elif self.options.only not in (expiry.NAME, scaling.NAME):
+        elif self.options.only not in (aged.NAME, expiry.NAME, scaling.NAME):
             self.tools.prepare()
         for side in self.sides:
             if isinstance(side, Milena):
@@ -226,6 +227,9 @@ class Bench:
                 self._sql(next(side for side in self.sides if isinstance(side, Milena)))
             for name in self.options.tier:
                 self._tier(self.sides[0], name)
+            if aged.NAME in self.options.only:
+                for side in self.sides:
+                    self._lifecycle(aged.full_indexes, side, self.options.scale)
             if expiry.NAME in self.options.only:
                 for side in self.sides:
                     self._expiry(side)

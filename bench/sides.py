@@ -111,7 +111,7 @@ class Side:
         os.makedirs(self.directory)
         self.prepare()
 
-    def start(self, topic, new_topic=True):
+    def start(self, topic, new_topic=True, timeout_s=READY_TIMEOUT_S):
         """Starts all nodes and returns the seconds until the first record is acknowledged."""
         taken = [port for port in self.ports if not machine.port_is_free(port)]
         if taken:
@@ -119,7 +119,7 @@ class Side:
         started_at = time.monotonic()
         self.launch(self.nodes)
         try:
-            wire.first_record(self.endpoint, topic, started_at + READY_TIMEOUT_S, new_topic)
+            wire.first_record(self.endpoint, topic, started_at + timeout_s, new_topic)
         except wire.WireError as failure:
             raise SideFailed('%s did not become ready: %s; its log is in %s' % (self.name, failure, self.directory)) from None
         took = time.monotonic() - started_at

@@ -151,7 +151,7 @@ class Connection:
 
     def produce(self, topic, indexes, value):
         """Produces one record to each partition with acks=all, and returns the error code and the offset by partition."""
-        records = _single_record_batch(value)
+        records = single_record_batch(value)
         body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('i', len(indexes))
         for index in indexes:
             body.put('ii%ds' % len(records), index, len(records), records)
@@ -402,19 +402,19 @@ def _crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
-def _single_record_batch(value):
+def single_record_batch(value, offset=0, timestamp_ms=None):
     """Builds a magic 2 batch with one record, without key or headers. The value must be under 64 bytes, so that every varint is one byte."""
     zigzag = lambda number: bytes([number * 2])
     body = b'\0' + zigzag(0) + zigzag(0) + b'\x01' + zigzag(len(value)) + value + zigzag(0)
     record = zigzag(len(body)) + body
-    now_ms = int(time.time() * 1000)
-    checked = struct.pack('>hiqqqhii', 0, 0, now_ms, now_ms, -1, -1, -1, 1) + record
+    timestamp_ms = timestamp_ms or int(time.time() * 1000)
+    checked = struct.pack('>hiqqqhii', 0, 0, timestamp_ms, timestamp_ms, -1, -1, -1, 1) + record
     rest = struct.pack('>iBI', 0, 2, _crc32c(checked)) + checked
-    return struct.pack('>qi', 0, len(rest)) + rest
+    return struct.pack('>qi', offset, len(rest)) + rest
 
 
 def _single_records(batches):
-    """Yields the offset and the value of each complete batch that _single_record_batch has built."""
+    """Yields the offset and the value of each complete batch that single_record_batch has built."""
     start = 0
     while start + 12 <= len(batches):
         offset, size = struct.unpack_from('>qi', batches, start)
