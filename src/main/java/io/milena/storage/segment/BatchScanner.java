@@ -1,5 +1,6 @@
 package io.milena.storage.segment;
 
+import io.milena.common.threads.ThreadScratch;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
 import java.io.EOFException;
@@ -22,8 +23,8 @@ public final class BatchScanner {
   private static final int LOOKUP_BUFFER_BYTES = 4 * 1024;
 
   private static final int SHARED_BUFFER_BYTES = 128 * 1024;
-  private static final ThreadLocal<ByteBuffer> SHARED_BUFFER =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(SHARED_BUFFER_BYTES));
+  private static final ThreadScratch<ByteBuffer> SHARED_BUFFER =
+      new ThreadScratch<>(() -> ByteBuffer.allocateDirect(SHARED_BUFFER_BYTES));
 
   private final FileChannel channel;
   private final long end;
