@@ -240,6 +240,11 @@ public final class PartitionLog implements ReplicatedLog {
     return log.segments.array().length;
   }
 
+  /** Returns the number of leader epochs in which the retained records were written. */
+  public int epochCount() {
+    return log.epochs().entries().size();
+  }
+
   /** Returns the estimated heap of the producer state. */
   public long producerHeapBytes() {
     return log.producers.heapBytes();

@@ -4,14 +4,16 @@ import io.milena.common.budget.StateAccount;
 import io.milena.storage.PartitionLog;
 
 /**
- * Counts the producer state and the sealed segments of one replica. A leader admits producers by
- * its own heap, so a follower must notice when they do not fit in its heap. It is confined to the
- * replica's actor.
+ * Counts the producer state, the sealed segments and the past leader epochs of one replica. A
+ * leader admits producers by its own heap, so a follower must notice when they do not fit in its
+ * heap. It is confined to the replica's actor.
  */
 final class LogHeap {
 
   /** The heap of a segment, which does not depend on its size. */
   private static final long SEGMENT_BYTES = 400;
+
+  private static final long EPOCH_BYTES = 28;
 
   private final StateAccount account;
   private long producerBytes;
@@ -27,7 +29,8 @@ final class LogHeap {
   /** Counts the current size of the log's state. */
   void count(PartitionLog log) {
     long producers = log.producerHeapBytes();
-    set(producers + (log.segmentCount() - 1) * SEGMENT_BYTES);
+    long pastEpochs = Math.max(0, log.epochCount() - 1);
+    set(producers + (log.segmentCount() - 1) * SEGMENT_BYTES + pastEpochs * EPOCH_BYTES);
     isOverdrawn |= producers > producerBytes && account.loadableBytes() < 0;
     producerBytes = producers;
   }
