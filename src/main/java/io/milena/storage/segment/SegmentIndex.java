@@ -312,7 +312,8 @@ public final class SegmentIndex {
     int count = countWhile(kind, recent, recentCount, isRetained);
     if (count > 0 || stored.count() == 0) {
       // Entries that are added to the result must not affect the readers of this instance.
-      ByteBuffer copy = ByteBuffer.wrap(Arrays.copyOf(recent.array(), count * kind.entryBytes));
+      int bytes = count * kind.entryBytes;
+      ByteBuffer copy = ByteBuffer.allocate(bytes).put(0, recent, 0, bytes);
       return count() == 0 ? this : new SegmentIndex(kind, stored, copy, count, earlier);
     }
     AtomicReference<SegmentIndex> result = new AtomicReference<>(empty(kind));
