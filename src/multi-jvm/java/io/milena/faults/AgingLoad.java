@@ -93,7 +93,7 @@ final class AgingLoad implements AutoCloseable {
   private static final int PRODUCERS = 20;
   private static final int GROUPS = 50;
   private static final int CONNECTIONS_PER_NODE = 200;
-  private static final int CONFIG_CHANGES = 16;
+  private static final int CONFIG_CHANGES = 128;
   private static final int LEADER_MOVES = 2;
 
   private static final int TIMEOUT_SECONDS = 240;
@@ -282,13 +282,13 @@ final class AgingLoad implements AutoCloseable {
     }
   }
 
-  /** The long values make the metadata quorum take a snapshot every few days. */
+  /** These changes make the metadata quorum take a snapshot and shorten its journal every week. */
   private void changeSettings(int day) throws Exception {
     ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, VISITED);
     for (int i = 0; i < CONFIG_CHANGES; i++) {
       int unknownNode = 100_000 + day * CONFIG_CHANGES + i;
       List<String> replicas =
-          IntStream.range(0, 2_500).mapToObj(partition -> partition + ":" + unknownNode).toList();
+          IntStream.range(0, 350).mapToObj(partition -> partition + ":" + unknownNode).toList();
       AlterConfigOp change =
           new AlterConfigOp(
               new ConfigEntry("leader.replication.throttled.replicas", String.join(",", replicas)),

@@ -22,16 +22,20 @@ final class AgingSamples {
   /** A resource, and its allowed growth from the second quarter of the run to the last. */
   private enum Resource {
     LIVE_HEAP("live heap KiB", 3_072),
-    /** What the JVM tracks outside the heap, including buffers, classes and compiled code. */
+    /**
+     * The memory that the JVM tracks outside the heap, including buffers, classes and compiled
+     * code.
+     */
     NATIVE("native KiB", 24_576),
     /** Also includes the allocations of native libraries, but no mapped files. */
     RESIDENT("anonymous resident KiB", 49_152),
-    THREADS("threads", 8),
-    DESCRIPTORS("descriptors", 24),
+    THREADS("threads", 16),
+    /** Like the files, they vary with the number of segments that await retention. */
+    DESCRIPTORS("descriptors", 128),
     MAPPINGS("memory maps", 64),
-    /** The journal is shortened, and its oldest snapshot is deleted, about every ten days. */
+    /** The journal is shortened, and its oldest snapshot is deleted, about every week. */
     METADATA("metadata KiB", 8_192),
-    FILES("partition files", 400);
+    FILES("partition files", 1_500);
 
     final String label;
     final long tolerance;

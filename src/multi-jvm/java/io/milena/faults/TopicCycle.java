@@ -20,7 +20,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The whole life of a topic, its producer and its group, after which a node needs none of them. */
+/** Creates a topic with a producer and a group, uses them, and deletes them again. */
 final class TopicCycle {
 
   private static final int PARTITIONS = 6;
