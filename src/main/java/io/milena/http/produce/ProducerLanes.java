@@ -2,11 +2,12 @@ package io.milena.http.produce;
 
 import io.milena.http.HttpFailure;
 import io.milena.http.KafkaApis;
-import java.util.ArrayDeque;
-import java.util.HashMap;
+import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -22,11 +23,14 @@ final class ProducerLanes implements Lanes {
 
   private static final byte NO_TRANSACTION_TIMEOUT = 0;
 
-  /** The number of partitions above which the lanes of deleted topics are evicted. */
-  private static final int PARTITIONS_MAX = 10_000;
+  /** The number of partitions below which the lanes of deleted topics are not evicted. */
+  private static final int EVICTION_PARTITIONS_MIN = 10_000;
 
   private final KafkaApis apis;
-  private final Map<PartitionKey, ArrayDeque<Lane>> free = new HashMap<>();
+  private final Map<PartitionKey, Deque<Lane>> free = new ConcurrentHashMap<>();
+
+  /** Twice the partitions that the last eviction retained, so that evictions stay rare. */
+  private volatile int evictionPartitions = EVICTION_PARTITIONS_MIN;
 
   ProducerLanes(KafkaApis apis) {
     this.apis = apis;
@@ -39,14 +43,10 @@ final class ProducerLanes implements Lanes {
 
   @Override
   public CompletionStage<Lane> take(PartitionKey key) {
-    synchronized (free) {
-      ArrayDeque<Lane> waiting = free.get(key);
-      if (waiting != null && !waiting.isEmpty()) {
-        // Reuse the most recent lane, so that as few as possible are active.
-        return CompletableFuture.completedFuture(waiting.removeLast());
-      }
-    }
-    return apis.retrying(() -> begin(key));
+    Deque<Lane> waiting = free.get(key);
+    // Reuse the most recent lane, so that as few as possible are active.
+    Lane lane = waiting == null ? null : waiting.pollLast();
+    return lane != null ? CompletableFuture.completedFuture(lane) : apis.retrying(() -> begin(key));
   }
 
   private CompletionStage<Lane> begin(PartitionKey key) {
@@ -66,11 +66,10 @@ final class ProducerLanes implements Lanes {
 
   @Override
   public void release(Lane lane) {
-    synchronized (free) {
-      if (free.size() >= PARTITIONS_MAX) {
-        free.keySet().removeIf(partition -> !apis.isTopic(partition.topicId()));
-      }
-      free.computeIfAbsent(lane.partitionKey, _ -> new ArrayDeque<>(1)).addLast(lane);
+    if (free.size() >= evictionPartitions) {
+      free.keySet().removeIf(partition -> !apis.isTopic(partition.topicId()));
+      evictionPartitions = Math.max(EVICTION_PARTITIONS_MIN, 2 * free.size());
     }
+    free.computeIfAbsent(lane.partitionKey, _ -> new ConcurrentLinkedDeque<>()).addLast(lane);
   }
 }
