@@ -12,6 +12,7 @@ import io.milena.common.TaskFailures;
 import io.milena.common.budget.HeapAccount;
 import io.milena.common.budget.HeapPart;
 import io.milena.common.budget.MemoryPlan;
+import io.milena.common.threads.PoolSize;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.http.Endpoint;
@@ -69,12 +70,6 @@ import org.slf4j.LoggerFactory;
  */
 final class TierService implements Feature.Service {
   private static final Logger LOG = LoggerFactory.getLogger(TierService.class);
-  private static final int UPLOAD_THREADS = 8;
-
-  /** With a fast store, more downloads would take the cores from the network threads. */
-  private static final int DOWNLOAD_THREADS =
-      Math.clamp(2L * Runtime.getRuntime().availableProcessors(), 4, 16);
-
   private static final int BACKUP_THREADS = 4;
   private static final long TICK_MS_MAX = 1_000;
 
@@ -122,7 +117,7 @@ final class TierService implements Feature.Service {
             node.dataDirectory().resolve("tier-cache"),
             cacheBytes,
             plan.limitBytes(HeapPart.READ_MANIFESTS),
-            pool("download", DOWNLOAD_THREADS),
+            pool("download", PoolSize.DOWNLOADS.threads()),
             pool("restore", plan.restoresMax()),
             clock);
     UploadSettings uploading =
@@ -144,7 +139,7 @@ final class TierService implements Feature.Service {
                         image, node.identity().staticConfig(), topic)),
             uploading,
             plan.tierRepairsMax(),
-            pool("upload", UPLOAD_THREADS),
+            pool("upload", PoolSize.UPLOADS.threads()),
             clock);
     participant =
         new CutParticipant(

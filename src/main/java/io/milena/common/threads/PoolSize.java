@@ -34,7 +34,13 @@ public enum PoolSize {
   /** The threads that verify passwords and tokens. */
   AUTHENTICATION(1 / 2.0, 1),
   /** The threads that validate produced records against schemas. */
-  VALIDATION(1 / 2.0, 2);
+  VALIDATION(1 / 2.0, 2),
+  /** The threads that parse and compare schemas for the registry. */
+  SCHEMA_QUERIES(1 / 4.0, 4),
+  /** The threads that upload to the store of tiered storage, for which they mostly wait. */
+  UPLOADS(1 / 2.0, 8),
+  /** The threads that download from it. More would compete with the event loops. */
+  DOWNLOADS(2, 4);
 
   private final double perProcessor;
   private final int min;

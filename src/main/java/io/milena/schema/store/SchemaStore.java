@@ -5,6 +5,7 @@ import io.milena.common.budget.FairExecutor;
 import io.milena.common.budget.NodeMemory;
 import io.milena.common.budget.SharedBudget;
 import io.milena.common.budget.StateAccount;
+import io.milena.common.threads.PoolSize;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.CordonedDirs;
@@ -58,8 +59,6 @@ public final class SchemaStore {
   /** The queue capacity of both the query executor and the change executor. */
   private static final int WAITING_MAX = 500;
 
-  private static final int THREADS = 4;
-
   private static final int ATTEMPTS_MAX = 50;
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final int REPLICAS = 3;
@@ -81,7 +80,7 @@ public final class SchemaStore {
   private final FairExecutor queries =
       new FairExecutor(
           "milena-schemas",
-          THREADS,
+          PoolSize.SCHEMA_QUERIES.threads(),
           new SharedBudget(WAITING_MAX, "waiting requests to parse schemas"));
 
   /** Runs changes one at a time, because concurrent changes would only conflict. */
