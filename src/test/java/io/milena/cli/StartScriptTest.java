@@ -255,7 +255,8 @@ class StartScriptTest {
   @Test
   void smallHeapSetsInitialSizeAndInvalidSizeIsRejected() throws Exception {
     assertThat(run(2, "MILENA_HEAP=lots start")).contains("MILENA_HEAP=lots: expected a size");
-    run(0, "MILENA_HEAP=48m start");
+    assertThat(run(2, "MILENA_HEAP=512 start")).contains("MILENA_HEAP=512: expected a size");
+    run(0, "JAVA_TOOL_OPTIONS=-Xms3g MILENA_HEAP=48m start");
     assertThat(Files.readString(data.resolve("arguments"))).contains("-Xmx48m -Xms48m");
   }
 

@@ -66,7 +66,7 @@ record Heap(
     }
     boolean isDefault = max == 0;
     if (isDefault) {
-      max = Math.max(initial, defaultBytes(memoryBytes.getAsLong(), nodes));
+      max = Math.max(initial, defaultBytes(memory(all, memoryBytes), nodes));
     }
     initial = Math.min(max, initial == 0 ? DEFAULT_INITIAL_BYTES : initial);
 
@@ -109,11 +109,15 @@ record Heap(
     long bytes = JvmFlags.bytesOf(lastValue(flags, option, longOption));
     String percent = lastValue(flags, "-XX:".concat(kind).concat("RAMPercentage="));
     if (bytes == 0 && percent.matches("[0-9]{1,3}(\\.[0-9]*)?")) {
-      long assumed = JvmFlags.bytesOf(lastValue(flags, "-XX:MaxRAM="));
-      long memory = assumed > 0 ? assumed : memoryBytes.getAsLong();
-      bytes = (long) (memory * Double.parseDouble(percent) / 100) / MIB * MIB;
+      bytes = (long) (memory(flags, memoryBytes) * Double.parseDouble(percent) / 100) / MIB * MIB;
     }
     return bytes > 0 ? Optional.of(bytes) : Optional.empty();
+  }
+
+  /** Returns the memory that the flags tell the JVM to assume, or else the real memory. */
+  private static long memory(List<String> flags, LongSupplier memoryBytes) {
+    long assumed = JvmFlags.bytesOf(lastValue(flags, "-XX:MaxRAM="));
+    return assumed > 0 ? assumed : memoryBytes.getAsLong();
   }
 
   private static String lastValue(List<String> flags, String... prefixes) {
@@ -162,7 +166,7 @@ record Heap(
     boolean pausesThroughout = collector.equals(SERIAL) || collector.equals("Parallel");
     return pausesThroughout && maxBytes > SERIAL_BYTES_MAX
         ? Optional.of(
-            "the %s collector can pause a node with a heap of %d MiB until it is fenced: remove %s from config/jvm.options and MILENA_OPTS, so that the node uses G1"
+            "the %s collector can pause a node with a heap of %d MiB until it is fenced: remove %s from config/jvm.options or from the environment, such as MILENA_OPTS, so that the node uses G1"
                 .formatted(collector, maxBytes / MIB, collectorFlag("+", collector)))
         : Optional.empty();
   }

@@ -29,7 +29,8 @@ record JavaCommands(Installation installation, List<String> nodeFlags) {
     List<String> flags = new ArrayList<>();
     String heap = environment("MILENA_HEAP");
     if (!heap.isEmpty()) {
-      if (JvmFlags.bytesOf(heap) == 0) {
+      // The JVM would read a number without a unit, such as 512, as bytes.
+      if (JvmFlags.bytesOf(heap) < 1 << 20) {
         throw StartArguments.usage("MILENA_HEAP=" + heap + ": expected a size, such as 512m or 2g");
       }
       flags.add("-Xmx".concat(heap));

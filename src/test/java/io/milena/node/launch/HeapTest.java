@@ -55,6 +55,7 @@ class HeapTest {
           -Xmx100000000                           | -Xmx100000000 -Xms64m -XX:+UseSerialGC
           -Xms6g                                  | -Xmx6144m -Xms6144m -XX:+UseG1GC
           -XX:MaxRAMPercentage=62.5               | -Xmx10240m -Xms64m -XX:+UseG1GC
+          -XX:MaxRAM=3g                           | -Xmx768m -Xms64m -XX:+UseSerialGC
           -XX:MaxRAM=1g -XX:MaxRAMPercentage=50   | -Xmx512m -Xms64m -XX:+UseSerialGC
           -Xmx1g -XX:MaxRAMPercentage=50          | -Xmx1024m -Xms64m -XX:+UseSerialGC
           -XX:InitialRAMPercentage=12.5           | -Xmx4096m -Xms2048m -XX:+UseG1GC
