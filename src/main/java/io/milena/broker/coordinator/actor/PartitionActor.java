@@ -443,7 +443,9 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   }
 
   private void onNoRoom(long bytes) {
-    String cause = "no heap to load its state: " + budgets.state().memory().describeState();
+    String cause =
+        "no heap to load its state, which needs more than %d KiB: %s"
+            .formatted(bytes / 1024, budgets.state().memory().describeState());
     log.reportNoRoom(cause);
     if (insufficientBytes < 0) {
       LOG.error(
