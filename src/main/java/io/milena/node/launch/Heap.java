@@ -114,7 +114,7 @@ record Heap(
     return bytes > 0 ? Optional.of(bytes) : Optional.empty();
   }
 
-  /** Returns the memory that the flags tell the JVM to assume, or else the real memory. */
+  /** Returns the memory that the flags specify, or else the real memory. */
   private static long memory(List<String> flags, LongSupplier memoryBytes) {
     long assumed = JvmFlags.bytesOf(lastValue(flags, "-XX:MaxRAM="));
     return assumed > 0 ? assumed : memoryBytes.getAsLong();
