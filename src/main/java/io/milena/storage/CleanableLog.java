@@ -1,5 +1,7 @@
 package io.milena.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.storage.compaction.CompactionPlanner;
 import io.milena.storage.compaction.CompactionSource;
 import io.milena.storage.compaction.CompactionThrottle;
@@ -49,13 +51,9 @@ public final class CleanableLog {
   private final long recoveryPoint;
   private final boolean compactable;
   private final CompactionPlanner.Candidate candidate;
-  private final Map<Long, ProducerStates.LastBatch> producers;
 
   private CleanableLog(
-      PartitionLog log,
-      long highWatermark,
-      CompactionPlanner.Candidate candidate,
-      Map<Long, ProducerStates.LastBatch> producers) {
+      PartitionLog log, long highWatermark, CompactionPlanner.Candidate candidate) {
     this.log = log;
     this.directory = log.directory();
     this.view = (PublishedView) log.view();
@@ -65,7 +63,6 @@ public final class CleanableLog {
     this.recoveryPoint = log.recoveryPoint();
     this.compactable = log.isCompactable() && log.knowsUnreplicatedMarkers(highWatermark);
     this.candidate = candidate;
-    this.producers = producers;
   }
 
   /** Runs changes on the log's owner thread, which is the only thread that may modify the log. */
@@ -112,8 +109,7 @@ public final class CleanableLog {
                 lastStableOffset,
                 log.view().compaction().cleanOffset()),
             nowMs);
-    return new CleanableLog(
-        log, highWatermark, candidate, candidate.isDue() ? log.lastBatches() : Map.of());
+    return new CleanableLog(log, highWatermark, candidate);
   }
 
   /**
@@ -148,15 +144,14 @@ public final class CleanableLog {
     }
     flushCommitted(owner);
     // The snapshot does not have these, because the cleaner holds one for every log that is due.
-    AtomicReference<Map<Long, ProducerStates.LastBatch>> producers =
-        new AtomicReference<>(Map.of());
+    AtomicReference<Map<Long, ProducerStates.LastBatch>> producers = new AtomicReference<>();
     owner.run(owned -> producers.set(owned.lastBatches()));
     LogCompactor.Outcome outcome =
         new LogCompactor(directory, candidate.log().config(), dedupeBufferBytes, pace)
             .compact(
                 candidate,
                 view::abortedEntries,
-                producers.get(),
+                requireNonNull(producers.get()),
                 purgeLimit,
                 highWatermark,
                 nowMs,
