@@ -374,7 +374,7 @@ final class PublishedView implements LogView {
         : inOthers;
   }
 
-  /** The best timestamp that a segment has or may have. Of equal ones, the earlier is better. */
+  /** The best timestamp that a segment has or may have. The earlier segment wins a tie. */
   private record Newest(long timestampMs, int segment) {
     static final Comparator<Newest> BEST_FIRST =
         Comparator.comparingLong(Newest::timestampMs).reversed().thenComparingInt(Newest::segment);

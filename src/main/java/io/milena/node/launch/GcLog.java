@@ -21,7 +21,7 @@ final class GcLog {
     String name = file.toString();
     try {
       if (name.contains("%") || name.contains("\"")) {
-        throw new IOException("the JVM does not support % or \" in its path");
+        throw new IOException("the JVM does not support percent signs or quotes in its path");
       }
       if (Files.exists(file) && !(Files.isRegularFile(file) && Files.isWritable(file))) {
         throw new IOException("it is not a writable file");

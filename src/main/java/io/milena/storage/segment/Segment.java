@@ -874,7 +874,7 @@ public final class Segment {
   /**
    * Returns an upper bound of the timestamps, without I/O. Any thread may call this.
    *
-   * @return {@code Long.MAX_VALUE} if only damaged batches could have a timestamp
+   * @return {@code Long.MAX_VALUE} if only corrupt batches could have a timestamp
    */
   public long timestampBound() {
     long largest = maxTimestamp;
