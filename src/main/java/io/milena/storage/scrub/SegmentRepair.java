@@ -155,9 +155,7 @@ final class SegmentRepair {
     requireRescan();
     Corruption corruption =
         inIndex(
-            ("the transaction index of %s (%s), which read_committed consumers need. It is rebuilt"
-                 + " from the intact records when the log is next opened; restart the node if it"
-                 + " has the only replica")
+            "the transaction index of %s (%s), which read_committed consumers need. It is rebuilt from the intact records when the log is next opened; restart the node if it has the only replica"
                 .formatted(segment.file(), fault));
     RepairOutcome result = repair(corruption);
     listener.accept(corruption, result);
