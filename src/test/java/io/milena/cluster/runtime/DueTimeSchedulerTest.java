@@ -36,13 +36,18 @@ class DueTimeSchedulerTest {
 
   @Test
   void tasksRunWhenTheyAreDueAndNotOnceTheyAreCancelled() throws Exception {
+    // This task occupies the timer's thread, so that no other one runs before it is cancelled.
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    scheduler.scheduleOnce(Duration.ZERO, release::join, here);
     long startedAt = System.nanoTime();
     Cancellable cancelled = scheduler.scheduleOnce(SHORT, () -> done.add("cancelled"), here);
     assertThat(cancelled.cancel()).isTrue();
     assertThat(cancelled.isCancelled()).isTrue();
     assertThat(cancelled.cancel()).isFalse();
-    Cancellable second = scheduler.scheduleOnce(SHORT.multipliedBy(2), () -> done.add("2"), here);
+    scheduler.scheduleOnce(LONG, () -> done.add("not due"), here);
     scheduler.scheduleOnce(SHORT, () -> done.add("1"), here);
+    Cancellable second = scheduler.scheduleOnce(SHORT.multipliedBy(2), () -> done.add("2"), here);
+    release.complete(null);
 
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("1");
     assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("2");
@@ -61,7 +66,16 @@ class DueTimeSchedulerTest {
       assertThat(done.poll(10, TimeUnit.SECONDS)).isEqualTo("rate");
     }
     assertThat(atRate.cancel()).isTrue();
-    done.clear();
+    // A run that had started before the cancellation ends before this task starts.
+    CompletableFuture<Void> cleared = new CompletableFuture<>();
+    scheduler.scheduleOnce(
+        Duration.ZERO,
+        () -> {
+          done.clear();
+          cleared.complete(null);
+        },
+        here);
+    cleared.get(10, TimeUnit.SECONDS);
     Cancellable delayed =
         scheduler.scheduleWithFixedDelay(SHORT, SHORT, () -> done.add("delay"), here);
     for (int i = 0; i < 3; i++) {
