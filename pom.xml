@@ -23,9 +23,12 @@
     <release.platform>linux-${os.arch}</release.platform>
 
     <scala.binary.version>2.13</scala.binary.version>
-    <!-- The newest Akka and Akka HTTP under the Apache License 2.0; later versions are not. -->
+    <!-- The newest Akka and Akka HTTP on Maven Central whose license has changed to the Apache License 2.0 (see SECURITY.md). -->
     <akka.version>2.8.5</akka.version>
     <akka.http.version>10.5.3</akka.http.version>
+    <!-- Akka was built with earlier patch releases of these two. -->
+    <scala.version>2.13.18</scala.version>
+    <typesafe.config.version>1.4.10</typesafe.config.version>
     <akka.persistence.tck.version>2.6.21</akka.persistence.tck.version>
     <kafka.version>4.4.0</kafka.version>
     <mima.version>2.4.48</mima.version>
@@ -58,12 +61,13 @@
     <googletypes.version>2.85.0</googletypes.version>
     <aws.version>2.59.7</aws.version>
     <!-- These are newer than the versions of kafka-clients, which have known vulnerabilities. -->
-    <lz4.version>1.14.1</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
+    <lz4.version>1.17.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <zstd.version>1.6.0-3</zstd.version>
     <re2j.version>1.9</re2j.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <kafka.former.version>4.3.1</kafka.former.version>
+    <kafka.former.version>4.3.2</kafka.former.version>
     <jsdiff.version>5.1.0</jsdiff.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and no later version has been published as a WebJar. -->
     <preact.version>10.26.4</preact.version>
@@ -139,6 +143,21 @@
         <groupId>org.xerial.snappy</groupId>
         <artifactId>snappy-java</artifactId>
         <version>${snappy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala-library</artifactId>
+        <version>${scala.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe</groupId>
+        <artifactId>config</artifactId>
+        <version>${typesafe.config.version}</version>
       </dependency>
       <dependency>
         <!-- The newer of the versions that Maven Resolver and commons-compress need. -->
@@ -1670,13 +1689,15 @@
                 <goals><goal>run</goal></goals>
                 <configuration>
                   <target>
-                    <!-- The SBOM plugin lists only Maven dependencies. -->
+                    <!-- The SBOM plugin lists only Maven dependencies. This step downloads the known connectors, to list their libraries. -->
                     <exec executable="bash" dir="${project.basedir}" failonerror="true">
                       <arg value="-c"/>
-                      <arg value='. bin/java-home.sh; exec "$JAVA_HOME/bin/java" -cp "target/lib/*" "$0" "$@"'/>
+                      <arg value='. bin/java-home.sh; exec "$JAVA_HOME/bin/java" -cp "target/classes:target/lib/*:target/connect/*:target/connect/resolver/*" "$0" "$@"'/>
                       <arg value="src/release/CompleteSbom.java"/>
                       <arg value="${project.build.directory}/${project.build.finalName}.cdx.json"/>
                       <arg value="pkg:maven/org.apache.kafka/kafka-clients@${kafka.former.version}=Apache-2.0"/>
+                      <!-- akka-protobuf-v3 is a renamed copy of this library. -->
+                      <arg value="pkg:maven/com.google.protobuf/protobuf-java@3.16.1=BSD-3-Clause"/>
                       <arg value="pkg:npm/preact@${preact.version}=MIT"/>
                       <arg value="pkg:npm/htm@${htm.version}=Apache-2.0"/>
                       <arg value="pkg:npm/uplot@${uplot.version}=MIT"/>

@@ -29,19 +29,19 @@ public record KnownConnector(
           new KnownConnector(
               "debezium-mariadb",
               "changes from MariaDB",
-              debezium("mariadb", "3.7.1"),
+              debezium("mariadb", "3.8.0"),
               APACHE + "; its driver LGPL-2.1",
               List.of("MariaDbConnector")),
           new KnownConnector(
               "debezium-mysql",
               "changes from MySQL",
-              debezium("mysql", "3.7.1"),
+              debezium("mysql", "3.8.0"),
               APACHE + "; its driver GPL-2.0 with the FOSS exception",
               List.of("MySqlConnector")),
           new KnownConnector(
               "debezium-postgres",
               "changes from PostgreSQL",
-              debezium("postgres", "3.7.1"),
+              debezium("postgres", "3.8.0"),
               APACHE + "; its driver BSD-2-Clause",
               List.of("PostgresConnector")),
           new KnownConnector(
@@ -83,7 +83,7 @@ public record KnownConnector(
           new KnownConnector(
               "mirror-maker",
               "topics from another cluster",
-              "org.apache.kafka:connect-mirror:4.3.1",
+              "org.apache.kafka:connect-mirror:4.3.2",
               APACHE,
               List.of(
                   "MirrorSourceConnector",
