@@ -8,7 +8,7 @@ updates:
       minor-updates:
         update-types: [minor, patch]
     ignore:
-      # Later versions of Akka and Akka HTTP are not under the Apache License 2.0 (see SECURITY.md).
+      # The later releases of Akka on Maven Central are not under the Apache License 2.0 yet (see SECURITY.md).
       - dependency-name: com.typesafe.akka:*
       # The later major versions need Jackson 3.
       - dependency-name: com.networknt:json-schema-validator
