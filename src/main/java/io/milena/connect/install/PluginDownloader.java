@@ -101,8 +101,9 @@ public final class PluginDownloader {
    *     dependencies, GROUP:ARTIFACT:VERSION:jar, which stands for the jar alone, or
    *     GROUP:ARTIFACT:VERSION:TYPE[:CLASSIFIER], which stands for the jars in a zip or tar.gz
    *     archive
+   * @return the jars and archives that were downloaded, including the dependencies
    */
-  static void download(List<String> coordinates, Path directory, ContextOverrides.Builder settings)
+  public static List<Artifact> download(List<String> coordinates, Path directory, ContextOverrides.Builder settings)
       throws IOException, RepositoryException {
     settings
         .checksumPolicy(ContextOverrides.ChecksumPolicy.FAIL)
@@ -111,6 +112,7 @@ public final class PluginDownloader {
     try (Context maven = Runtimes.INSTANCE.getRuntime().create(settings.build())) {
       List<Dependency> jars = new ArrayList<>();
       List<ArtifactRequest> singleJars = new ArrayList<>();
+      List<Artifact> downloaded = new ArrayList<>();
       for (String each : coordinates) {
         String[] parts = each.split(":");
         String type = parts.length > 3 ? parts[3] : "jar";
@@ -122,23 +124,26 @@ public final class PluginDownloader {
         } else if (type.equals("jar")) {
           singleJars.add(request);
         } else {
-          extractJars(
+          Artifact archive =
               maven
                   .repositorySystem()
                   .resolveArtifact(maven.repositorySystemSession(), request)
-                  .getArtifact(),
-              directory);
+                  .getArtifact();
+          extractJars(archive, directory);
+          downloaded.add(archive);
         }
       }
-      copyWithDependencies(maven, jars, directory);
-      copy(
-          maven.repositorySystem().resolveArtifacts(maven.repositorySystemSession(), singleJars),
-          directory);
+      List<ArtifactResult> results = new ArrayList<>(resolveWithDependencies(maven, jars));
+      results.addAll(
+          maven.repositorySystem().resolveArtifacts(maven.repositorySystemSession(), singleJars));
+      copy(results, directory);
+      results.forEach(result -> downloaded.add(result.getArtifact()));
+      return downloaded;
     }
   }
 
-  private static void copyWithDependencies(Context maven, List<Dependency> jars, Path directory)
-      throws IOException, RepositoryException {
+  private static List<ArtifactResult> resolveWithDependencies(Context maven, List<Dependency> jars)
+      throws RepositoryException {
     DefaultRepositorySystemSession session =
         new DefaultRepositorySystemSession(maven.repositorySystemSession());
     // By default, a jar whose POM is missing would be installed without its dependencies.
@@ -148,9 +153,7 @@ public final class PluginDownloader {
         new DependencyRequest(
             new CollectRequest(jars, List.of(), maven.remoteRepositories()),
             DependencyFilterUtils.classpathFilter(JavaScopes.RUNTIME));
-    copy(
-        maven.repositorySystem().resolveDependencies(session, request).getArtifactResults(),
-        directory);
+    return maven.repositorySystem().resolveDependencies(session, request).getArtifactResults();
   }
 
   private static void copy(List<ArtifactResult> results, Path directory) throws IOException {
