@@ -103,7 +103,8 @@ public final class PluginDownloader {
    *     archive
    * @return the jars and archives that were downloaded, including the dependencies
    */
-  public static List<Artifact> download(List<String> coordinates, Path directory, ContextOverrides.Builder settings)
+  public static List<Artifact> download(
+      List<String> coordinates, Path directory, ContextOverrides.Builder settings)
       throws IOException, RepositoryException {
     settings
         .checksumPolicy(ContextOverrides.ChecksumPolicy.FAIL)
