@@ -38,7 +38,7 @@ class StatusListTest {
   }
 
   @Test
-  void everyTestIsInOneNightlySuite() throws IOException {
+  void everyTestIsInOneSuite() throws IOException {
     List<Pattern> parts =
         Pattern.compile("kafka-tests/run '(.*)'")
             .matcher(Files.readString(Path.of(".ci/suites")))

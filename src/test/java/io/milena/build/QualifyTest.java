@@ -1,13 +1,12 @@
-package io.milena.docs;
+package io.milena.build;
 
-import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.build.FakeProject.Result;
 import io.milena.node.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -18,10 +17,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the list of nightly suites, and runs {@code .ci/nightly} with a fake Maven. */
+/** Checks the list of suites, and runs {@code .ci/qualify} with a fake Maven. */
 @Timeout(60)
 @EnabledOnOs(OS.LINUX)
-class NightlyTest {
+class QualifyTest {
   /** Reports one test for each argument CLASS:METHOD:ELEMENT, where the element is its outcome. */
   private static final String FAKE_MAVEN =
       """
@@ -35,20 +34,15 @@ class NightlyTest {
       done
       """;
 
-  @TempDir Path project;
-
-  private record Result(int status, String output) {}
+  @TempDir Path directory;
+  private FakeProject project;
 
   @BeforeEach
-  void createProject() throws IOException {
-    write(".ci/install", "install_test_programs() { :; }; install_program() { :; }");
-    for (String script : List.of(".ci/nightly", ".ci/test-classes")) {
-      Files.copy(Path.of(script), project.resolve(script), COPY_ATTRIBUTES);
-    }
-    write("src/test/java/p/A.java", "  @Test");
-    write("src/multi-jvm/java/p/B.java", "  @Test");
-    Files.setPosixFilePermissions(
-        write("bin/mvn", FAKE_MAVEN), PosixFilePermissions.fromString("rwx------"));
+  void createProject() throws Exception {
+    project = FakeProject.create(directory);
+    project.write("src/test/java/p/A.java", "  @Test");
+    project.write("src/multi-jvm/java/p/B.java", "  @Test");
+    project.writeProgram("mvn", FAKE_MAVEN);
   }
 
   @Test
@@ -73,22 +67,25 @@ class NightlyTest {
         "red 1m - mvn A:a:failure A:b:error A:c:ok",
         "green 1m bash mvn B:a:ok B:b:skipped");
 
-    Result result = nightly();
+    Result result = qualify();
 
     assertThat(result.status()).isOne();
     assertThat(result.output())
         .containsPattern("broken +failed +0 +0 +0 ")
         .containsPattern("red +failed +3 +2 +0 ")
         .containsPattern("green +passed +1 +0 +1 +0:00:\\d\\d\n");
-    assertThat(project.resolve("target/nightly/red/log")).content().startsWith("mvn -B -ntp A:a");
-    assertThat(project.resolve("target/nightly/red/surefire-reports/TEST-p.A.xml")).exists();
+    assertThat(directory.resolve("target/qualification/red/log"))
+        .content()
+        .startsWith("mvn -B -ntp A:a");
+    assertThat(directory.resolve("target/qualification/red/surefire-reports/TEST-p.A.xml"))
+        .exists();
   }
 
   @Test
   void aSuiteWithoutItsPrerequisitesIsNotRunAndDoesNotSucceed() throws Exception {
     suites("all 1m - mvn A:a:ok B:a:ok", "needy 1m bash,absent-program mvn A:a:ok");
 
-    Result result = nightly();
+    Result result = qualify();
 
     assertThat(result.status()).isOne();
     assertThat(result.output()).containsPattern("needy +not run[ -]+needs absent-program\n");
@@ -98,11 +95,11 @@ class NightlyTest {
   void theTimeLimitEndsASuiteAndItsDaemons() throws Exception {
     suites("slow 1s - setsid sleep 600 & echo $! > daemon; sleep 600");
 
-    Result result = nightly("slow");
+    Result result = qualify("slow");
 
     assertThat(result.status()).isOne();
     assertThat(result.output()).containsPattern("slow +timed out .* the limit is 1s");
-    long daemon = Long.parseLong(Files.readString(project.resolve("daemon")).strip());
+    long daemon = Long.parseLong(Files.readString(directory.resolve("daemon")).strip());
     Await.until(
         () -> ProcessHandle.of(daemon).flatMap(process -> process.info().command()).isEmpty(),
         "the end of the daemon");
@@ -111,61 +108,91 @@ class NightlyTest {
   @Test
   void failsIfAClassOrAMethodRanInNoSuite() throws Exception {
     suites("one 1m - mvn A::skipped A:a:ok A:b:skipped A:c:skipped", "two 1m - mvn A:b:ok");
-    write("target/surefire-reports/TEST-p.B.xml", "<testcase name=\"stale\" classname=\"p.B\"/>");
+    project.write(
+        "target/surefire-reports/TEST-p.B.xml", "<testcase name=\"stale\" classname=\"p.B\"/>");
 
-    Result result = nightly();
+    Result result = qualify();
 
     assertThat(result.status()).isOne();
-    assertThat(result.output()).contains("ran in no suite").endsWith(":\n  p.A#c\n  p.B\n");
+    assertThat(result.output()).contains("ran in no suite").contains(":\n  p.A#c\n  p.B\n\n");
   }
 
   @Test
   void combinesTheResultsOfSeveralInvocationsOnTheSameCommit() throws Exception {
     suites("one 1m - mvn A:a:ok B:a:ok", "two 1m - mvn B:a:ok");
 
-    assertThat(nightly("one").status()).isZero();
-    Result partial = nightly("--report");
+    assertThat(qualify("one").status()).isZero();
+    Result partial = qualify("--report");
     assertThat(partial.status()).isOne();
     assertThat(partial.output()).containsPattern("one +passed").containsPattern("two +not run");
 
-    assertThat(nightly("two").status()).isZero();
-    assertThat(nightly("--report").status()).isZero();
+    assertThat(qualify("two").status()).isZero();
+    assertThat(qualify("--report").status()).isZero();
 
-    write("target/nightly/two/result", "passed\t5\tabc\t");
-    Result outdated = nightly("--report");
+    project.write("target/qualification/two/result", "passed\t5\tabc\t");
+    Result outdated = qualify("--report");
     assertThat(outdated.status()).isOne();
     assertThat(outdated.output()).contains("outdated: ran on commit abc");
+  }
+
+  @Test
+  void resumesAfterAnInterruptionAndStartsAgainOnAnotherCommit() throws Exception {
+    suites(
+        "one 1m - echo one >> runs; mvn A:a:ok",
+        "two 1m - echo two >> runs; until [[ -e resumed ]]; do sleep 0.1; done; mvn B:a:ok",
+        "long-two 1m - echo long >> runs");
+
+    project.run(".ci/qualify & until grep -qs two runs; do sleep 0.1; done; kill $!; wait");
+    project.write("resumed", "");
+
+    assertThat(qualify().status()).isZero();
+    assertThat(directory.resolve("runs")).hasContent("one\ntwo\ntwo");
+    assertThat(directory.resolve("target/qualification/report.txt"))
+        .content()
+        .containsPattern("one +passed")
+        .endsWith("The commit is qualified.\n");
+
+    project.commit("second");
+    assertThat(qualify().status()).isZero();
+    assertThat(directory.resolve("runs")).hasContent("one\ntwo\ntwo\none\ntwo");
+  }
+
+  @Test
+  void aFailedSuiteIsRepeatedOnlyOnRequestAndItsFailureStaysInTheReport() throws Exception {
+    suites("flaky 1m - mvn A:a:ok B:a:ok && [[ -e lucky ]]");
+
+    assertThat(qualify().status()).isOne();
+    project.write("lucky", "");
+    assertThat(qualify().status()).isOne();
+    assertThat(qualify("flaky").status()).isZero();
+
+    assertThat(qualify("--report").output()).contains("earlier attempts:\n  flaky failed on ");
+  }
+
+  @Test
+  void onlyAFrozenCommitIsQualified() throws Exception {
+    suites("one 1m - mvn A:a:ok B:a:ok", "long-edit 1m - echo edited > source");
+
+    assertThat(qualify("long-edit").output()).contains("the sources have changed");
+    assertThat(qualify().output()).contains("only a frozen commit");
+    assertThat(qualify("one").status()).isZero();
+    assertThat(qualify("--report").status()).isOne();
   }
 
   @Test
   void rejectsAnUnknownSuite() throws Exception {
     suites("one 1m - mvn");
 
-    assertThat(nightly("one", "tow"))
-        .isEqualTo(new Result(2, ".ci/nightly: there is no suite tow. The suites are: one\n"));
+    assertThat(qualify("one", "tow"))
+        .isEqualTo(new Result(2, ".ci/qualify: there is no suite tow. The suites are: one\n"));
   }
 
   private void suites(String... lines) throws IOException {
-    write(".ci/suites", String.join("\n", lines));
+    project.write(".ci/suites", String.join("\n", lines));
   }
 
-  private Path write(String name, String text) throws IOException {
-    Path file = project.resolve(name);
-    Files.createDirectories(file.getParent());
-    return Files.writeString(file, text + "\n");
-  }
-
-  private Result nightly(String... arguments) throws Exception {
-    List<String> command = new ArrayList<>(List.of("bash", ".ci/nightly"));
-    command.addAll(List.of(arguments));
-    Path output = project.resolve("output");
-    ProcessBuilder builder =
-        new ProcessBuilder(command)
-            .directory(project.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile());
-    builder.environment().put("PATH", project.resolve("bin") + ":" + System.getenv("PATH"));
-    return new Result(builder.start().waitFor(), Files.readString(output));
+  private Result qualify(String... arguments) throws Exception {
+    return project.run(".ci/qualify " + String.join(" ", arguments));
   }
 
   private static List<String> find(String regex, String text) {
