@@ -84,10 +84,11 @@
     <skipUnitTests>${skipTests}</skipUnitTests>
     <skipNodeTests>${skipUnitTests}</skipNodeTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- Tests with these tags run only in a profile: extended in -Pextended, whole-list in -Pfaults or -Pconsole, the others in the profile of their name. -->
-    <excludedTags>extended,whole-list,connect,sql,kubernetes,tier,link,fuzz</excludedTags>
+    <!-- Tests with these tags run only in a profile: whole-list in -Pfaults or -Pconsole, and the others in the profile of their name. -->
+    <excludedTags>ci,extended,whole-list,clients,connect,sql,kubernetes,tier,link,fuzz</excludedTags>
     <integrationTests>**/*IT.java</integrationTests>
     <clientsDirectory/>
+    <startupCache>false</startupCache>
     <unitTestPhase>test</unitTestPhase>
     <testReports>${project.build.directory}</testReports>
 
@@ -926,6 +927,7 @@
           <systemPropertyVariables>
             <milena.build>${maven.build.timestamp}</milena.build>
             <milena.test.log>${testReports}/test-logs/integration-tests.log</milena.test.log>
+            <milena.nodes.cache>${startupCache}</milena.nodes.cache>
             <milena.clients>${clientsDirectory}</milena.clients>
           </systemPropertyVariables>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
@@ -1239,11 +1241,23 @@
       </build>
     </profile>
     <profile>
+      <!-- mvn verify -Pci: runs only the tests that are tagged "ci". They check the format, or need other programs. -->
+      <id>ci</id>
+      <properties>
+        <groups>ci</groups>
+        <excludedTags/>
+        <unitTestPhase/>
+        <skipNodeTests>true</skipNodeTests>
+        <testReports>${project.build.directory}/ci</testReports>
+      </properties>
+    </profile>
+    <profile>
       <!-- mvn verify -Pextended: runs only the tests that are tagged "extended". -->
       <id>extended</id>
       <properties>
+        <startupCache>true</startupCache>
         <groups>extended</groups>
-        <excludedTags>whole-list,connect,sql,kubernetes,tier,link,fuzz</excludedTags>
+        <excludedTags>whole-list,clients,connect,sql,kubernetes,tier,link,fuzz</excludedTags>
         <testReports>${project.build.directory}/extended</testReports>
       </properties>
     </profile>
@@ -1254,7 +1268,7 @@
       <properties>
         <unitTestPhase/>
         <skipNodeTests>true</skipNodeTests>
-        <excludedTags>whole-list,connect,sql,kubernetes,tier,link,fuzz</excludedTags>
+        <excludedTags>whole-list,clients,connect,sql,kubernetes,tier,link,fuzz</excludedTags>
       </properties>
     </profile>
     <profile>
@@ -1475,6 +1489,7 @@
       <!-- mvn verify -Ptier: installs MinIO and S3Proxy, and runs only the integration tests of tiered storage. -->
       <id>tier</id>
       <properties>
+        <startupCache>true</startupCache>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/tier/**/*IT.java</integrationTests>
@@ -1511,6 +1526,7 @@
       <!-- mvn verify -Pfaults: runs only the fault tests, all of them. Add -Dmilena.faults.secure=true for secured clusters. -->
       <id>faults</id>
       <properties>
+        <startupCache>true</startupCache>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/faults/*IT.java,io/milena/disks/*IT.java,**/LocalClusterIT.java</integrationTests>
@@ -1521,6 +1537,7 @@
       <!-- mvn verify -Paging: runs only the aging test, which takes about an hour. -->
       <id>aging</id>
       <properties>
+        <startupCache>true</startupCache>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/faults/AgingIT.java</integrationTests>
@@ -1541,6 +1558,7 @@
       <!-- mvn verify -Plink: runs only the tests of cluster links with Apache Kafka and with node processes. They download Kafka 2.8 and 4.4. -->
       <id>link</id>
       <properties>
+        <startupCache>true</startupCache>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>io/milena/link/*IT.java</integrationTests>

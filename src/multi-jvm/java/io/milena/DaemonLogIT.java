@@ -27,6 +27,7 @@ class DaemonLogIT {
   @TempDir Path data;
 
   @Test
+  @Tag("extended")
   void fullLogIsRotatedAndErrorsOfJvmAndNodeAreReported() throws Exception {
     DataDirectory node = new DataDirectory(data);
     Files.createDirectories(node.log().getParent());

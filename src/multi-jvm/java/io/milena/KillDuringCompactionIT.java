@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(240)
 @Tag("extended")
+@Seeded
 class KillDuringCompactionIT {
 
   private static final int KILLS = 3;

@@ -25,7 +25,10 @@ public final class NodeProcesses {
   /** {@code bin/test} builds no jar, and sets this to the class path for nodes. */
   private static final String UNPACKAGED = System.getProperty("milena.nodes.classpath");
 
-  /** Returns the JVM for this build. The first call after a build trains its startup cache. */
+  /** Training a startup cache takes a minute, so only suites that start many nodes enable it. */
+  private static final boolean HAS_STARTUP_CACHE = Boolean.getBoolean("milena.nodes.cache");
+
+  /** Returns the JVM for this build. The first call after a build may train its startup cache. */
   public static synchronized NodeJvm thisBuild() throws IOException {
     if (UNPACKAGED != null) {
       return new NodeJvm(
@@ -33,6 +36,9 @@ public final class NodeProcesses {
           Path.of("config").toAbsolutePath(),
           Stream.of(UNPACKAGED.split(File.pathSeparator)).map(Path::of).toList(),
           List.of(COMPILER));
+    }
+    if (!HAS_STARTUP_CACHE) {
+      return builtIn(Path.of(""));
     }
     if (thisBuild == null) {
       try {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * Checks that every source file is formatted with google-java-format. Run {@code bin/format} to fix
  * failures.
  */
-@Tag("extended")
+@Tag("ci")
 class FormatTest {
 
   @Test

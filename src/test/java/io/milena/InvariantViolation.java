@@ -3,8 +3,8 @@ package io.milena;
 import java.util.List;
 
 /**
- * A violation of a guarantee to clients: a record was lost, duplicated, changed or reordered, or
- * two nodes contradict each other.
+ * A violation of a guarantee to clients: a record was lost, duplicated, changed or reordered, two
+ * nodes contradict each other, or a request stopped a node. It always blocks a release.
  */
 public final class InvariantViolation extends AssertionError {
 

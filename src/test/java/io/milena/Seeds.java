@@ -1,61 +1,83 @@
 package io.milena;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.util.AbstractList;
 import java.util.List;
-import java.util.stream.LongStream;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Provides the seeds of fuzzers, property tests and simulations.
+ * Provides the seeds of fuzzers, property tests and simulations. A test that uses them must be
+ * {@link Seeded}.
  *
- * <p>Seeds are derived from the commit that is checked out. Each commit therefore explores new
- * inputs, and running a test again repeats its failure instead of hiding it. System properties
- * override the default: {@code milena.seed} replays one seed, {@code milena.seeds} sets how many
- * seeds a simulation runs, and {@code milena.seeds.factor} multiplies each simulation's own number.
- * Together, the first two select a fixed range. Tests include the seed in their failure messages.
+ * <p>The seeds start at 1, so every build runs the same inputs. {@code .ci/search} tries new ones
+ * with these system properties:
+ *
+ * <ul>
+ *   <li>{@code milena.seed} sets the first seed. Without another property, only that seed runs.
+ *   <li>{@code milena.seeds} sets the number of seeds.
+ *   <li>{@code milena.seeds.factor} multiplies the number of seeds that each test asks for.
+ * </ul>
  */
 public final class Seeds {
 
-  private static final Long REPLAYED = Long.getLong("milena.seed");
-  private static final long COMMIT = readCommit();
+  private static final Long CHOSEN = Long.getLong("milena.seed");
+  private static final long FIRST = Objects.requireNonNullElse(CHOSEN, 1L);
+  private static final Set<Long> USED = ConcurrentHashMap.newKeySet();
+  private static volatile long latest = FIRST;
 
   private Seeds() {}
 
   /** Returns the seed for a test that needs only one. */
   public static long single() {
-    return REPLAYED != null ? REPLAYED : COMMIT;
+    return use(FIRST);
   }
 
   /**
-   * Returns consecutive seeds for a test that runs many.
+   * Returns consecutive seeds for a test that runs many. The test must take each seed from the list
+   * only when it runs it, because a failure is attributed to the seed that was taken last.
    *
    * @param defaultCount the number of seeds unless a system property overrides it
    */
   public static List<Long> range(int defaultCount) {
-    int scaledCount = defaultCount * Integer.getInteger("milena.seeds.factor", 1);
-    int count = Integer.getInteger("milena.seeds", isReplay() ? 1 : scaledCount);
-    return LongStream.range(single(), single() + count).boxed().toList();
+    Integer factor = Integer.getInteger("milena.seeds.factor");
+    int count =
+        Integer.getInteger(
+            "milena.seeds", factor != null ? defaultCount * factor : isReplay() ? 1 : defaultCount);
+    return new AbstractList<>() {
+      @Override
+      public Long get(int index) {
+        return use(FIRST + Objects.checkIndex(index, count));
+      }
+
+      @Override
+      public int size() {
+        return count;
+      }
+    };
   }
 
   /**
-   * Returns whether chosen seeds are being replayed, which may be too few for statistical
-   * assertions.
+   * Returns whether the seeds were chosen with a system property. Statistical assertions then do
+   * not apply, because the seeds may be too few or unlucky.
    */
   public static boolean isReplay() {
-    return REPLAYED != null;
+    return CHOSEN != null;
   }
 
-  /** Returns the first 48 bits of the commit ID, or 0 outside a Git checkout. */
-  private static long readCommit() {
-    try {
-      Process git =
-          new ProcessBuilder("git", "rev-parse", "HEAD")
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      String id = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-      return id.matches("[0-9a-f]{40,}\\s*") ? Long.parseLong(id, 0, 12, 16) : 0;
-    } catch (IOException gitIsNotInstalled) {
-      return 0;
-    }
+  /** Returns the seed that a test in this JVM took last. */
+  public static long latest() {
+    return latest;
+  }
+
+  /** Returns the number of different seeds that the tests in this JVM have taken. */
+  public static int usedCount() {
+    return USED.size();
+  }
+
+  private static long use(long seed) {
+    USED.add(seed);
+    latest = seed;
+    return seed;
   }
 }

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(240)
 @Order(1)
-@Tag("extended")
+@Tag("ci")
 class ForeignClientsIT {
 
   static final Path KAFKAJS = Path.of("target/kafkajs/node_modules").toAbsolutePath();

@@ -19,6 +19,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Lets groups write every type of record, and loads the internal topics into Apache Kafka's own
  * coordinators; see {@code LoadWithKafka.java}.
  */
+@Tag("clients")
 class GroupRecordFormatsIT {
 
   private static final String TOPIC = "orders";

@@ -32,12 +32,14 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies SASL/GSSAPI against a real KDC, with the Java client, librdkafka and kafka-python. */
 @Timeout(240)
+@Tag("clients")
 class KerberosIT {
 
   private static final String SERVICE = "kafka/localhost";

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(1_300)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("clients")
 class LibrdkafkaSuiteIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(20);

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * tests are skipped unless {@code mvn verify -Pclients} has installed the clients.
  */
 @Timeout(240)
+@Tag("clients")
 class NewestClientsIT {
 
   private static final Path STEPS = ForeignClient.SCRIPTS.resolve("first_steps");

@@ -51,6 +51,7 @@ import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * its place. Both servers must deny the same requests and omit the same resources.
  */
 @Timeout(300)
+@Tag("clients")
 class PermissionsComparedWithKafkaIT {
 
   private static final String ADMINISTRATOR = "admin";

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * describes the group, and Kafka's coordinator loads its records.
  */
 @Timeout(900)
+@Tag("clients")
 class StreamsSmokeIT {
 
   private static final String MAIN = "org.apache.kafka.streams.tests.StreamsSmokeTest";

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  */
 @Timeout(240)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("extended")
+@Tag("ci")
 @Isolated
 class ConsoleIT {
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.AcknowledgedRecords;
 import io.milena.AcknowledgedRecords.LoadRate;
 import io.milena.InvariantViolation;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.SeenRecords;
 import io.milena.SmallDisk;
@@ -84,6 +85,7 @@ class OneNodeFaultsIT {
   /** Includes kills during startup, while the node opens and recovers its logs. */
   @Tag(WHOLE_LIST)
   @Test
+  @Seeded
   void killedAtAnyMoment() throws Exception {
     long seed = Seeds.single();
     Random random = new Random(seed);

@@ -2,6 +2,7 @@ package io.milena.faults;
 
 import static io.milena.faults.FaultExtension.WHOLE_LIST;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.faults.FaultCluster.Disks;
 import io.milena.testing.process.NodeJvm;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag(WHOLE_LIST)
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 @Isolated
+@Seeded
 class SoakIT {
 
   private static final int STEPS = Integer.getInteger("milena.soak.steps", SoakSchedule.STEPS_MIN);

@@ -5,12 +5,14 @@ import static io.milena.faults.SoakSchedule.NODES_MIN;
 import static io.milena.faults.SoakSchedule.STEPS_MIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+@Seeded(blocksRelease = false)
 class SoakScheduleTest {
 
   private static final int LONG = 100;

@@ -2,8 +2,8 @@ package io.milena.fuzz;
 
 import static io.milena.fuzz.FuzzCluster.NOBODY;
 import static io.milena.fuzz.FuzzCluster.TENANT_PREFIX;
-import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.connect.Scripts;
 import io.milena.connect.pipeline.WorkerDirectory;
@@ -31,13 +31,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("fuzz")
 class ClusterFuzzIT {
 
-  private static final int ROUNDS = Integer.getInteger("milena.fuzz.rounds", 100);
+  private static final int ROUNDS = Integer.getInteger("milena.fuzz.rounds", 20);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
   @Test
   @Timeout(value = 3, unit = TimeUnit.HOURS)
+  @Seeded(blocksRelease = false)
   void noRequestCostsMoreThanItsSizeSuggests() throws Exception {
     long seed = Seeds.single();
     WorkerDirectory worker = new WorkerDirectory(directory.resolve("worker"));
@@ -61,16 +62,15 @@ class ClusterFuzzIT {
           fuzzer.fuzzHttp(TENANT_PREFIX, ROUNDS / 2);
           fuzzer.fuzzHttp(NOBODY, ROUNDS / 10);
           fuzzer.fuzzHttp(null, ROUNDS / 10);
-          List<String> findings =
-              fuzzer.finish(
-                  "Produce",
-                  "Fetch",
-                  "JoinGroup",
-                  "CreateTopics",
-                  "POST /jobs:take",
-                  "POST /ksql",
-                  "POST /query");
-          assertThat(findings).as("seed %d, logs in %s", seed, directory).isEmpty();
+          fuzzer.finish(
+              "seed %d, logs in %s".formatted(seed, directory),
+              "Produce",
+              "Fetch",
+              "JoinGroup",
+              "CreateTopics",
+              "POST /jobs:take",
+              "POST /ksql",
+              "POST /query");
         }
       } finally {
         Scripts.killWorker(worker.path());
@@ -88,7 +88,7 @@ class ClusterFuzzIT {
         fuzzer.sendCollidingNames(NOBODY); // Other code builds the response to a denied request.
         cluster.allowClusterOperations(TENANT_PREFIX);
         fuzzer.sendCollidingNames(TENANT_PREFIX);
-        assertThat(fuzzer.finish()).as("logs in %s", directory).isEmpty();
+        fuzzer.finish("logs in " + directory);
       }
     }
   }

@@ -2,8 +2,10 @@ package io.milena.fuzz;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.ClientAccess;
+import io.milena.InvariantViolation;
 import io.milena.fuzz.CostMeter.Cost;
 import io.milena.fuzz.FuzzRequest.Response;
 import io.milena.testing.process.NodeProcess;
@@ -117,6 +119,9 @@ final class Fuzzer implements AutoCloseable {
 
   /** The error of the last valid request of each API. */
   private final Map<String, String> errors = new TreeMap<>();
+
+  /** Whether a node has crashed or stalled, which blocks a release. The other findings do not. */
+  private boolean hasStoppedANode;
 
   private String lastError = "";
   private int requestCount;
@@ -407,6 +412,7 @@ final class Fuzzer implements AutoCloseable {
   }
 
   private void killAndRestart() throws Exception {
+    hasStoppedANode = true;
     cluster.nodes().forEach(NodeProcess::kill);
     NodeProcess.startAll(cluster.nodes());
     closeProbes();
@@ -421,11 +427,12 @@ final class Fuzzer implements AutoCloseable {
   }
 
   /**
-   * Restarts the cluster, which must load all that was stored, and returns the findings.
+   * Restarts the cluster, which must load all that was stored, and fails if there are findings.
    *
+   * @param context names the seed and the logs in the message of a failure
    * @param required the APIs of which a request must have succeeded, if any was sent
    */
-  List<String> finish(String... required) throws Exception {
+  void finish(String context, String... required) throws Exception {
     checkBystander();
     errors.keySet().removeAll(succeeded);
     errors.forEach((api, error) -> System.out.printf("No success: %s: %s%n", api, error));
@@ -441,6 +448,7 @@ final class Fuzzer implements AutoCloseable {
     List<Integer> exitCodes = cluster.restart();
     if (exitCodes.stream().anyMatch(code -> code != SIGTERM_EXIT_CODE)) {
       report("The shutdown", "fails: exit codes " + exitCodes, "");
+      hasStoppedANode = true;
     }
     bystander.work();
     // The services keep running, and rightly log their timeouts while all nodes are down.
@@ -448,7 +456,10 @@ final class Fuzzer implements AutoCloseable {
         .matcher(takeLog(cluster.logs()))
         .results()
         .forEach(e -> report("The restart", "logs: " + e.group(), ""));
-    return List.copyOf(findings.values());
+    if (hasStoppedANode) {
+      InvariantViolation.assertNone(context, List.copyOf(findings.values()));
+    }
+    assertThat(findings.values()).as(context).isEmpty();
   }
 
   private void closeProbes() throws IOException {

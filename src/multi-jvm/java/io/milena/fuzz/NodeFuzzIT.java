@@ -2,8 +2,9 @@ package io.milena.fuzz;
 
 import static io.milena.fuzz.FuzzCluster.NOBODY;
 import static io.milena.fuzz.FuzzCluster.TENANT_PREFIX;
-import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -12,14 +13,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A short run of the {@link Fuzzer} on one node. Its seed is fixed, so that it fails only for the
- * change that causes a regression. {@link ClusterFuzzIT} searches with new seeds.
- */
+/** A short run of the {@link Fuzzer} on one node. */
 @Tag("extended")
+@Seeded(blocksRelease = false)
 class NodeFuzzIT {
 
-  private static final long SEED = Long.getLong("milena.seed", 1);
+  private static final long SEED = Seeds.single();
   private static final int FACTOR = Integer.getInteger("milena.seeds.factor", 1);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -37,7 +36,7 @@ class NodeFuzzIT {
         fuzzer.fuzzHttp(TENANT_PREFIX, 2 * FACTOR);
         fuzzer.fuzzHttp(NOBODY, 1);
         fuzzer.fuzzHttp(null, 1);
-        assertThat(fuzzer.finish()).as("seed %d, logs in %s", SEED, directory).isEmpty();
+        fuzzer.finish("seed %d, logs in %s".formatted(SEED, directory));
       }
     }
   }

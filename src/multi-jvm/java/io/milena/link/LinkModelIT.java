@@ -2,6 +2,7 @@ package io.milena.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.link.LinkedCluster.Result;
 import io.milena.metadata.image.Mirror.State;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("link")
 @Isolated
 @Timeout(600)
+@Seeded
 class LinkModelIT {
 
   private static final Pattern ITEM = Pattern.compile("(?m)^(\\S+)\n  Difference:");

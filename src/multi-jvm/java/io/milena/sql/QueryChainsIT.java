@@ -3,6 +3,7 @@ package io.milena.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.NodeProcesses;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("sql")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @ExtendWith(ServerLogCheck.class)
+@Seeded
 class QueryChainsIT {
   private static final int PHASES = 3;
   private static final long PHASE_MS = 100_000;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.node.Await;
 import java.sql.Connection;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("sql")
 @Timeout(300)
 @ExtendWith(ServerLogCheck.class)
+@Seeded
 class RandomQueriesIT {
   private static final long SEED = Seeds.single();
   private static final int ROWS = 40;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ class LibraryJarIT {
 
   /** The program has neither JUnit nor kafka-clients on its class path. */
   @Test
+  @Tag("extended")
   void nothingSurvivesAKilledJvmEvenIfItsNodeIsPaused() throws Exception {
     Process program =
         new ProcessBuilder(

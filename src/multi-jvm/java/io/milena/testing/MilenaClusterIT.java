@@ -39,6 +39,7 @@ class MilenaClusterIT {
 
   /** The first node is the only voter at first, so its loss is the hardest to survive. */
   @Test
+  @Tag("extended")
   void survivesTheCrashOfTheFirstNodeRightAfterTheStart() throws Exception {
     try (MilenaCluster cluster =
         cluster(3).withTopic(ORDERS.topic(), 1, Map.of("retention.ms", "987654321")).start()) {

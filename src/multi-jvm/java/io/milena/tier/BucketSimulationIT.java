@@ -1,5 +1,6 @@
 package io.milena.tier;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.tier.store.ObjectStore;
 import io.milena.tier.store.S3Credentials;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("tier")
 @Timeout(900)
 @ExtendWith(S3Credentials.class)
+@Seeded
 class BucketSimulationIT {
   @Test
   void damageToOneObjectCostsOnlyTheRecordsWithoutAnotherCopy() throws IOException {

@@ -1,5 +1,6 @@
 package io.milena.build;
 
+import io.milena.build.search.OutcomeListener;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.reflect.Method;
@@ -42,7 +43,10 @@ public final class NamedTests {
     }
     SummaryGeneratingListener listener = new SummaryGeneratingListener();
     LauncherFactory.create()
-        .execute(LauncherDiscoveryRequestBuilder.request().selectors(selectors).build(), listener);
+        .execute(
+            LauncherDiscoveryRequestBuilder.request().selectors(selectors).build(),
+            listener,
+            new OutcomeListener());
     TestExecutionSummary summary = listener.getSummary();
     summary.printFailuresTo(console, STACK_LINES_MAX);
     console.printf(

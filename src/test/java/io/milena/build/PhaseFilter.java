@@ -10,15 +10,18 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
  * Divides the {@code *Test} classes between {@code mvn test} and {@code mvn verify}, so that every
  * test runs in exactly one of the two phases.
  *
- * <p>A test belongs to the verify phase if its class {@linkplain NodeUsage uses a node} or if it is
- * tagged {@code slow}. The system property {@code milena.test.phase} selects the phase. If it is
- * unset or empty, as in an IDE or with {@code -Dtest}, no test is excluded.
+ * <p>A test belongs to the verify phase if its class uses a node or if it is tagged {@code slow}.
+ * The system property {@code milena.test.phase} selects the phase. If it is unset or empty, as in
+ * an IDE or with {@code -Dtest}, no test is excluded.
  */
 public final class PhaseFilter implements PostDiscoveryFilter {
 
   private static final TestTag SLOW = TestTag.create("slow");
 
-  private final NodeUsage nodeUsage = new NodeUsage();
+  /** These classes run a node in this JVM and in a child process. */
+  private final ClassUsage nodes =
+      new ClassUsage("io/milena/node/Node", "io/milena/testing/process/NodeProcess");
+
   private final String selectedPhase;
 
   public PhaseFilter() {
@@ -44,7 +47,7 @@ public final class PhaseFilter implements PostDiscoveryFilter {
 
   private boolean usesNode(TestDescriptor test) {
     return (test.getSource().orElse(null) instanceof ClassSource source
-            && nodeUsage.usesNode(source.getJavaClass()))
+            && nodes.isUsedBy(source.getJavaClass()))
         || test.getParent().filter(this::usesNode).isPresent();
   }
 }

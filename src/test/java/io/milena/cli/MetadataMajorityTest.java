@@ -14,12 +14,14 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the CLI output after two of three nodes stop and the metadata quorum loses its leader. */
 @Timeout(240)
+@Tag("extended")
 class MetadataMajorityTest {
 
   @TempDir Path directory;

@@ -2,6 +2,7 @@ package io.milena.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.net.InetAddress;
 import java.util.Random;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IpNetworkTest {
 
   @Test
+  @Seeded
   void matchesTheSameAddressesAsKafka() throws Exception {
     Random random = new Random(Seeds.single());
     int matches = 0;

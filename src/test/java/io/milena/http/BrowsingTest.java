@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.net.http.HttpResponse;
@@ -139,8 +141,9 @@ class BrowsingTest {
   private record Sent(int partition, String key, boolean isCommitted) {}
 
   @Test
+  @Seeded
   void pagesHaveEachRecordOnceWhateverTheLogIsMadeOf() throws Exception {
-    Random random = new Random(1);
+    Random random = new Random(Seeds.single());
     List<Sent> sent = new ArrayList<>();
     try (var transactional =
         node.producer(Map.of("transactional.id", "t", "compression.type", "lz4"))) {

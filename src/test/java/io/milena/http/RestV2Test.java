@@ -25,6 +25,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -723,6 +724,7 @@ class RestV2Test {
   }
 
   @Test
+  @Tag("extended")
   void assignmentsOfAllInstancesShareAMemoryBudget() throws Exception {
     create("charged", 1);
     // Each instance is charged about 5 MB.

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,7 @@ class SchemaNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void idsAreUniqueAcrossNodesAndLeaderChanges(@TempDir Path directory) throws Exception {
     try {
       start(directory.resolve("1"), Map.of());

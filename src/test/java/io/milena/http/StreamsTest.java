@@ -31,6 +31,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -500,6 +501,7 @@ class StreamsTest {
   }
 
   @Test
+  @Tag("extended")
   void stalledReaderBlocksNoOtherAndEndsOnDisconnect() throws Exception {
     create("slow", 1);
     String value = "x".repeat(10_000);

@@ -2,6 +2,7 @@ package io.milena.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,7 @@ class GroupCopyTest {
    * The group writes one record for each that it reads, and the mirror of that output always lags.
    */
   @Test
+  @Seeded
   void aCopyAdvancesButIsNeverAheadOfItsOutput() {
     Random random = new Random(Seeds.single());
     OffsetBarrier barrier = new OffsetBarrier();

@@ -50,6 +50,7 @@ class CollidingNamesTest {
   }
 
   @Test
+  @Tag("extended")
   void quotas() {
     var rate = List.of(new QuotaChange("producer_byte_rate", OptionalDouble.of(1)));
     assertNoExtraCost(names -> {
@@ -64,6 +65,7 @@ class CollidingNamesTest {
   }
 
   @Test
+  @Tag("extended")
   void groupConfigs() {
     var timeout = List.of(MetadataFixture.set("consumer.session.timeout.ms", "50000"));
     assertNoExtraCost(names -> {

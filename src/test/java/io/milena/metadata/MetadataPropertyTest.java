@@ -2,6 +2,7 @@ package io.milena.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * Applies random commands. After each one, the fixture checks all invariants and that no state
  * regresses, and this test checks that a snapshot restores the same image.
  */
+@Seeded
 class MetadataPropertyTest {
 
   private static final List<Long> SEEDS = Seeds.range(150);

@@ -2,6 +2,7 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.common.Clock;
 import java.net.SocketException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * Sends random mutations of valid frames. Whatever a connection sends, the node must keep running,
  * serve another connection and leak no memory. {@code -Dmilena.seed=N} replays a run.
  */
+@Seeded
 class FrameFuzzTest {
   private static final int ROUNDS = 1_500;
   private static final int REQUEST_MAX_BYTES = 200_000;

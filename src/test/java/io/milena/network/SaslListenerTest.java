@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.LogCapture;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.security.SaslHandlers;
 import io.milena.common.Clock;
@@ -353,6 +354,7 @@ class SaslListenerTest {
 
   /** Sends complete requests, partial requests and noise in any order. None may reach a handler. */
   @Test
+  @Seeded
   void servesNothingBeforeAuthentication() throws Exception {
     long seed = Seeds.single();
     Random random = new Random(seed);

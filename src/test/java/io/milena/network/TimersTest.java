@@ -2,6 +2,7 @@ package io.milena.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.network.handler.ConnectionContext.TimerTask;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 class TimersTest {
 
   @Test
+  @Seeded
   void timersRunInTheOrderOfTheirDeadlinesUnlessCancelled() {
     long seed = Seeds.single();
     Random random = new Random(seed);

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.node.joining.BootstrapCandidate;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * clusters, or a new one if a node already has data. After the faults end, all nodes must be in one
  * cluster.
  */
+@Seeded
 class BootstrapSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(20_000);

@@ -27,12 +27,14 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a two-node cluster in which one of a node's two log directories fails. */
 @Timeout(240)
+@Tag("extended")
 class DeadDirectoryTest {
 
   private static final String TOPIC = "t";

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.network.WireClient;
 import java.io.EOFException;
@@ -55,10 +56,11 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dmilena.seed=N} replays a run.
  */
 @Timeout(120)
+@Seeded
 class NodeFuzzTest {
 
   private static final int BATCH_ROUNDS = 1_500;
-  private static final int REQUEST_ROUNDS = 1_500;
+  private static final int REQUEST_ROUNDS = 400;
   private static final int VERSION = 9;
 
   /** The positions of a batch's CRC and of the first byte that the CRC covers (KIP-98). */

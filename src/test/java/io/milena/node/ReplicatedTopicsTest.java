@@ -460,6 +460,7 @@ class ReplicatedTopicsTest {
   }
 
   @Test
+  @Tag("extended")
   void partitionDirectoryRemovedAtRuntimeIsRestored() throws Exception {
     try (KafkaProducer<String, String> producer = producer()) {
       acknowledged(send(producer, 0, 3_000));

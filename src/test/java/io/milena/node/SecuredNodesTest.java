@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.nodes.ClusterInfoApi;
 import io.milena.network.TlsFuzzer;
@@ -59,6 +60,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -180,6 +182,7 @@ class SecuredNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void joinTokenIsSingleUseAndExpires() throws Exception {
     assertJoinRejected(usedToken, "the token has already been used, has expired");
     assertJoinRejected(
@@ -278,6 +281,7 @@ class SecuredNodesTest {
    * fuzzed.
    */
   @Test
+  @Seeded
   void unauthenticatedInputLeaksNothingAndCausesNoHarm() throws Exception {
     String topic = "confidential";
     try (Admin admin = access.admin()) {

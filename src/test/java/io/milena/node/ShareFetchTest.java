@@ -61,6 +61,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -584,6 +585,7 @@ class ShareFetchTest {
   }
 
   @Test
+  @Tag("extended")
   void partitionsOfAllSessionsShareAMemoryBudget() throws Exception {
     SharePartitionKey key = new SharePartitionKey("g".repeat(1000), Uuid.randomUuid(), 0);
     List<Member> members = new ArrayList<>();

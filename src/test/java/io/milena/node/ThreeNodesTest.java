@@ -371,6 +371,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void rejectsOldDirectoryOfUnregisteredNode() throws Exception {
     TestNode first =
         TestNode.start(directory.resolve("node-1"), Map.of("milena.metadata.voters", "1"));
@@ -419,6 +420,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void rejectsCopiedDirectoryWithoutAffectingOriginalNode() throws Exception {
     TestNode first = start(1);
     start(2, first.bootstrap()).close();
@@ -493,6 +495,7 @@ class ThreeNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void nodeWithCorruptJournalRecovers() throws Exception {
     TestNode first = start(1);
     start(2, first.bootstrap());

@@ -30,6 +30,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +131,7 @@ class TlsNodesTest {
   }
 
   @Test
+  @Tag("extended")
   void replacesCertificatesWithoutInterruptingClients() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
     AtomicInteger acknowledged = new AtomicInteger();

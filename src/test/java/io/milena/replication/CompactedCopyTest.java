@@ -2,6 +2,7 @@ package io.milena.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.storage.CleanableLog;
@@ -467,6 +468,7 @@ class CompactedCopyTest {
   @Test
   @Tag("too-slow-to-mutate")
   @Tag("slow")
+  @Seeded
   void replicasConvergeAfterRandomCompactionsRestartsAndUncleanElections() throws Exception {
     for (long seed : Seeds.range(12)) {
       try {

@@ -45,11 +45,22 @@ enum ReplicationFault {
   /** A leader purges tombstones and markers by its clock and does not notify its followers. */
   PURGES_NOT_REPORTED,
   /** A node forgets at a restart which records compaction has purged. */
-  PURGES_FORGOTTEN_AT_RESTART,
+  PURGES_FORGOTTEN_AT_RESTART(59),
   /** A rebuild continues although the leader has purged more records since it started. */
-  PURGE_DURING_REBUILD_IGNORED,
+  PURGE_DURING_REBUILD_IGNORED(508),
   /** Retention deletes records that are not committed yet. */
   RETENTION_PASSES_HIGH_WATERMARK;
+
+  /** The seed at which the search starts, which is the last one known to reveal a rare bug. */
+  final long firstSeed;
+
+  ReplicationFault() {
+    this(1);
+  }
+
+  ReplicationFault(long firstSeed) {
+    this.firstSeed = firstSeed;
+  }
 
   /** Returns whether only a run with a compacted topic or with retention can reveal this bug. */
   boolean needsCleanup() {

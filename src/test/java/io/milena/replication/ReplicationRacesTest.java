@@ -3,6 +3,7 @@ package io.milena.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Scripts the races with delayed messages that random runs of {@link SimulatedReplication} rarely
  * reach. Each race must be harmless, and must lose records once its protection is removed.
  */
+@Seeded
 class ReplicationRacesTest {
 
   private static final int QUORUM = 0;

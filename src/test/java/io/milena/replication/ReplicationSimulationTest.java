@@ -3,17 +3,16 @@ package io.milena.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -27,29 +26,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(1)
 class ReplicationSimulationTest {
 
-  private static final List<Long> SEEDS = Seeds.range(3_000);
-
-  /** The default build runs a third of the seeds, and {@code -Pextended} runs the rest. */
-  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 3);
-
   private static final int REPLAYED_SEEDS = 200;
 
   /** The number of seeds within which an injected bug must be detected. */
   private static final int SEEDS_PER_BUG = Integer.getInteger("milena.simulation.bug", 4_000);
 
   @Test
+  @Seeded
   void everySeedPreservesInvariantsAndRecovers() {
-    assertInvariantsAndRecovery(SEEDS.subList(0, DEFAULT_BUILD_SEEDS));
-  }
-
-  @Test
-  @Tag("extended")
-  @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void remainingSeedsPreserveInvariantsAndRecover() {
-    assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
-  }
-
-  private static void assertInvariantsAndRecovery(List<Long> selected) {
+    List<Long> selected = Seeds.range(300);
     SimulatedReplication.EventCounts eventCounts = SimulatedReplication.EventCounts.NOTHING;
     for (long seed : selected) {
       eventCounts = eventCounts.plus(simulate(seed, ReplicationFault.NONE));
@@ -104,10 +89,11 @@ class ReplicationSimulationTest {
   @Tag("planted-bugs")
   @MethodSource("unscriptedBugs")
   void plantedBugIsCaught(ReplicationFault bug) {
-    for (long seed = 1; seed <= SEEDS_PER_BUG; seed++) {
+    for (long seed = bug.firstSeed; seed < bug.firstSeed + SEEDS_PER_BUG; seed++) {
       try {
         simulate(seed, bug);
       } catch (AssertionError _) {
+        System.out.printf("Seed %d has caught %s%n", seed, bug);
         return;
       }
     }

@@ -2,6 +2,8 @@ package io.milena.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.metadata.image.security.Acl;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -122,9 +124,10 @@ class AclRulesTest {
    */
   @Test
   @Tag("slow")
+  @Seeded
   void matchesNaiveEvaluationOfEveryRule() {
     int allowed = 0;
-    for (int seed = 0; seed < 3_000; seed++) {
+    for (long seed : Seeds.range(3_000)) {
       Random random = new Random(seed);
       List<Acl> acls = new ArrayList<>();
       for (int i = random.nextInt(6); i >= 0; i--) {

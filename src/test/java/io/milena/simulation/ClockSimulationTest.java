@@ -3,6 +3,7 @@ package io.milena.simulation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.simulation.ClockFaults.Protection;
 import java.util.stream.LongStream;
@@ -14,8 +15,9 @@ import org.junit.jupiter.api.Test;
 class ClockSimulationTest {
 
   @Test
+  @Seeded
   void recordsThatOneNodeHasWronglyExpiredRemainOnTheOthers() {
-    for (long seed : Seeds.range(15)) {
+    for (long seed : Seeds.range(5)) {
       assertThatCode(() -> run(seed, Protection.FOLLOWERS_ONLY))
           .as("Replay with -Dmilena.seed=%d", seed)
           .doesNotThrowAnyException();

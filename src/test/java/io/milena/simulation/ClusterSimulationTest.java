@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.milena.InvariantViolation;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -25,33 +24,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Order(1)
 class ClusterSimulationTest {
 
-  private static final List<Long> SEEDS = Seeds.range(400);
-
-  /** The default build runs an eighth of the seeds, and {@code -Pextended} runs the rest. */
-  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 8);
-
   /** The number of seeds within which a planted bug must be detected. */
   private static final int SEEDS_PER_BUG = 300;
 
   private static final int REPLAYED_SEEDS = 20;
 
   @Test
-  void everySeedPreservesInvariantsAndRecovers() {
-    assertInvariantsAndRecovery(SEEDS.subList(0, DEFAULT_BUILD_SEEDS));
-  }
-
-  @Test
+  @Seeded
   @Tag("extended")
-  @Timeout(value = 10, unit = TimeUnit.HOURS)
-  void remainingSeedsPreserveInvariantsAndRecover() {
-    assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
-  }
-
-  @Test
-  @Tag("extended")
-  @Timeout(value = 10, unit = TimeUnit.HOURS)
   void flippedLeaderEpochsDoNotSpread() {
-    List<Long> seeds = Seeds.range(50);
+    List<Long> seeds = Seeds.range(20);
     long damages = 0;
     for (long seed : seeds) {
       ClusterSimulation simulation = new ClusterSimulation(seed, PlantedBug.NONE);
@@ -61,10 +43,15 @@ class ClusterSimulationTest {
           .doesNotThrowAnyException();
       damages += simulation.faults.damages;
     }
-    assertThat(damages).isGreaterThanOrEqualTo(seeds.size() / 2);
+    if (!Seeds.isReplay()) {
+      assertThat(damages).isGreaterThanOrEqualTo(seeds.size() / 2);
+    }
   }
 
-  private static void assertInvariantsAndRecovery(List<Long> seeds) {
+  @Test
+  @Seeded
+  void everySeedPreservesInvariantsAndRecovers() {
+    List<Long> seeds = Seeds.range(20);
     ClusterSimulation.Counts counts = ClusterSimulation.Counts.NONE;
     for (long seed : seeds) {
       try {

@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.AppendOutcome;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Stops a follower while it copies a compacted log, in which any offset may be absent. Recovery
  * must distinguish the leader's gaps from batches that the follower has lost.
  */
+@Seeded
 class CopiedGapsPropertyTest {
 
   private static final int BATCH_BYTES = Batches.batch().ofCount(1).sizeInBytes();

@@ -2,6 +2,8 @@ package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.BatchHeader;
@@ -50,8 +52,9 @@ class CorruptIndexTest {
   }
 
   @Test
+  @Seeded
   void findsEveryRecordWhenIndexesHoldRandomBytes() throws Exception {
-    Random random = new Random(1);
+    Random random = new Random(Seeds.single());
     for (int round = 0; round < 10; round++) {
       for (Path index : indexes()) {
         byte[] bytes = new byte[(int) Files.size(index)];
@@ -63,8 +66,9 @@ class CorruptIndexTest {
   }
 
   @Test
+  @Seeded
   void findsEveryRecordWhenAnIndexBitIsFlipped() throws Exception {
-    Random random = new Random(2);
+    Random random = new Random(Seeds.single());
     for (int round = 0; round < 60; round++) {
       List<Path> all = indexes();
       Path index = all.get(random.nextInt(all.size()));

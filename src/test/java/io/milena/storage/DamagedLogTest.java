@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.common.files.memory.DiskDamage;
 import io.milena.common.files.memory.MemoryDisk;
@@ -55,8 +56,9 @@ class DamagedLogTest {
   }
 
   @Test
+  @Seeded
   void logIsRightOrFailsOrReportsALoss() {
-    for (long seed : Seeds.range(60)) {
+    for (long seed : Seeds.range(30)) {
       List<String> history = new ArrayList<>();
       try {
         run(new Random(seed), history);

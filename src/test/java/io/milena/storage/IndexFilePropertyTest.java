@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.network.ManualClock;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * Tests lookups in segments whose index entries have moved to their files, under crashes between
  * any two system calls, a full disk, and corruption of the index files while the log is open.
  */
+@Seeded
 class IndexFilePropertyTest {
 
   private static final long NOW_MS = 1_000_000;

@@ -3,6 +3,8 @@ package io.milena.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -30,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class LogMoveTest {
 
@@ -145,10 +147,15 @@ class LogMoveTest {
   }
 
   /** The copy must match the log, however the log changes during the copy. */
+  static List<Long> seeds() {
+    return Seeds.range(12);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  @MethodSource("seeds")
   @Tag("too-slow-to-mutate")
   @Tag("slow")
+  @Seeded
   void moveIncludesChangesMadeDuringTheCopy(long seed) throws Exception {
     Random random = new Random(seed);
     append(random.nextInt(100));

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("too-slow-to-mutate")
 @Timeout(300)
+@Tag("extended")
 class OldLogHeapTest {
 
   /** Each has a producer of its own, and is aborted. They span 23 days. */

@@ -2,6 +2,8 @@ package io.milena.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -23,7 +25,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Applies random operations to a log and to a plain list of batches, and compares them after each.
@@ -52,8 +54,13 @@ class PartitionLogModelTest {
 
   @TempDir Path directory;
 
+  static List<Long> seeds() {
+    return Seeds.range(6);
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @MethodSource("seeds")
+  @Seeded
   void agreesWithAListOfBatches(long seed) throws Exception {
     Random random = new Random(seed);
     PartitionLog log = open(0, 0, true);

@@ -3,6 +3,7 @@ package io.milena.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
@@ -142,6 +143,7 @@ class PartitionLogRecoveryTest {
 
   /** This holds for any bit position and recovery point, with or without a clean shutdown. */
   @Test
+  @Seeded
   void flippedBitLosesAtMostItsBatch() throws Exception {
     long seed = Seeds.single();
     Random random = new Random(seed);

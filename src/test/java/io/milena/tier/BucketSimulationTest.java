@@ -1,5 +1,6 @@
 package io.milena.tier;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.tier.store.MemoryStore;
 import java.util.concurrent.TimeUnit;
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Runs {@link BucketSimulation}, which lists the invariants, on the heap. */
 @Tag("extended")
+@Seeded
 class BucketSimulationTest {
   @Test
   @Timeout(value = 10, unit = TimeUnit.HOURS)

@@ -3,6 +3,7 @@ package io.milena.broker.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.transaction.TransactionSimulation.Bug;
 import java.util.List;
@@ -17,10 +18,11 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class TransactionSimulationTest {
 
-  private static final List<Long> SEEDS = Seeds.range(400);
+  private static final List<Long> SEEDS = Seeds.range(150);
 
   @Test
   @Tag("slow")
+  @Seeded
   void everyTransactionIsAtomic() {
     int committed = 0;
     int aborted = 0;

@@ -2,6 +2,7 @@ package io.milena.common.budget;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -55,6 +56,7 @@ class FairSharesTest {
   }
 
   @Test
+  @Seeded
   void greedyUsersNeverExceedTheBoundOrLockOutANewUser() {
     for (long seed : Seeds.range(100)) {
       Random random = new Random(seed);

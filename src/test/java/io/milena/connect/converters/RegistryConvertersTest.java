@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.WorkerDirectory;
@@ -85,6 +86,7 @@ class RegistryConvertersTest {
     "JSON, use.optional.for.nonrequired=true decimal.format=BASE64"
         + " object.additional.properties=false"
   })
+  @Seeded
   void randomRecordsAreValidAndSurviveARoundTrip(String type, String settings) {
     RegistryConverter writer = converter(type, settings);
     RegistryConverter reader = converter(type, settings);

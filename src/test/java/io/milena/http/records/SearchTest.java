@@ -2,6 +2,8 @@ package io.milena.http.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -60,13 +62,14 @@ class SearchTest {
   private record Found(int partition, long offset, long timestampMs) {}
 
   @Test
+  @Seeded
   void pagesMissNothingRepeatNothingAndAlwaysMoveOn() {
-    for (int seed = 0; seed < 300; seed++) {
+    for (long seed : Seeds.range(300)) {
       check(seed);
     }
   }
 
-  private static void check(int seed) {
+  private static void check(long seed) {
     Random random = new Random(seed);
     boolean isBackward = seed % 2 == 0;
     boolean isInOrder = seed % 3 != 0;

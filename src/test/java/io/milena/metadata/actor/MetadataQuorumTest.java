@@ -269,6 +269,7 @@ class MetadataQuorumTest {
 
   @Test
   @Tag("slow")
+  @Tag("extended")
   void manyEventsAreCompactedInTheSnapshotStore() throws Exception {
     Node node = new Node(0);
     node.startAlone();

@@ -3,6 +3,8 @@ package io.milena.metadata.actor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.Entry;
@@ -82,6 +84,7 @@ class RaftStorageTest {
 
   /** A killed process leaves its last write in the page cache, where the next one reads it. */
   @Test
+  @Seeded
   void stateThatAStartHasReadSurvivesAPowerFailure() {
     var hardState = new HardState(2, 3);
     var change =
@@ -92,7 +95,7 @@ class RaftStorageTest {
             Optional.empty(),
             List.of(),
             Optional.of(new Marker(hardState, LogPosition.START, false, true, false, 5, Map.of())));
-    for (int seed = 0; seed < 200; seed++) {
+    for (long seed : Seeds.range(200)) {
       var random = new SplittableRandom(seed);
       MemoryDisk disk = bootstrap(Membership.ofVoters(1, 2, 3));
       var killed = new SimulatedStorage(disk.root(), WITH_OTHERS);

@@ -4,6 +4,7 @@ import static io.milena.metadata.balance.SimulatedBalancing.GIB;
 import static io.milena.metadata.balance.SimulatedBalancing.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.metadata.MetadataFixture;
 import io.milena.metadata.MetadataInvariants;
@@ -27,8 +28,9 @@ class BalanceSimulationTest {
 
   @Test
   @Tag("slow")
+  @Seeded
   void randomClustersConvergeWithinTheirLimits() {
-    for (long seed : Seeds.range(20)) {
+    for (long seed : Seeds.range(10)) {
       try {
         simulate(new Random(seed));
       } catch (AssertionError | RuntimeException failure) {

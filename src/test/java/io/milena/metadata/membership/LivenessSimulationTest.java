@@ -5,6 +5,7 @@ import static io.milena.metadata.membership.SimulatedQuorum.SESSION_TIMEOUT_MS;
 import static io.milena.metadata.membership.SimulatedQuorum.TICK_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.metadata.membership.SimulatedQuorum.Fault;
 import io.milena.metadata.membership.SimulatedQuorum.Node;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks which faults fence a node, how soon, and that it rejoins afterwards. */
+@Seeded
 class LivenessSimulationTest {
 
   private static final List<Long> SEEDS = Seeds.range(15);

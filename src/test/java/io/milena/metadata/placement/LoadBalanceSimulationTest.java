@@ -2,6 +2,7 @@ package io.milena.metadata.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.metadata.MetadataFixture;
 import io.milena.metadata.command.MetadataCommand;
@@ -41,6 +42,7 @@ class LoadBalanceSimulationTest {
 
   @Test
   @Tag("extended")
+  @Seeded(blocksRelease = false)
   void leadersFollowLoadAndConverge() {
     int moves = 0;
     int accepted = 0;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.network.handler.MalformedFrameException;
 import java.lang.management.ManagementFactory;
@@ -71,6 +72,7 @@ class MessageCodecTest {
 
   @Test
   @Tag("slow")
+  @Seeded
   void decodesEveryVersionOfEveryMessageAsKafkaDoes() throws Exception {
     for (ApiKeys api : ApiKeys.brokerApis()) {
       for (short version : api.allVersions()) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
 import io.milena.CollidingNames;
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateApi;
@@ -134,8 +136,9 @@ class RpcHandlerTest {
   }
 
   @Test
+  @Seeded
   void randomRequestsAreServedOrRejectedAsMalformed() throws Exception {
-    Random random = new Random(1);
+    Random random = new Random(Seeds.single());
     Items valid = new Items(List.of(new Item("a", new Uuid(1, 2)), new Item("b", null)));
     for (int i = 0; i < 5_000; i++) {
       ByteBuffer request = ECHO.encodeRequest(valid);

@@ -2,6 +2,7 @@ package io.milena.network.sasl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.network.handler.PrivateApi;
 import java.util.List;
@@ -148,6 +149,7 @@ class AuthenticationStateTest {
 
   /** For any sequence of requests, no other API is served until authentication succeeds. */
   @Test
+  @Seeded
   void servesNothingBeforeAuthentication() {
     long seed = Seeds.single();
     Random random = new Random(seed);

@@ -3,6 +3,7 @@ package io.milena.network.sasl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.HashMap;
 import java.util.Map;
@@ -164,6 +165,7 @@ class SaslExchangeTest {
 
   /** Malformed tokens must be rejected, however their parsers handle them. */
   @Test
+  @Seeded
   void rejectsMalformedTokens() {
     long seed = Seeds.single();
     Random random = new Random(seed);

@@ -3,6 +3,8 @@ package io.milena.network.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.network.Produces;
 import io.milena.network.handler.MalformedFrameException;
 import java.nio.ByteBuffer;
@@ -59,8 +61,9 @@ class FrameReaderTest {
 
   @Test
   @Tag("slow")
+  @Seeded
   void framesOfAnySizeInPiecesOfAnySize() throws Exception {
-    for (long seed = 0; seed < 200; seed++) {
+    for (long seed : Seeds.range(50)) {
       Random random = new Random(seed);
       List<byte[]> sent = new ArrayList<>();
       for (int i = random.nextInt(1, 30); i > 0; i--) {
@@ -84,8 +87,9 @@ class FrameReaderTest {
    * pending.
    */
   @Test
+  @Seeded
   void buffersFramesUntilRequested() throws Exception {
-    for (long seed = 0; seed < 200; seed++) {
+    for (long seed : Seeds.range(200)) {
       Random random = new Random(seed);
       List<byte[]> sent = new ArrayList<>();
       for (int i = random.nextInt(1, 30); i > 0; i--) {

@@ -22,10 +22,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts nodes of a cluster on a backup of their data, or without their disks. */
+@Tag("extended")
 class RestoredNodeTest {
 
   private static final TopicPartition REPLICATED = new TopicPartition("replicated", 0);

@@ -2,6 +2,8 @@ package io.milena.replication.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.network.handler.MalformedFrameException;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.DivergingEpoch;
@@ -31,13 +33,14 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 
 /** Tests that messages survive a round trip, and that malformed input causes no other failure. */
+@Seeded
 class ReplicaFetchFormatTest {
 
   private static final int SEEDS = 1_000;
   private static final List<Errors> ERRORS =
       List.of(Errors.NONE, Errors.OFFSET_OUT_OF_RANGE, Errors.KAFKA_STORAGE_ERROR);
 
-  private final Random random = new Random(1);
+  private final Random random = new Random(Seeds.single());
 
   @Test
   void requestsRoundTripOrFailCleanly() throws Exception {

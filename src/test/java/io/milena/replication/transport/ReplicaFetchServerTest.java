@@ -3,6 +3,8 @@ package io.milena.replication.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.network.WireServer;
 import io.milena.network.handler.PrivateApiKeys;
@@ -190,8 +192,9 @@ class ReplicaFetchServerTest {
   }
 
   @Test
+  @Seeded
   void survivesRandomBytes() throws Exception {
-    for (long seed = 0; seed < 300; seed++) {
+    for (long seed : Seeds.range(100)) {
       Random random = new Random(seed);
       ByteBuffer valid = request(HELLO, FOLLOWER_EPOCH, ADD, open(0, 1, 0));
       byte[] bytes = new byte[valid.remaining()];

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Option;
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ReferencedSchema;
@@ -187,8 +189,9 @@ class CodecTest {
   }
 
   @Test
+  @Seeded
   void corruptPayloadsAreDecodedOrRejectedCleanly() throws Exception {
-    Random random = new Random(1);
+    Random random = new Random(Seeds.single());
     Map.of(
             codec("AVRO", ORDER),
             "{\"id\":1,\"tags\":{\"a\":[1]},\"next\":{\"id\":2,\"note\":\"text\"}}",

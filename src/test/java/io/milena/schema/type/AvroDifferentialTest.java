@@ -2,6 +2,7 @@ package io.milena.schema.type;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
  * Compares the registry's verdicts with those of Avro's checker. The registry gets each schema
  * split into references and reads it back from its stored text; Avro gets the whole original.
  */
+@Seeded(blocksRelease = false)
 class AvroDifferentialTest {
 
   private static final List<String> PRIMITIVES =

@@ -174,6 +174,7 @@ class JsonSchemaTest {
 
   @Test
   @Tag("slow")
+  @Tag("extended")
   void matchingPatternsCountsTowardTheLimitOfAComparison() throws Exception {
     ParsedSchema writer =
         parse("{'properties':{%s}}".formatted(many("'" + "a".repeat(200) + "%d':{}", 1_000)));
@@ -205,6 +206,7 @@ class JsonSchemaTest {
   @Test
   @Timeout(20)
   @Tag("slow")
+  @Tag("extended")
   void exponentialComparisonsTerminate() throws Exception {
     StringBuilder text = new StringBuilder("{'$ref':'#/definitions/d0','definitions':{");
     for (int i = 0; i < 60; i++) {

@@ -15,6 +15,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.StructProto;
 import com.google.protobuf.TimestampProto;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -29,7 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the registry's understanding of random Protobuf files with that of protoc. */
-@Tag("extended")
+@Tag("ci")
+@Seeded(blocksRelease = false)
 class ProtocDifferentialTest {
 
   private static final Path PROTOC = Path.of("/usr/bin/protoc");

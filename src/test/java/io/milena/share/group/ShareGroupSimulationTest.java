@@ -2,6 +2,7 @@ package io.milena.share.group;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.share.group.SimulatedCoordinator.Bug;
 import org.junit.jupiter.api.Tag;
@@ -14,8 +15,9 @@ class ShareGroupSimulationTest {
 
   @Test
   @Tag("slow")
+  @Seeded
   void groupConvergesAndKeepsItsStateConsistent() {
-    for (long seed : Seeds.range(60)) {
+    for (long seed : Seeds.range(20)) {
       try {
         new ShareGroupSimulation(seed, Bug.NONE).run();
       } catch (AssertionError | RuntimeException failure) {

@@ -2,11 +2,13 @@ package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.BitSet;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
+@Seeded
 class RecordTableTest {
   private final RecordTable table = new RecordTable();
   private final Random random = new Random(Seeds.single());

@@ -2,6 +2,7 @@ package io.milena.share.partition;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.share.partition.ShareSimulation.Bug;
 import java.util.List;
@@ -19,6 +20,7 @@ class ShareSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("slow")
+  @Seeded
   void keepsItsInvariants(long seed) {
     new ShareSimulation(seed, Bug.NONE).run();
   }

@@ -2,6 +2,7 @@ package io.milena.share.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.coordinator.Moment;
 import io.milena.broker.monitor.share.SkipCounts;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests states that are large enough to be packed. */
+@Seeded
 class LargeStateTest {
 
   private static final SharePartitionKey KEY = new SharePartitionKey("g", new Uuid(1, 2), 0);

@@ -3,6 +3,7 @@ package io.milena.share.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.coordinator.CoordinatorEvent;
 import io.milena.broker.coordinator.CoordinatorRecord;
@@ -44,6 +45,7 @@ class ShareStateSimulationTest {
   }
 
   @Test
+  @Seeded
   void everyAcknowledgedWriteIsReadBack() {
     for (long seed : Seeds.range(200)) {
       new Run(seed, Bug.NONE).run();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.connect.converters.OfflineConverter;
 import io.milena.connect.converters.RandomData;
@@ -319,6 +320,7 @@ class RowCodecTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"AVRO", "PROTOBUF", "JSON"})
+  @Seeded
   void copiesRandomRecordsOfConnectWithTheirOwnSchema(String type) {
     OfflineConverter connect = new OfflineConverter(type);
     for (long seed : Seeds.range(20)) {

@@ -2,6 +2,7 @@ package io.milena.sql.function;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.sql.TestCatalog;
 import io.milena.sql.model.SqlType.Decimal;
@@ -16,6 +17,7 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 /** Compares the operations on decimals of every precision with {@link BigDecimal}. */
+@Seeded
 class RandomDecimalsTest {
   private TestCatalog catalog;
   private List<Object> row;

@@ -2,6 +2,7 @@ package io.milena.sql.function;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.sql.RandomQueries;
 import io.milena.sql.TestCatalog;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares random filters and expressions with H2. RandomQueriesIT adds aggregates and joins. */
+@Seeded
 class RandomExpressionsTest {
   private static final TestCatalog CATALOG =
       new TestCatalog(

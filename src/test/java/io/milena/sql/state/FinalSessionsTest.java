@@ -2,6 +2,7 @@ package io.milena.sql.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.List;
 import java.util.Random;
@@ -14,6 +15,7 @@ class FinalSessionsTest {
       new FinalSessions(new Sessions(List.of(), GAP_MS), GRACE_MS);
 
   @Test
+  @Seeded
   void sessionsDoNotDependOnHowFarTheWatermarkLags() {
     for (long seed : Seeds.range(10)) {
       assertThat(sessions(seed, false))

@@ -2,6 +2,7 @@ package io.milena.sql.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -84,6 +85,7 @@ class SourceClockTest {
 
   /** Tasks read, request end offsets and end their rounds at any pace. */
   @Test
+  @Seeded
   void recordsInOrderAreNeverLateAndTimeReachesTheLastOne() {
     for (long seed : Seeds.range(300)) {
       Random random = new Random(seed);

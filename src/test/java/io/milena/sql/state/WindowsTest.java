@@ -2,6 +2,7 @@ package io.milena.sql.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlType;
@@ -32,6 +33,7 @@ class WindowsTest {
   }
 
   @Test
+  @Seeded
   void recordsInAnyOrderGiveTheSessionsOfTheSortedRecords() {
     for (long seed : Seeds.range(300)) {
       Random random = new Random(seed);

@@ -2,6 +2,8 @@ package io.milena.storage.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.storage.Batches;
 import io.milena.storage.batch.AppendOutcome.RecordFault;
 import java.io.IOException;
@@ -494,8 +496,9 @@ class BatchValidatorTest {
   }
 
   @Test
+  @Seeded
   void mutatedBatchesNeverThrowAndNeverPassWithAWrongChecksum() {
-    long seed = 20_261_121;
+    long seed = Seeds.single();
     Random random = new Random(seed);
     String[][] configs = {
       {},

@@ -2,6 +2,8 @@ package io.milena.storage.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.Checkpoint;
@@ -215,8 +217,9 @@ class LogCheckTest {
   }
 
   @Test
+  @Seeded
   void detectsAnyFlippedBitAndTruncationKeepsEarlierBatches() throws Exception {
-    long seed = 20_261_121;
+    long seed = Seeds.single();
     Random random = new Random(seed);
     Path valid = root.resolve("sound");
     copy(directory, valid);

@@ -3,6 +3,8 @@ package io.milena.storage.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.storage.Batches;
 import io.milena.storage.CompactionLog;
 import io.milena.storage.CompactionLog.Stored;
@@ -230,9 +232,10 @@ class LogCompactorTest {
   @Tag("slow")
   @Tag("too-slow-to-mutate")
   @Tag("extended")
+  @Seeded
   void killAtAnyStepPreservesContentsAndAllowsRecompaction() throws Exception {
     int kills = 0;
-    for (long seed = 1; seed <= 2; seed++) {
+    for (long seed : Seeds.range(2)) {
       CompactionLog log = randomLog(new Random(seed));
       Path rehearsal = Files.createTempDirectory(temporary, "rehearsal");
       copy(log.directory, rehearsal);
@@ -256,12 +259,13 @@ class LogCompactorTest {
         checkCompacted(run, directory, log, outcome.cleanedToOffset());
       }
     }
-    assertThat(kills).isGreaterThan(30);
+    assertThat(kills).isGreaterThan(Seeds.isReplay() ? 0 : 30);
   }
 
   @Test
+  @Seeded
   void eachKeyKeepsItsLastCommittedValue() throws Exception {
-    for (long seed = 1_000; seed < 1_025; seed++) {
+    for (long seed : Seeds.range(25)) {
       CompactionLog log = randomLog(new Random(seed));
       LogCompactor.Outcome outcome = compact(log, -1, NOW);
       checkMeaning("seed " + seed, log.directory, log);
@@ -299,9 +303,10 @@ class LogCompactorTest {
   @Test
   @Tag("too-slow-to-mutate")
   @Tag("extended")
+  @Seeded
   void smallOffsetMapCompactsIncrementally() throws Exception {
     int full = 0;
-    for (long seed = 100; seed < 114; seed++) {
+    for (long seed : Seeds.range(14)) {
       CompactionLog log = randomLog(new Random(seed));
       long checkpoint = -1;
       long previous;
@@ -316,7 +321,9 @@ class LogCompactorTest {
       } while (checkpoint != previous);
       checkCompacted("seed " + seed, log.directory, log, checkpoint);
     }
-    assertThat(full).isGreaterThan(12);
+    if (!Seeds.isReplay()) {
+      assertThat(full).isGreaterThan(12);
+    }
   }
 
   @Test

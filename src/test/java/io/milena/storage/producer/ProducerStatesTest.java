@@ -3,6 +3,8 @@ package io.milena.storage.producer;
 import static io.milena.storage.producer.ProducerStateEntry.BATCHES_MAX;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.storage.Batches;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -433,9 +435,10 @@ class ProducerStatesTest {
    * Truncation must either restore the earlier state exactly or discard it and require a replay.
    */
   @Test
+  @Seeded
   void truncationRestoresEarlierState() {
     int known = 0;
-    for (long seed = 1; seed <= 300; seed++) {
+    for (long seed : Seeds.range(300)) {
       Random random = new Random(seed);
       ProducerStates real = new ProducerStates(0);
       List<MemoryRecords> log = new ArrayList<>();
@@ -519,8 +522,9 @@ class ProducerStatesTest {
   }
 
   @Test
+  @Seeded
   void agreesWithANaiveModelOverRandomProducers() {
-    for (long seed = 1; seed <= 30; seed++) {
+    for (long seed : Seeds.range(30)) {
       Random random = new Random(seed);
       ProducerStates real = new ProducerStates(0);
       Model model = new Model();

@@ -2,6 +2,7 @@ package io.milena.storage.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.storage.Batches;
 import io.milena.storage.batch.BatchHeader;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Without compaction, replicas that are corrupt in different batches must all be restored in place.
  * A replica that has lost segment files may be discarded only if its source is entirely valid.
  */
+@Seeded
 class RepairSimulationTest {
 
   private static final int BATCHES = 60;

@@ -2,6 +2,8 @@ package io.milena.storage.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.storage.segment.SegmentIndex.Entry;
 import io.milena.storage.segment.SegmentIndex.Kind;
 import java.io.IOException;
@@ -21,7 +23,7 @@ class SegmentIndexTest {
   @TempDir Path directory;
 
   private final List<Entry> model = new ArrayList<>();
-  private final Random random = new Random(1);
+  private final Random random = new Random(Seeds.single());
 
   private Path file() {
     return directory.resolve("index");
@@ -51,6 +53,7 @@ class SegmentIndexTest {
 
   @ParameterizedTest
   @EnumSource
+  @Seeded
   void findsWhatANaiveSearchFinds(Kind kind) throws Exception {
     SegmentIndex index = SegmentIndex.empty(kind);
     for (int round = 0; round < 60; round++) {

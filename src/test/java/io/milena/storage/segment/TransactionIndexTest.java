@@ -3,6 +3,8 @@ package io.milena.storage.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.storage.segment.LogView.AbortedTransaction;
 import io.milena.storage.segment.TransactionIndex.Entry;
 import java.nio.ByteBuffer;
@@ -87,8 +89,9 @@ class TransactionIndexTest {
   }
 
   @Test
+  @Seeded
   void largeIndexFindsWhatANaiveSearchFinds() throws Exception {
-    Random random = new Random(1);
+    Random random = new Random(Seeds.single());
     List<Entry> model = new ArrayList<>();
     try (TransactionIndex index = TransactionIndex.create(file())) {
       for (int round = 0; round < 12; round++) {

@@ -2,6 +2,7 @@ package io.milena.broker.group.assignor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +78,7 @@ class AssignorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"uniform", "range"})
+  @Seeded
   void everySubscribedPartitionGoesToOneSubscriber(String name) {
     for (long seed : Seeds.range(100)) {
       Random random = new Random(seed);

@@ -3,6 +3,7 @@ package io.milena.broker.group.classic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.coordinator.CoordinatorRecord;
 import io.milena.broker.coordinator.Effects;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 @Tag("extended")
+@Seeded
 class GroupSimulationTest {
 
   private static final int PARTITIONS = 6;

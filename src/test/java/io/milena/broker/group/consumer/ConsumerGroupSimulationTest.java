@@ -2,6 +2,8 @@ package io.milena.broker.group.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.GroupType;
 import io.milena.broker.group.assignor.PartitionId;
@@ -31,8 +33,10 @@ class ConsumerGroupSimulationTest {
   private static final List<String> TOPICS = List.of("a", "b", "c");
 
   @Test
+  @Seeded
   void partitionsHaveOneOwnerAndGroupsConverge() {
-    HeartbeatSimulation.runSeeds(50, seed -> new Simulation(new GroupDriver(), seed, null));
+    HeartbeatSimulation.runSeeds(
+        Seeds.range(50), seed -> new Simulation(new GroupDriver(), seed, null));
   }
 
   @ParameterizedTest

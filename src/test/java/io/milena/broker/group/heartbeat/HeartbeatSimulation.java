@@ -3,7 +3,6 @@ package io.milena.broker.group.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.milena.Seeds;
 import io.milena.broker.group.GroupRecord;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.GroupState;
@@ -70,9 +69,9 @@ public abstract class HeartbeatSimulation<C extends HeartbeatSimulation.Client> 
     this.bug = bug;
   }
 
-  /** Runs a number of simulations, and reports the seed of the first that fails. */
-  public static void runSeeds(int count, LongFunction<HeartbeatSimulation<?>> simulations) {
-    for (long seed : Seeds.range(count)) {
+  /** Runs a simulation for each seed, and reports the seed of the first that fails. */
+  public static void runSeeds(List<Long> seeds, LongFunction<HeartbeatSimulation<?>> simulations) {
+    for (long seed : seeds) {
       try {
         simulations.apply(seed).run();
       } catch (AssertionError | RuntimeException e) {

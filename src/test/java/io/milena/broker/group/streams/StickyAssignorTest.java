@@ -2,6 +2,7 @@ package io.milena.broker.group.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.group.streams.StickyAssignor.Candidate;
 import java.util.ArrayList;
@@ -122,6 +123,7 @@ class StickyAssignorTest {
   }
 
   @Test
+  @Seeded(blocksRelease = false)
   void assignmentsAreCompleteBalancedAndStable() {
     for (long seed : Seeds.range(100)) {
       Random random = new Random(new SplittableRandom(seed).nextLong());

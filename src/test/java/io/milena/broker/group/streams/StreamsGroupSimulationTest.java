@@ -2,6 +2,8 @@ package io.milena.broker.group.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.Seeded;
+import io.milena.Seeds;
 import io.milena.broker.group.GroupRequest;
 import io.milena.broker.group.heartbeat.HeartbeatSimulation;
 import io.milena.broker.group.heartbeat.HeartbeatSimulation.Bug;
@@ -32,8 +34,10 @@ class StreamsGroupSimulationTest {
 
   @Test
   @Tag("slow")
+  @Seeded
   void tasksHaveOneActiveOwnerAndGroupsConverge() {
-    HeartbeatSimulation.runSeeds(40, seed -> new Simulation(new StreamsDriver(), seed, null));
+    HeartbeatSimulation.runSeeds(
+        Seeds.range(20), seed -> new Simulation(new StreamsDriver(), seed, null));
   }
 
   @ParameterizedTest

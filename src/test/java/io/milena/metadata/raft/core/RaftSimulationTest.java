@@ -3,12 +3,11 @@ package io.milena.metadata.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.InvariantViolation;
+import io.milena.Seeded;
 import io.milena.Seeds;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -19,10 +18,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>{@link Seeds} describes how to run more seeds and how to replay one.
  */
 class RaftSimulationTest {
-  private static final List<Long> SEEDS = Seeds.range(4_000);
-
-  /** The default build runs a tenth of the seeds, and {@code -Pextended} runs the rest. */
-  private static final int DEFAULT_BUILD_SEEDS = Math.ceilDiv(SEEDS.size(), 10);
 
   /**
    * The maximum number of seeds that an injected bug may survive. Each is found within a few
@@ -30,26 +25,17 @@ class RaftSimulationTest {
    */
   private static final int SEEDS_PER_BUG = 5_000;
 
-  @Test
-  @Tag("slow")
-  void everySeedPreservesInvariantsAndRecovers() {
-    assertInvariantsAndRecovery(SEEDS.subList(0, DEFAULT_BUILD_SEEDS));
-  }
-
-  @Test
-  @Tag("extended")
-  @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void remainingSeedsPreserveInvariantsAndRecover() {
-    assertInvariantsAndRecovery(SEEDS.subList(DEFAULT_BUILD_SEEDS, SEEDS.size()));
-  }
-
   /** A voter loses its marker, becomes the sole voter, restarts, and is polled by a removed one. */
   @Test
   void lostMarkerIsNotLaterTakenForAnOldCopy() {
     simulate(2168959412921L, ShellFault.NONE);
   }
 
-  private static void assertInvariantsAndRecovery(List<Long> selected) {
+  @Test
+  @Seeded
+  @Tag("slow")
+  void everySeedPreservesInvariantsAndRecovers() {
+    List<Long> selected = Seeds.range(150);
     var eventCounts = SimulatedCluster.EventCounts.NOTHING;
     for (long seed : selected) {
       eventCounts = eventCounts.plus(simulate(seed, ShellFault.NONE));
@@ -75,6 +61,7 @@ class RaftSimulationTest {
       try {
         simulate(seed, bug);
       } catch (AssertionError _) {
+        System.out.printf("Seed %d has caught %s%n", seed, bug);
         isCaught = true;
       }
     }

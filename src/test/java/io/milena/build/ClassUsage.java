@@ -16,29 +16,34 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Determines from class files whether a test class uses a node, either directly or through other
- * classes in the test sources. This class is not thread-safe.
+ * Determines from class files whether a test class uses certain classes, either directly or through
+ * other classes in the test sources. This class is not thread-safe.
  */
-final class NodeUsage {
+public final class ClassUsage {
 
-  /** The classes that run a node in this JVM and in a child process. */
-  private static final Set<String> NODES =
-      Set.of("io/milena/node/Node", "io/milena/testing/process/NodeProcess");
-
+  private final Set<String> targets;
   private final Path testClasses = locateTestClasses();
   private final Map<String, List<String>> references = new HashMap<>();
 
-  boolean usesNode(Class<?> testClass) {
-    return reachesNode(testClass.getName().replace('.', '/'), new HashSet<>());
+  /**
+   * @param targets the internal names of the classes to look for, such as {@code io/milena/Seeds}
+   */
+  public ClassUsage(String... targets) {
+    this.targets = Set.of(targets);
   }
 
-  private boolean reachesNode(String className, Set<String> visited) {
-    if (NODES.contains(className)) {
+  /** Returns whether a test class uses one of the targets. */
+  public boolean isUsedBy(Class<?> testClass) {
+    return reachesTarget(testClass.getName().replace('.', '/'), new HashSet<>());
+  }
+
+  private boolean reachesTarget(String className, Set<String> visited) {
+    if (targets.contains(className)) {
       return true;
     }
     return visited.add(className)
         && references.computeIfAbsent(className, this::readReferences).stream()
-            .anyMatch(referenced -> reachesNode(referenced, visited));
+            .anyMatch(referenced -> reachesTarget(referenced, visited));
   }
 
   /** Returns the classes that a test class refers to, or nothing for any other class. */
@@ -62,7 +67,7 @@ final class NodeUsage {
 
   private static Path locateTestClasses() {
     try {
-      return Path.of(NodeUsage.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      return Path.of(ClassUsage.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     } catch (URISyntaxException e) {
       throw new IllegalStateException(e);
     }
