@@ -1,10 +1,10 @@
+# The gate: the first stage of CONTRIBUTING.md.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
-  workflow_call:
 
 permissions:
   contents: read
@@ -12,7 +12,7 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 45
     container:
       image: debian:bookworm
       # The tests mount file systems and create network namespaces. The init process reaps the nodes that they kill.
@@ -37,5 +37,5 @@ jobs:
           path: |
             target/*-reports
             target/test-logs
-            target/extended
+            target/ci
           retention-days: 14

@@ -19,13 +19,15 @@ jobs:
           persist-credentials: false
       - run: .ci/check-release "${GITHUB_REF_NAME#v}"
 
-  ci:
+  # The first suite of the qualification is the gate.
+  qualify:
     needs: check
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/qualify.yml
 
-  nightly:
+  # This fails only for a finding that blocks a release.
+  search:
     needs: check
-    uses: ./.github/workflows/nightly.yml
+    uses: ./.github/workflows/search.yml
 
   build:
     needs: check
@@ -74,7 +76,7 @@ jobs:
 
   # Only the remaining jobs can write, and they run neither Milena nor its dependencies. Each can be repeated separately.
   packages:
-    needs: [ci, nightly, build]
+    needs: [qualify, search, build]
     strategy:
       fail-fast: false
       matrix:

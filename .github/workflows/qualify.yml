@@ -1,8 +1,9 @@
-name: Nightly
+# The third stage of CONTRIBUTING.md. It runs every week, and for a release.
+name: Qualify
 
 on:
   schedule:
-    - cron: '17 1 * * *'
+    - cron: '17 1 * * 6'
   workflow_dispatch:
   workflow_call:
 
@@ -20,7 +21,7 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "suites=$(.ci/nightly --list | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+        run: echo "suites=$(.ci/qualify --list | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
 
   suite:
     needs: list
@@ -48,15 +49,15 @@ jobs:
           fetch-depth: 0 # The upgrade tests build earlier releases from the history.
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - run: .ci/nightly "$SUITE"
+      - run: .ci/qualify "$SUITE"
       - if: matrix.suite == 'release'
         run: .ci/scan-sbom
       - if: ${{ !cancelled() }}
-        run: tar -czf "$SUITE.tar.gz" "target/nightly/$SUITE"
+        run: tar -czf "$SUITE.tar.gz" "target/qualification/$SUITE"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v5
         with:
-          name: nightly-${{ matrix.suite }}
+          name: suite-${{ matrix.suite }}
           path: ${{ matrix.suite }}.tar.gz
           overwrite: true
           retention-days: 14
@@ -72,7 +73,7 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v6
         with:
-          pattern: nightly-*
+          pattern: suite-*
           merge-multiple: true
           path: target/archives
       - name: Print the table
@@ -80,4 +81,10 @@ jobs:
         run: |
           find target/archives -name '*.tar.gz' -exec tar -xzf {} \;
           echo '~~~' >> "$GITHUB_STEP_SUMMARY"
-          .ci/nightly --report | tee -a "$GITHUB_STEP_SUMMARY"
+          .ci/qualify --report | tee -a "$GITHUB_STEP_SUMMARY"
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v5
+        with:
+          name: qualification-report
+          path: target/qualification/report.txt
+          overwrite: true
