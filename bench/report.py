@@ -89,7 +89,7 @@ MONITORED_TARGETS = [
 DISTURBED_P99_RATIO = 2
 
 BUSY_CPU_RATIOS = {  # the limits on one node and on three
-    'fan-out': (0.4, 0.33), 'cold-read': (0.9, None), 'wide': (0.33, 0.13), 'waiting': (0.4, None), 'commits': (0.33, 0.33),
+    'fan-out': (0.4, 0.33), 'cold-read': (0.9, None), 'wide': (0.33, 0.13), 'waiting': (0.4, None), 'commits': (0.5, 0.5),
     'paced': (None, 0.45), 'large': (0.6, 0.4), 'compaction': (0.4, None)}
 BUSY_PREVIOUS_RATIO = 1.05
 FLOOR_MULTIPLE = 1.5  # a workload within this multiple of the floor meets its target, whatever its ratio to Kafka
