@@ -245,6 +245,11 @@ public final class PartitionLog implements ReplicatedLog {
     return log.epochs().entries().size();
   }
 
+  /** Returns the heap that {@link #shrinkIndexes} can free. */
+  public int indexHeapBytes() {
+    return log.segments.active().indexHeapBytes();
+  }
+
   /** Returns the estimated heap of the producer state. */
   public long producerHeapBytes() {
     return log.producers.heapBytes();

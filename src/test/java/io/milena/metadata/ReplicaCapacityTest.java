@@ -32,9 +32,9 @@ class ReplicaCapacityTest {
   }
 
   @Test
-  void defaultNodeHasCapacityForHundredThousandPartitions() {
+  void smallestDefaultHeapHasTheDocumentedCapacity() {
     long asTheJvmSaysWith512MiB = 518_979_584;
-    assertThat(ReplicaCapacity.capacityOf(asTheJvmSaysWith512MiB)).isGreaterThan(100_000);
+    assertThat(ReplicaCapacity.capacityOf(asTheJvmSaysWith512MiB)).isBetween(70_000L, 71_000L);
   }
 
   @Test

@@ -7,6 +7,7 @@ public enum HeapPart {
   REQUESTS("large requests in progress", Kind.POOLED, 1.0 / 4),
   FETCH_SESSIONS("the partitions of fetch sessions", Kind.POOLED, 1.0 / 8),
   FOLLOWER_RECORDS("records that wait for the disk of a follower", Kind.POOLED, 1.0 / 8),
+  INDEX_ENTRIES("the newest index entries of busy replicas", Kind.POOLED, 1.0 / 32),
   SHARE_RECORDS("the records of share groups", Kind.POOLED, 1.0 / 8),
   SHARE_SESSIONS("the partitions of share sessions", Kind.POOLED, 1.0 / 16),
   HTTP_BODIES("HTTP request bodies", Kind.POOLED, 3.0 / 8, 96 << 20),

@@ -17,8 +17,11 @@ import java.util.OptionalInt;
  */
 public final class ReplicaCapacity {
 
-  /** The heap used by a replica that has been written to. An idle replica uses 2,350 bytes. */
-  public static final long REPLICA_BYTES = 2_800;
+  /**
+   * The heap used by a replica that is being written to, with its smallest index buffers. A replica
+   * that has never been written to uses a third less.
+   */
+  public static final long REPLICA_BYTES = 4_200;
 
   /** The heap used by the metadata of a partition that has no replica on the node. */
   private static final long PARTITION_BYTES = 120;

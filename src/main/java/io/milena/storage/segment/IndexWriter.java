@@ -144,6 +144,11 @@ public final class IndexWriter {
     }
   }
 
+  /** Returns the heap that {@link #shrink} can free. */
+  int extraHeapBytes() {
+    return offsets.extraHeapBytes() + times.extraHeapBytes();
+  }
+
   /** Moves all but a few entries to the files. Returns whether that has freed memory. */
   synchronized boolean shrink() throws IOException {
     boolean hasShrunk = false;

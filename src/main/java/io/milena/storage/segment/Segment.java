@@ -711,6 +711,12 @@ public final class Segment {
     sizeBytes = before + batch.sizeBytes();
   }
 
+  /** Returns the heap that {@link #shrinkIndexes} can free. */
+  public int indexHeapBytes() {
+    IndexWriter indexes = indexWriter;
+    return indexes == null ? 0 : indexes.extraHeapBytes();
+  }
+
   /** Moves most recent index entries to their files. Returns whether that has freed memory. */
   public boolean shrinkIndexes() throws IOException {
     IndexWriter indexes = indexWriter;

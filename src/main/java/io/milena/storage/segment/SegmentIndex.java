@@ -229,6 +229,11 @@ public final class SegmentIndex {
     return recentCount >= RECENT_MAX;
   }
 
+  /** Returns the size of the buffer for recent entries, beyond that of the smallest one. */
+  int extraHeapBytes() {
+    return Math.max(0, recent.capacity() - CAPACITY_MIN * kind.entryBytes);
+  }
+
   /** Returns whether {@link #spilled} would free memory. */
   boolean canShrink() {
     return recentCount > CAPACITY_MIN;

@@ -22,7 +22,7 @@ class MemoryPlanTest {
   @MethodSource("plans")
   void poolHoldsTheAdmittedStateAndLeavesRoomForRequests(MemoryPlan plan) {
     assertThat(plan.admittedStateBytes()).isPositive();
-    assertThat(plan.poolBytes() - plan.admittedStateBytes()).isGreaterThan(plan.heapBytes() / 20);
+    assertThat(plan.poolBytes() - plan.admittedStateBytes()).isGreaterThan(plan.heapBytes() / 25);
     assertThat(Arrays.stream(HeapPart.values()).mapToLong(plan::guaranteedBytes))
         .allMatch(bytes -> bytes > 0);
   }

@@ -105,6 +105,7 @@ final class ServingReplica {
   /** Publishes the first view, and starts to flush what recovery has scanned. */
   void start() {
     publish();
+    limitIndexHeap();
     flushes.schedule(config.log().flushMs());
     if (log.recoveryPoint() < log.logEndOffset()) {
       settling = true;
@@ -133,6 +134,19 @@ final class ServingReplica {
     if (isSlow(command) && CarrierMailbox.moveToBackground(context, command)) {
       return;
     }
+    execute(command);
+    limitIndexHeap();
+  }
+
+  /** While the node has no heap for index entries, they are written to their files sooner. */
+  private void limitIndexHeap() {
+    if (heap.mustShrinkIndexes()) {
+      log.shrinkIndexes();
+      publish();
+    }
+  }
+
+  private void execute(ReplicaCommand command) {
     switch (command) {
       case ReplicaCommand.Append append -> onAppend(append);
       case ReplicaCommand.AppendMirrored append -> onAppendMirrored(append);

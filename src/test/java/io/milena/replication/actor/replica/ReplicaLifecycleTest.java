@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
 import io.milena.common.Clock;
+import io.milena.common.budget.HeapAccount;
+import io.milena.common.budget.HeapPart;
 import io.milena.common.budget.StateAccount;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -27,8 +29,10 @@ import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -187,6 +191,38 @@ class ReplicaLifecycleTest {
     assertThat(copy(1)).isCompleted();
     assertThat(handle.view().log().logEndOffset()).isEqualTo(2);
     assertThat(supervisor.failures.current()).isEmpty();
+  }
+
+  @Test
+  void indexEntriesLeaveTheHeapWhileTheNodeHasNoRoomForThem() {
+    HeapAccount indexes = supervisor.memory.account(HeapPart.INDEX_ENTRIES);
+    handle.config(new ReplicaConfig(LogConfig.of(Map.of("index.interval.bytes", "1")), 1));
+    ReplicaCommand.Opened opened = opened();
+    actor.run(opened);
+    actor.run(new ReplicaCommand.Follow(3, 2, -1, -1));
+    LongStream.range(0, 20).forEach(offset -> assertThat(copy(offset)).isCompleted());
+    assertThat(indexes.heldBytes()).isPositive().isEqualTo(opened.log().indexHeapBytes());
+
+    indexes.add(indexes.limitBytes());
+    LongStream.range(20, 100).forEach(offset -> assertThat(copy(offset)).isCompleted());
+
+    assertThat(opened.log().indexHeapBytes()).isZero();
+    assertThat(indexes.heldBytes()).isEqualTo(indexes.limitBytes());
+  }
+
+  @Test
+  void recoveredIndexEntriesLeaveTheHeapIfTheNodeHasNoRoomForThem() {
+    ReplicaCommand.Opened opened = opened();
+    opened.log().updateConfig(LogConfig.of(Map.of("index.interval.bytes", "1")));
+    for (int i = 0; i < 100; i++) {
+      var _ = opened.log().appendAsLeader(batchOf(i, 0), 0, AppendOrigin.CLIENT, 0);
+    }
+    HeapAccount indexes = supervisor.memory.account(HeapPart.INDEX_ENTRIES);
+    indexes.add(indexes.limitBytes());
+
+    actor.run(opened);
+
+    assertThat(opened.log().indexHeapBytes()).isZero();
   }
 
   /** Delivers the first batch of a new producer from the leader of epoch 3. */
