@@ -1,6 +1,7 @@
 package io.milena.http.live;
 
 import io.milena.broker.monitor.Finding;
+import io.milena.common.budget.NodeMemory;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import java.lang.management.ManagementFactory;
@@ -122,8 +123,8 @@ final class ClusterSnapshotCollector {
       throw new HttpFailure(
           503,
           503,
-          "live views are suspended because this node's heap is nearly full: use another node, or"
-              + " start it with a larger MILENA_HEAP");
+          "live views are suspended because this node's heap is nearly full: %s. %s. 'bin/milena cluster' still lists the problems"
+              .formatted(node.memory().describeState(), NodeMemory.REMEDY));
     }
     idleRounds = 0;
     if (observation == null) {
