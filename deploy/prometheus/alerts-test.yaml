@@ -239,6 +239,20 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaHeapNearlyFull", alertstate="firing"})', eval_time: 13m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_heap_state_bytes{instance="n1"}', values: 80 95x10}
+      - {series: 'milena_heap_state_max_bytes{instance="n1"}', values: 100x11}
+      - {series: 'milena_heap_state_bytes{instance="n2"}', values: 85x11}
+      - {series: 'milena_heap_state_max_bytes{instance="n2"}', values: 100x11}
+    alert_rule_test: [{alertname: MilenaStateNearlyFull, eval_time: 5m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaStateNearlyFull", alertstate="firing"})', eval_time: 8m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_metrics_omitted_series{instance="n1"}', values: 500x20}
+      - {series: 'milena_metrics_omitted_series{instance="n2"}', values: 500x5 0x15}
+    alert_rule_test: [{alertname: MilenaMetricsOmitted, eval_time: 14m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaMetricsOmitted", alertstate="firing"})', eval_time: 17m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'jvm_gc_pause_seconds_max{job="milena", instance="n1", action="end of major GC"}', values: 0.4x4 1.5 0x25}
       - {series: 'jvm_gc_pause_seconds_max{job="milena", instance="n1", action="end of minor GC"}', values: 0.1x4 1.1 0x25}
       - {series: 'jvm_gc_pause_seconds_max{job="other", instance="n2"}', values: 5x30}

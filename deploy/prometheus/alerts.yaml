@@ -204,6 +204,23 @@ groups:
           summary: "Live objects fill {{ $value | humanizePercentage }} of the heap space for long-lived objects on {{ $labels.instance }}"
           description: "The node spends more time on garbage collection, and will reject new state. Raise MILENA_HEAP or the memory limit."
           runbook_url: docs/operations/runbook.md#milenaheapnearlyfull
+      - alert: MilenaStateNearlyFull
+        # This includes the room that the node reserves for a failover, so it can fire while most of the heap is free.
+        expr: milena_heap_state_bytes / milena_heap_state_max_bytes > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the state that its heap admits"
+          description: "At 100%, the node rejects new partitions, groups and producers. Raise MILENA_HEAP or the memory limit, or delete unused topics and groups."
+          runbook_url: docs/operations/runbook.md#milenastatenearlyfull
+      - alert: MilenaMetricsOmitted
+        expr: milena_metrics_omitted_series > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} omits {{ $value | humanize }} series, because its heap is too small"
+          description: "The alerts for the lag of some groups cannot fire. Raise MILENA_HEAP or the memory limit."
+          runbook_url: docs/operations/runbook.md#milenametricsomitted
       - alert: MilenaLongGcPause
         expr: max by (namespace, milena_cluster, instance) (max_over_time(jvm_gc_pause_seconds_max{job="milena"}[15m])) > 1
         labels: {severity: warning}

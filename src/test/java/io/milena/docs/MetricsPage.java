@@ -55,6 +55,9 @@ final class MetricsPage {
       The node measures lag and jobs, and queries the metadata quorum, at most every 5 s. A scrape waits at most one second for these, and then
       returns the last known values. If a partition's leader does not respond, its lag keeps the previous value for one minute and is then
       omitted. The metrics of a group come from its coordinator, which reports up to 1,000 groups and 10,000 partitions of share groups.
+
+      The heap limits the number of series. With 512 MiB, a metric has up to about 10,000, and fewer while the heap is nearly full. The lag is
+      measured for up to 16,000 partitions of groups. Both limits grow with the heap, and `milena_metrics_omitted_series` counts what exceeds them.
       """;
   private static final Path SOURCES = Path.of("src/main/java/io/milena");
   private static final Pattern DECLARED_NAME = Pattern.compile("\"(milena[._][a-z._]+)\"");

@@ -92,6 +92,28 @@ class ResponseBudgetsTest {
   }
 
   @Test
+  void metricsOmitAndCountTheSeriesThatDoNotFit() throws Exception {
+    try (var admin = node.admin()) {
+      admin.createTopics(List.of(new NewTopic("m".repeat(200), 100, (short) 1))).all().get();
+    }
+    Await.until(() -> seriesOfLongTopic(http.get("/metrics").body()) == 100, "all series");
+    otherRequests.resize(otherRequests.limitBytes() * 2);
+
+    assertThat(seriesOfLongTopic(http.get("/metrics").body())).isBetween(1L, 99L);
+    assertThat(http.get("/metrics").body())
+        .contains("milena_ready 1.0")
+        .containsPattern("milena_heap_state_bytes [1-9]")
+        .containsPattern("milena_metrics_omitted_series [1-9]");
+  }
+
+  private static long seriesOfLongTopic(String metrics) {
+    return metrics
+        .lines()
+        .filter(line -> line.matches("milena_partition_log_bytes.*mmm.*"))
+        .count();
+  }
+
+  @Test
   void streamsAndRequestsHaveSeparateBudgets() throws Exception {
     otherRequests.resize(otherRequests.limitBytes() * 2);
     assertThat(http.bytes(http.request(SEARCH)).statusCode()).isEqualTo(503);

@@ -109,6 +109,11 @@ public record MemoryPlan(long heapBytes, long requestBufferBytes) {
     return heapBytes / 4096;
   }
 
+  /** Returns the most partitions of groups whose lag the metrics hold, at about 500 bytes each. */
+  public long measuredLagsMax() {
+    return heapBytes / (32 << 10);
+  }
+
   /** Returns the size from which group configurations have a {@link HeapBudget}. */
   public long groupConfigBytes() {
     return heapBytes / 16;

@@ -155,7 +155,8 @@ public final class NodeMemory {
     return bytes;
   }
 
-  private long claimedBytes() {
+  /** Returns the retained state that the node holds or could inherit from a failed node. */
+  public long claimedBytes() {
     long bytes = 0;
     for (StateAccount account : states) {
       bytes += account.claimedBytes();

@@ -14,6 +14,7 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -57,6 +58,7 @@ final class GroupLags implements MultiCollector {
 
   private volatile Map<String, ShareGroupReport> shareGroups = Map.of();
   private volatile long refreshedNanos;
+  private volatile long omittedPartitions;
 
   private record GroupPartition(String group, TopicPartition partition)
       implements Comparable<GroupPartition> {
@@ -115,12 +117,13 @@ final class GroupLags implements MultiCollector {
 
   private CompletionStage<Void> measure(List<ListedGroup> listed) {
     List<String> measured =
-        listed.stream()
-            .filter(group -> GroupType.parse(group.groupType()) != GroupType.SHARE)
-            .map(ListedGroup::groupId)
-            .sorted()
-            .limit(GROUPS_MAX)
-            .toList();
+        withinMemory(
+            listed.stream()
+                .filter(group -> GroupType.parse(group.groupType()) != GroupType.SHARE)
+                .map(ListedGroup::groupId)
+                .sorted()
+                .limit(GROUPS_MAX)
+                .toList());
     return committed(measured)
         .thenAcceptBothAsync(
             refreshShareGroups(),
@@ -133,6 +136,35 @@ final class GroupLags implements MultiCollector {
               }
             },
             task -> Thread.ofVirtual().name("milena-http-lags").start(task));
+  }
+
+  /** Returns the groups whose partitions fit in the memory for lags. */
+  private List<String> withinMemory(List<String> candidates) {
+    Map<String, Integer> sizes = new HashMap<>();
+    candidates.forEach(group -> sizes.put(group, 0));
+    for (GroupStatus group : node.reporter().groups()) {
+      sizes.computeIfPresent(
+          group.groupId(), (_, _) -> GroupLag.partitions(group, node.metadata().image()).size());
+    }
+    long remaining = node.memory().plan().measuredLagsMax();
+    long omitted = 0;
+    List<String> selected = new ArrayList<>();
+    for (String group : candidates) {
+      int size = sizes.getOrDefault(group, 0);
+      if (size <= remaining) {
+        remaining -= size;
+        selected.add(group);
+      } else {
+        omitted += size;
+      }
+    }
+    omittedPartitions = omitted;
+    return selected;
+  }
+
+  /** Returns the number of partitions of the groups whose lag does not fit in the heap. */
+  long omittedPartitions() {
+    return omittedPartitions;
   }
 
   private CompletionStage<Map<String, ShareGroupReport>> refreshShareGroups() {

@@ -3,6 +3,7 @@ package io.milena.http.metrics;
 import akka.http.javadsl.model.ContentTypes;
 import akka.http.javadsl.model.HttpEntities;
 import akka.http.javadsl.model.HttpResponse;
+import akka.util.ByteString;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Timer;
@@ -17,19 +18,26 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.milena.broker.monitor.metrics.BrokerMetrics;
 import io.milena.broker.monitor.share.ShareGroupReport;
+import io.milena.common.budget.HeapPart;
+import io.milena.common.budget.NodeMemory;
 import io.milena.http.Endpoint;
+import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
 import io.milena.http.RequestMeter;
 import io.milena.http.group.Groups;
 import io.milena.http.transport.HttpTraffic;
+import io.milena.http.transport.ResponseMemory;
 import io.milena.network.NetworkMetrics;
-import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.acl.AclOperation;
@@ -54,6 +62,8 @@ public final class NodeMetrics implements RequestMeter {
   private final GroupLags lags;
   private final QuorumCollector quorum;
   private final BrokerMetrics broker;
+  private final NodeMemory memory;
+  private final AtomicLong omittedSeries = new AtomicLong();
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -65,6 +75,16 @@ public final class NodeMetrics implements RequestMeter {
     lags = new GroupLags(node, groups);
     quorum = new QuorumCollector(node, apis);
     broker = node.broker();
+    memory = node.memory();
+    Gauge.builder("milena.metrics.omitted.series", omittedSeries, AtomicLong::get)
+        .description("Series that the previous scrape omitted because the heap is too small")
+        .register(registry);
+    Gauge.builder("milena.heap.state.bytes", memory, NodeMemory::claimedBytes)
+        .description("Estimated heap of the retained state, including the room for a failover")
+        .register(registry);
+    Gauge.builder("milena.heap.state.max.bytes", memory, it -> it.plan().admittedStateBytes())
+        .description("Retained state above which new partitions, groups and producers are rejected")
+        .register(registry);
     new JvmMemoryMetrics().bindTo(registry);
     new JvmGcMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);
@@ -105,13 +125,30 @@ public final class NodeMetrics implements RequestMeter {
               return lags.refresh()
                   .thenCombine(
                       broker.refresh().thenCombine(quorum.refresh(), (_, _) -> null),
-                      (_, _) ->
-                          HttpResponse.create()
-                              .withEntity(
-                                  HttpEntities.create(
-                                      ContentTypes.parse(type),
-                                      registry.scrape(type).getBytes(StandardCharsets.UTF_8))));
+                      (_, _) -> scrape(exchange, type));
             }));
+  }
+
+  /** Scrapes run one at a time, because each may use all the memory that is available. */
+  private synchronized HttpResponse scrape(Exchange exchange, String type) {
+    String tenant = exchange.client().tenant();
+    ScrapeBudget budget = new ScrapeBudget(memory.budget(HeapPart.HTTP_RESPONSES).headroom(tenant));
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    try {
+      ScopedValue.where(ScrapeBudget.CURRENT, budget)
+          .call(() -> {
+            registry.scrape(text, type);
+            return text;
+          });
+    } catch (IOException impossibleInMemory) {
+      throw new UncheckedIOException(impossibleInMemory);
+    }
+    omittedSeries.set(budget.omittedSeries() + lags.omittedPartitions());
+    exchange.socket().holdUntilSent(ResponseMemory.ofRequest(memory, tenant), text.size());
+    return HttpResponse.create()
+        .withEntity(
+            HttpEntities.create(
+                ContentTypes.parse(type), ByteString.fromArrayUnsafe(text.toByteArray())));
   }
 
   /** Registers the metrics for open connections and their traffic. */

@@ -9,12 +9,14 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The samples of one metric during a scrape. */
+/** The samples of one metric during a scrape. It omits those that exceed the scrape's memory. */
 public final class Samples {
 
   private final String name;
   private final String help;
   private final List<Sample> samples = new ArrayList<>();
+
+  private long heapBytes;
 
   private record Sample(Labels labels, double value) {}
 
@@ -25,7 +27,10 @@ public final class Samples {
   }
 
   public Samples add(double value, Labels labels) {
-    samples.add(new Sample(labels, value));
+    heapBytes += ScrapeBudget.bytesOf(name, labels);
+    if (!ScrapeBudget.CURRENT.isBound() || ScrapeBudget.CURRENT.get().admits(heapBytes)) {
+      samples.add(new Sample(labels, value));
+    }
     return this;
   }
 
