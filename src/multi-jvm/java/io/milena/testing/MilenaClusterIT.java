@@ -22,6 +22,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Tests the operations of {@link MilenaCluster} on nodes of this build. */
 class MilenaClusterIT {
@@ -32,6 +33,8 @@ class MilenaClusterIT {
   }
 
   @Test
+  @Tag("extended")
+  @EnabledIfSystemProperty(named = "milena.nodes.cache", matches = "true")
   void buildHasAStartupCache() throws Exception {
     assertThat(NodeProcesses.thisBuild().flags())
         .anyMatch(flag -> flag.startsWith("-XX:AOTCache="));
