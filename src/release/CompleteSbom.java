@@ -1,3 +1,5 @@
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -20,6 +22,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.eclipse.aether.RepositoryException;
 import org.eclipse.aether.artifact.Artifact;
+import org.slf4j.LoggerFactory;
 
 /**
  * Adds the components that are not Maven dependencies to a CycloneDX SBOM: the Java runtime, copied
@@ -35,6 +38,8 @@ final class CompleteSbom {
   private static final Pattern JAR_NAME = Pattern.compile("(.+?)-(\\d.*)\\.jar");
 
   public static void main(String[] arguments) throws IOException, RepositoryException {
+    // Without a configuration, Logback would log every downloaded byte.
+    ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
     ObjectMapper json = new ObjectMapper();
     File file = new File(arguments[0]);
     JsonNode sbom = json.readTree(file);
