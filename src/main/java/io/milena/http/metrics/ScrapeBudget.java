@@ -38,11 +38,11 @@ final class ScrapeBudget {
 
   /** Returns the estimated heap of one series during a scrape. */
   static long bytesOf(String metric, Labels labels) {
-    long characters = metric.length() + VALUE_CHARACTERS;
+    int characters = metric.length() + VALUE_CHARACTERS;
     for (int i = 0; i < labels.size(); i++) {
       characters += labels.getName(i).length() + labels.getValue(i).length() + "=\"\",".length();
     }
-    return SERIES_BYTES + TEXT_COPIES * characters;
+    return SERIES_BYTES + (long) TEXT_COPIES * characters;
   }
 
   /** Returns whether a metric may have this size. If not, its last series counts as omitted. */
