@@ -38,6 +38,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,7 +56,9 @@ class FullHeapIT {
   private static final int REQUESTS_MAX = 100_000;
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  @TempDir Path directory;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
   private final List<NodeProcess> nodes = new ArrayList<>();
   private final List<GreedyClient> clients = new ArrayList<>();
   private final List<Closeable> connections = new ArrayList<>();
