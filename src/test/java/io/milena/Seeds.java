@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <ul>
  *   <li>{@code milena.seed} sets the first seed. Without another property, only that seed runs.
  *   <li>{@code milena.seeds} sets the number of seeds.
- *   <li>{@code milena.seeds.factor} multiplies the number of seeds that each test asks for.
+ *   <li>{@code milena.seeds.factor} multiplies the default number of seeds of each test.
  * </ul>
  */
 public final class Seeds {
