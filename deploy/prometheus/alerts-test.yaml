@@ -66,6 +66,11 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaReplicationLinkFailed", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
+      - {series: 'milena_quorum_link_failed{instance="n1", peer="2", address="n2:19092"}', values: 0 0 1x5}
+    alert_rule_test: [{alertname: MilenaQuorumLinkFailed, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaQuorumLinkFailed", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
       - {series: 'milena_log_dir_free_bytes{instance="n1", path="/a"}', values: 16x9 14x9}
       - {series: 'milena_log_dir_size_bytes{instance="n1", path="/a"}', values: 100x19}
     alert_rule_test: [{alertname: MilenaDiskFilling, eval_time: 14m, exp_alerts: []}]

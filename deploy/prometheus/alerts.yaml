@@ -105,6 +105,14 @@ groups:
           summary: "{{ $labels.instance }} cannot reach node {{ $labels.peer }} at {{ $labels.address }}"
           description: "The partitions that both nodes share take no writes unless enough other replicas are in sync."
           runbook_url: docs/operations/runbook.md#milenareplicationlinkfailed
+      - alert: MilenaQuorumLinkFailed
+        expr: milena_quorum_link_failed > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach the cluster port of node {{ $labels.peer }} at {{ $labels.address }}"
+          description: "If the metadata leader stops, the other voters may be unable to replace it."
+          runbook_url: docs/operations/runbook.md#milenaquorumlinkfailed
       - alert: MilenaDiskFilling
         expr: milena_log_dir_free_bytes / milena_log_dir_size_bytes < 0.15
         for: 5m

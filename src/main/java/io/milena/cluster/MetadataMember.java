@@ -221,6 +221,17 @@ public final class MetadataMember {
         system);
   }
 
+  /** Returns whether another node's member responds over the cluster ports within a second. */
+  public CompletionStage<Boolean> probe(int nodeId) {
+    return peers
+        .relayOf(nodeId)
+        .map(relay ->
+            MetadataMember.<MetadataQuorum.Command, MetadataQuorum.LeaderStatus>ask(
+                    relay, replyTo -> new MetadataQuorum.GetLeaderStatus(replyTo, 0), system)
+                .handle((_, failure) -> failure == null))
+        .orElseGet(() -> CompletableFuture.completedStage(false));
+  }
+
   /**
    * Sends a request to an actor whose system may terminate. Akka schedules the timeout in that
    * system, so it then throws an exception or never completes the request.

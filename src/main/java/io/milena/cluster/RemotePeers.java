@@ -120,20 +120,30 @@ public final class RemotePeers implements Peers {
   @Override
   public void send(int nodeId, MetadataQuorum.Remote message) {
     Connection via = connection;
-    ClusterAddress address = address(nodeId);
-    if (via == null || address == null) {
-      return;
+    Member member = via == null ? null : member(via, nodeId);
+    if (via != null && member != null) {
+      MetadataQuorum.Remote sent = withRelayAsSender(message, via);
+      (isLarge(sent, via) ? member.large() : member.small()).tell(sent);
     }
-    Member member =
-        via.members()
-            .compute(
-                nodeId,
-                (_, present) ->
-                    present != null && present.address().equals(address)
-                        ? present
-                        : member(via.system(), nodeId, address));
-    MetadataQuorum.Remote sent = withRelayAsSender(message, via);
-    (isLarge(sent, via) ? member.large() : member.small()).tell(sent);
+  }
+
+  /** Returns the actor that relays to another node's member, if its address is known. */
+  Optional<ActorRef<MetadataQuorum.Command>> relayOf(int nodeId) {
+    return Optional.ofNullable(connection).map(via -> member(via, nodeId)).map(Member::small);
+  }
+
+  private @Nullable Member member(Connection via, int nodeId) {
+    ClusterAddress address = address(nodeId);
+    if (address == null) {
+      return null;
+    }
+    return via.members()
+        .compute(
+            nodeId,
+            (_, present) ->
+                present != null && present.address().equals(address)
+                    ? present
+                    : resolve(via.system(), nodeId, address));
   }
 
   @Override
@@ -197,7 +207,7 @@ public final class RemotePeers implements Peers {
         : before.address();
   }
 
-  private static Member member(ActorSystem<?> system, int nodeId, ClusterAddress address) {
+  private static Member resolve(ActorSystem<?> system, int nodeId, ClusterAddress address) {
     String path = MetadataMember.path(system, nodeId, address);
     ActorRefResolver resolver = ActorRefResolver.get(system);
     return new Member(

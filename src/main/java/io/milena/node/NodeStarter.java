@@ -41,6 +41,7 @@ import io.milena.node.joining.NodeIdTakenException;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.monitoring.ClockMonitor;
 import io.milena.node.monitoring.Jmx;
+import io.milena.node.monitoring.QuorumLinkMonitor;
 import io.milena.node.settings.DynamicSettings;
 import io.milena.node.settings.HttpPortSettings;
 import io.milena.node.settings.NodeConfig;
@@ -310,6 +311,10 @@ final class NodeStarter {
                 services.metadata(),
                 services.nodes(),
                 services.failures())));
+    created.add(
+        stack.add(
+            "the quorum link monitor",
+            new QuorumLinkMonitor(nodeId, services.member(), services.failures(), clock)));
     return List.copyOf(created);
   }
 

@@ -152,8 +152,13 @@ public final class NamespaceNetwork implements ClusterNetwork {
     drop(from, "to %s ipproto tcp dport %d".formatted(ip(to), KAFKA_PORT));
   }
 
-  /** Undoes {@link #dropKafkaPort}. */
-  void restoreKafkaPorts() {
+  /** Silently drops the packets from one node to the cluster port of another, secured or not. */
+  void dropClusterPort(int from, int to) throws IOException {
+    drop(from, "to %s ipproto tcp dport 19092-19093".formatted(ip(to)));
+  }
+
+  /** Undoes {@link #dropKafkaPort} and {@link #dropClusterPort}. */
+  void restorePorts() {
     for (int node = 1; node <= nodes; node++) {
       tryRun("ip", "-n", namespace(node), "rule", "flush", "table", "100");
     }

@@ -10,6 +10,8 @@ import io.milena.faults.FaultCluster.Disks;
 import io.milena.node.Await;
 import io.milena.testing.process.NodeProcess;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Stops a log directory or the Kafka port of a node without an error, while the node stays in the
- * metadata quorum. The producer has its default timeouts.
+ * Stops a log directory or a port of a node without an error, while the node stays in the metadata
+ * quorum. The producer has its default timeouts.
  */
 @Timeout(600)
 @Tag(WHOLE_LIST)
@@ -108,7 +110,7 @@ class SilentFaultsIT {
       awaitReport(0, "node 1 cannot reach node 3 at %s", cluster.node(3).bootstrap());
       assertThat(cluster.metric(1, "milena_replication_link_failed\\{.*peer=\"3\"}"))
           .containsExactly(1.0);
-      network().restoreKafkaPorts();
+      network().restorePorts();
       faults.finish();
     }
   }
@@ -122,8 +124,40 @@ class SilentFaultsIT {
       awaitWritesWithout(faults, 2);
       awaitReport(0, "node 2 cannot reach node 3 at %s", cluster.node(3).bootstrap());
       assertThat(cluster.leader(faults.partition(0))).isEqualTo(3);
-      network().restoreKafkaPorts();
+      network().restorePorts();
       faults.finish();
+    }
+  }
+
+  @Test
+  void aLinkBetweenTwoFollowersOfTheQuorumBreaks() throws Exception {
+    CLUSTER.assumeCuts();
+    int leader = cluster.metadataLeader();
+    int from = cluster.others(leader).getFirst();
+    int to = cluster.others(leader).getLast();
+    try (FaultCase faults = FaultCase.begin("a voter cannot reach another", cluster, leader)) {
+      network().dropClusterPort(from, to);
+      cluster.node(from).kill();
+      cluster.start(from);
+      cluster.awaitHealed(faults.topic());
+      assertThat(safeToStop(leader)).contains("no other voter could lead the metadata quorum");
+
+      awaitReport(0, "node %d gets no response from the cluster port of node %d", from, to);
+      assertThat(cluster.metric(from, "milena_quorum_link_failed\\{.*peer=\"" + to + "\"}"))
+          .containsExactly(1.0);
+      assertThat(safeToStop(to)).isEqualTo("safe to stop");
+
+      network().restorePorts();
+      cluster.await(() -> safeToStop(leader).equals("safe to stop"), "the leader may stop");
+      assertThat(cluster.metric(from, "milena_quorum_link_failed.*}")).containsExactly(0.0, 0.0);
+      faults.finish();
+    }
+  }
+
+  private String safeToStop(int id) throws Exception {
+    var request = cluster.access().request(cluster.node(id).http() + "/health/safe-to-stop");
+    try (HttpClient http = cluster.access().httpClient()) {
+      return http.send(request.build(), BodyHandlers.ofString()).body().strip();
     }
   }
 

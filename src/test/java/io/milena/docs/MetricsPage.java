@@ -121,7 +121,8 @@ final class MetricsPage {
             TestNode.start(directory.resolve("first"), Map.of("milena.http", "127.0.0.1:0"));
         TestNode second =
             TestNode.start(
-                directory.resolve("second"), Map.of("milena.cluster.join", first.bootstrap()));
+                directory.resolve("second"),
+                Map.of("milena.cluster.join", first.bootstrap(), "milena.http", "127.0.0.1:0"));
         Admin admin = first.admin();
         HttpClient http = HttpClient.newHttpClient()) {
       TestNode.createTopics(
@@ -134,13 +135,23 @@ final class MetricsPage {
           "--topics=mirrored",
           "--from=" + source.bootstrap(),
           "--bootstrap=" + first.bootstrap());
-      HttpRequest scrape = HttpRequest.newBuilder(URI.create(first.http() + "/metrics")).build();
-      return Await.await("the round-trip time and the lag are known")
-          .until(
-              () -> parse(http.send(scrape, BodyHandlers.ofString()).body()),
-              rows ->
-                  rows.containsKey("milena_replication_round_trip_seconds")
-                      && rows.containsKey("milena_link_lag_offsets"));
+      Map<String, List<String>> rows = new HashMap<>();
+      List<String> awaited =
+          List.of(
+              "milena_replication_round_trip_seconds",
+              "milena_quorum_link_failed",
+              "milena_link_lag_offsets");
+      Await.until(
+          () -> {
+            for (TestNode node : List.of(first, second)) {
+              HttpRequest scrape =
+                  HttpRequest.newBuilder(URI.create(node.http() + "/metrics")).build();
+              rows.putAll(parse(http.send(scrape, BodyHandlers.ofString()).body()));
+            }
+            return rows.keySet().containsAll(awaited);
+          },
+          "the nodes report " + awaited);
+      return rows;
     }
   }
 

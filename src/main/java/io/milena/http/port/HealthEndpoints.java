@@ -4,6 +4,8 @@ import akka.http.javadsl.model.HttpResponse;
 import io.milena.broker.monitor.health.NodeHealth;
 import io.milena.broker.monitor.health.NodeHealth.StopImpact;
 import io.milena.broker.monitor.health.ReadinessCheck;
+import io.milena.broker.nodes.NodeDiagnosticsClient;
+import io.milena.broker.nodes.UnreachableVotersApi;
 import io.milena.common.Durations;
 import io.milena.common.StallDetector;
 import io.milena.http.Endpoint;
@@ -11,14 +13,17 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.http.console.ConsoleEndpoints;
+import io.milena.metadata.raft.RaftStatus;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The health checks, which need no authentication. {@code GET /health/live} succeeds unless an
@@ -44,6 +49,9 @@ final class HealthEndpoints {
   private final HttpNode node;
   private final Semaphore waiters = new Semaphore(WAITERS_MAX);
   private final ReadinessCheck readiness;
+
+  private @Nullable CompletableFuture<Map<Integer, List<Integer>>> unreachableVoters;
+  private long queriedNanos;
 
   private HealthEndpoints(HttpNode node) {
     this.node = node;
@@ -140,7 +148,10 @@ final class HealthEndpoints {
     var _ =
         node.quorum()
             .get()
-            .handle((quorum, _) -> health().stopImpact(quorum, isShown))
+            .handle((quorum, _) -> quorum)
+            .thenCompose(quorum ->
+                unreachableVoters(quorum)
+                    .thenApply(unreachable -> health().stopImpact(quorum, unreachable, isShown)))
             .whenComplete((impact, failure) -> {
               if (failure != null) {
                 result.completeExceptionally(failure);
@@ -152,6 +163,31 @@ final class HealthEndpoints {
                 node.clock().delayed(POLL_MS).execute(() -> poll(deadlineNanos, isShown, result));
               }
             });
+  }
+
+  /**
+   * Asks the nodes which voters they cannot reach, if they would have to elect a successor of this
+   * node. Requests share a recent query, because anyone may send them.
+   */
+  private synchronized CompletionStage<Map<Integer, List<Integer>>> unreachableVoters(
+      @Nullable RaftStatus quorum) {
+    if (quorum == null
+        || quorum.leaderId() != node.identity().nodeId()
+        || quorum.membership().voters().size() == 1) {
+      return CompletableFuture.completedStage(Map.of());
+    }
+    long nowNanos = node.clock().monotonicNanos();
+    if (unreachableVoters == null
+        || (unreachableVoters.isDone() && nowNanos - queriedNanos >= Durations.toNanos(POLL_MS))) {
+      queriedNanos = nowNanos;
+      unreachableVoters =
+          NodeDiagnosticsClient.queryMembers(
+              node.nodes(),
+              node.metadata().image(),
+              UnreachableVotersApi.RPC,
+              UnreachableVotersApi.Response::voters);
+    }
+    return unreachableVoters;
   }
 
   private static HttpResponse describe(StopImpact impact) {

@@ -66,6 +66,9 @@ public final class PrivateApiKeys {
   /** Returns the time of the node's machine. */
   public static final short CLOCK = 0x4D1C;
 
+  /** Returns the voters whose cluster port the node cannot reach. */
+  public static final short UNREACHABLE_VOTERS = 0x4D1D;
+
   /** Describes the node's clock, file limit, exposed listeners and certificates. */
   public static final short NODE_ENVIRONMENT = 0x4D78;
 

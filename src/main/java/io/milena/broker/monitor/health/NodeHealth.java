@@ -66,9 +66,13 @@ public final class NodeHealth {
    * count as stopped.
    *
    * @param quorum the status of the metadata leader, or null if it is unknown
+   * @param unreachable the voters whose cluster port a node cannot reach, by that node's ID
    * @param isShown selects the topics that the messages may name
    */
-  public StopImpact stopImpact(@Nullable RaftStatus quorum, Predicate<String> isShown) {
+  public StopImpact stopImpact(
+      @Nullable RaftStatus quorum,
+      Map<Integer, List<Integer>> unreachable,
+      Predicate<String> isShown) {
     List<String> risks = new ArrayList<>();
     List<String> unavoidable = new ArrayList<>();
     Map<Integer, Integer> configured = ReplicaSetConfigs.minIsrBySet(image, Map.of());
@@ -92,7 +96,7 @@ public final class NodeHealth {
         "have too few replicas to accept acks=all writes without this node",
         isShown,
         unavoidable);
-    checkQuorum(quorum, risks, unavoidable);
+    checkQuorum(quorum, unreachable, risks, unavoidable);
     return new StopImpact(risks, unavoidable);
   }
 
@@ -105,21 +109,44 @@ public final class NodeHealth {
   }
 
   private void checkQuorum(
-      @Nullable RaftStatus quorum, List<String> risks, List<String> unavoidable) {
+      @Nullable RaftStatus quorum,
+      Map<Integer, List<Integer>> unreachable,
+      List<String> risks,
+      List<String> unavoidable) {
     if (quorum == null || quorum.leaderId() != quorum.nodeId()) {
       risks.add("the metadata quorum has no leader, or this node cannot reach it");
       return;
     }
     Set<Integer> voters = quorum.membership().voters();
     int majority = voters.size() / 2 + 1;
-    long others =
-        voters.stream().filter(voter -> voter != nodeId && isActive(quorum, voter)).count();
-    if (voters.contains(nodeId) && others < majority) {
-      (others < voters.size() - 1 ? risks : unavoidable)
+    List<Integer> others =
+        voters.stream()
+            .filter(voter -> voter != nodeId && isActive(quorum, voter))
+            .sorted()
+            .toList();
+    if (!voters.contains(nodeId)) {
+      return;
+    }
+    if (others.size() < majority) {
+      (others.size() < voters.size() - 1 ? risks : unavoidable)
           .add(
               "the metadata quorum would have %d of its %d voters, and needs %d"
-                  .formatted(others, voters.size(), majority));
+                  .formatted(others.size(), voters.size(), majority));
+    } else if (others.stream().allMatch(voter -> reached(voter, others, unreachable) < majority)) {
+      risks.add(
+          "no other voter could lead the metadata quorum, because the voters %s cannot all reach each other's cluster ports"
+              .formatted(others));
     }
+  }
+
+  /** Counts the voters with which one voter has a working link, including itself. */
+  private static long reached(
+      int voter, List<Integer> voters, Map<Integer, List<Integer>> unreachable) {
+    return voters.stream()
+        .filter(other ->
+            !unreachable.getOrDefault(voter, List.of()).contains(other)
+                && !unreachable.getOrDefault(other, List.of()).contains(voter))
+        .count();
   }
 
   private boolean isActive(RaftStatus quorum, int voter) {

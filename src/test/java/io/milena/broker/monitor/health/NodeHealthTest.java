@@ -48,7 +48,7 @@ class NodeHealthTest {
   }
 
   private NodeHealth.StopImpact stop(int node) {
-    return health(node).stopImpact(quorum(true), _ -> true);
+    return health(node).stopImpact(quorum(true), Map.of(), _ -> true);
   }
 
   @Test
@@ -62,7 +62,7 @@ class NodeHealthTest {
         .containsExactly(
             "2 partition(s) would have fewer in-sync replicas than min.insync.replicas, including"
                 + " some of: t");
-    assertThat(health(1).stopImpact(quorum(true), _ -> false).risks().getFirst())
+    assertThat(health(1).stopImpact(quorum(true), Map.of(), _ -> false).risks().getFirst())
         .endsWith("min.insync.replicas");
 
     cluster.catchUp(cluster.setOf("t", 0), 0, 1, 2);
@@ -110,9 +110,20 @@ class NodeHealthTest {
 
   @Test
   void voterThatTheQuorumNeedsMustNotStop() {
-    assertThat(health(1).stopImpact(quorum(false), _ -> true).risks())
+    assertThat(health(1).stopImpact(quorum(false), Map.of(), _ -> true).risks())
         .containsExactly("the metadata quorum would have 1 of its 3 voters, and needs 2");
-    assertThat(health(2).stopImpact(quorum(false), _ -> true).isSafe()).isTrue();
-    assertThat(health(2).stopImpact(null, _ -> true).isSafe()).isFalse();
+    assertThat(health(2).stopImpact(quorum(false), Map.of(), _ -> true).isSafe()).isTrue();
+    assertThat(health(2).stopImpact(null, Map.of(), _ -> true).isSafe()).isFalse();
+  }
+
+  @Test
+  void leaderMustNotStopWhileTheOtherVotersCannotReachEachOther() {
+    Map<Integer, List<Integer>> unreachable = Map.of(1, List.of(2));
+    assertThat(health(0).stopImpact(quorum(true), unreachable, _ -> true).risks())
+        .singleElement()
+        .asString()
+        .contains("the voters [1, 2] cannot all reach each other's cluster ports");
+    assertThat(health(1).stopImpact(quorum(true), unreachable, _ -> true).isSafe()).isTrue();
+    assertThat(health(2).stopImpact(quorum(true), unreachable, _ -> true).isSafe()).isTrue();
   }
 }
