@@ -92,7 +92,8 @@ public final class Comparison {
       exclude(
           name,
           "is hidden from the link in the source",
-          "grant the link's user READ and DESCRIBE_CONFIGS on it");
+          "grant the link's user READ and DESCRIBE_CONFIGS on it, and remove any ACL that denies"
+              + " them");
     } else if (partitions.source() == 0) {
       if (move.isToSource() || move == Move.FAIL_BACK) {
         exclude(

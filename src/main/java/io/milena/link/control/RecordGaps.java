@@ -120,8 +120,9 @@ final class RecordGaps {
                 name,
                 AgeTracker.NEVER,
                 "the link may not describe the topic %s in the source".formatted(name),
-                "Grant the link's user READ and DESCRIBE_CONFIGS on it, or exclude it with"
-                    + " `bin/milena link create --replace --topics`."));
+                "Grant the link's user READ and DESCRIBE_CONFIGS on it, and remove any ACL that"
+                    + " denies them. Otherwise, exclude it with `bin/milena link create --replace"
+                    + " --topics`."));
       }
     }
     return gaps;
