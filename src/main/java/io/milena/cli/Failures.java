@@ -130,7 +130,7 @@ public final class Failures {
       case OutOfMemoryError _ ->
           "out of memory: a record or a response is too large for this command";
       case SslAuthenticationException e ->
-          "the TLS handshake failed (%s): check the truststore of --command-config, and the node's host name"
+          "the TLS handshake failed (%s): check that the node is ready, its host name, and the certificates of --command-config"
               .formatted(e.getCause() == null ? message(e) : message(e.getCause()));
       case AuthenticationException e ->
           "authentication failed (" + message(e) + "): check --command-config";
