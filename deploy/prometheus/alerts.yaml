@@ -377,7 +377,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "No restore point of the last two intervals would restore everything"
+          summary: "No restore point of the last two intervals is complete and readable by every node"
           description: "'bin/milena tier' shows the cause and the remedy."
           runbook_url: docs/operations/runbook.md#milenabackupstale
       - alert: MilenaRestorePointOverdue
