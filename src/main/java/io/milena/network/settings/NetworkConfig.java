@@ -61,7 +61,7 @@ public record NetworkConfig(
 
   /**
    * Returns the default settings, with one event loop per two cores. With more loops, handing work
-   * between them costs more than the parallelism gains (see docs/internals/performance.md).
+   * between them costs more than the parallelism gains.
    */
   public static NetworkConfig defaults() {
     return new NetworkConfig(
