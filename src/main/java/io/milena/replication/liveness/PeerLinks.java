@@ -2,10 +2,9 @@ package io.milena.replication.liveness;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -98,8 +97,11 @@ public final class PeerLinks {
   }
 
   private final Duration sessionTimeout;
-  private final Set<Connection> fromFollowers = ConcurrentHashMap.newKeySet();
-  private final Set<Connection> toLeaders = ConcurrentHashMap.newKeySet();
+
+  // A hash set would close dead connections in an order that a simulation cannot replay.
+  private final Set<Connection> fromFollowers = new CopyOnWriteArraySet<>();
+  private final Set<Connection> toLeaders = new CopyOnWriteArraySet<>();
+
   private volatile Consumer<Set<Integer>> connector = _ -> {};
   private volatile Map<Integer, Failure> failures = Map.of();
 
@@ -166,7 +168,7 @@ public final class PeerLinks {
   private static Map<Integer, Integer> check(
       Set<Connection> connections, Set<Integer> expected, Map<Integer, Integer> before) {
     Map<Integer, Integer> now = new HashMap<>();
-    for (Connection connection : List.copyOf(connections)) {
+    for (Connection connection : connections) {
       boolean isClosed = connection.isClosed;
       if (connection.hasProgressed) {
         connection.hasProgressed = false;
