@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
@@ -34,6 +35,9 @@ public final class Nodes {
   private final Map<Integer, NodeHandle> running = new ConcurrentHashMap<>();
   private final Map<String, Integer> ports = new ConcurrentHashMap<>();
   private final Map<Integer, Map<String, String>> controllerSettings = new ConcurrentHashMap<>();
+
+  /** The IDs of the brokers, in the order of their starts. */
+  private final List<Integer> brokers = new CopyOnWriteArrayList<>();
 
   /** The settings with which the next broker finds the cluster. */
   private Map<String, String> discovery = Map.of();
@@ -118,7 +122,8 @@ public final class Nodes {
     }
     settings.putAll(discovery);
     settings.remove("milena.cluster.join", own);
-    if (settings.containsKey("milena.cluster.join")) {
+    brokers.add(id);
+    if (brokers.getFirst() != id) {
       // Kafka's tests expect these defaults in a cluster of any size.
       settings.putIfAbsent("default.replication.factor", "1");
       settings.putIfAbsent("min.insync.replicas", "1");
