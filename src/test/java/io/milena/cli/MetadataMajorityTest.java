@@ -52,7 +52,9 @@ class MetadataMajorityTest {
     nodes.removeLast().close();
     nodes.removeLast().close();
 
-    Await.until(() -> run("cluster") == ExitCode.UNREACHABLE, "the quorum has no leader");
+    Await.until(
+        () -> run("cluster") == ExitCode.UNREACHABLE && out.toString().contains("no leader:"),
+        "the quorum has no leader");
     assertThat(out.toString())
         .contains(
             "no leader: 2 of its voters (node 1, node 2, node 3) must be running",

@@ -90,7 +90,11 @@ class OperatorDecisionsTest {
     Files.write(data(1).resolve("partitions/orders-0/%020d.log".formatted(0)), new byte[0]);
     startWithoutNode3();
 
-    awaitOutput("cluster", "node 3 (fenced) had all committed records", "elect --unclean");
+    awaitOutput(
+        ExitCode.FAILURE,
+        "cluster",
+        "node 3 (fenced) had all committed records",
+        "elect --unclean");
     awaitOutput("cluster elect --unclean --dry-run", "orders 0 2 3 unknown; node 3 may have");
     TestNode.awaitSameMetadata(nodes.values());
     assertThat(nodes.get(1).image().replicaSets().values())
@@ -112,7 +116,7 @@ class OperatorDecisionsTest {
     rollBackNodes1And2();
     CompletableFuture<Void> third = start(3);
 
-    awaitOutput("cluster", "diverged metadata: node 3", "discard-metadata 3");
+    awaitOutput(ExitCode.FAILURE, "cluster", "diverged metadata: node 3", "discard-metadata 3");
     Await.await("node 3 reports itself")
         .untilAsserted(() ->
             assertThat(
@@ -216,7 +220,11 @@ class OperatorDecisionsTest {
   }
 
   private void awaitOutput(String command, String... parts) {
-    Await.await(command).untilAsserted(() -> assertThat(run(ExitCode.OK, command)).contains(parts));
+    awaitOutput(ExitCode.OK, command, parts);
+  }
+
+  private void awaitOutput(int exitCode, String command, String... parts) {
+    Await.await(command).untilAsserted(() -> assertThat(run(exitCode, command)).contains(parts));
   }
 
   private String run(int exitCode, String command) {
