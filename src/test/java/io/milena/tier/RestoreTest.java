@@ -343,10 +343,7 @@ class RestoreTest {
       }
       Utils.delete(segment(policy + "-all", 0).getParent().toFile());
     }
-    Path objects;
-    try (Stream<Path> found = Files.find(bucket(), 2, (path, _) -> path.endsWith("objects"))) {
-      objects = found.findFirst().orElseThrow();
-    }
+    Path objects = objects();
     Path away = Files.move(objects, directory.resolve("away"));
 
     try (TieredNode node = start("data", settings)) {
@@ -378,6 +375,8 @@ class RestoreTest {
             "remote.storage.enable=true",
             "head",
             "cleanup.policy=delete");
+    Path objects;
+    Path away = directory.resolve("away");
     try (TieredNode node = start("data", settings);
         var producer = node.node().producer(Map.of("transactional.id", "ended"))) {
       producer.initTransactions();
@@ -393,6 +392,8 @@ class RestoreTest {
       produceAroundTransaction(node, open, "open", "cleanup.policy=delete");
       open.close(Duration.ZERO);
       node.backUp();
+      objects = objects();
+      Files.move(objects, away); // Otherwise an upload could still include the markers.
       producer.commitTransaction();
       for (String topic : topics.keySet()) {
         Await.until(() -> node.offset(topic, OffsetSpec.latest()) == 62, "the marker is written");
@@ -404,6 +405,7 @@ class RestoreTest {
                   == TransactionState.COMPLETE_COMMIT,
           "the commit is complete");
     }
+    Files.move(away, objects);
     Files.delete(segment("head", 0));
     for (String topic : List.of("plain", "table", "tiered", "open")) {
       Utils.delete(segment(topic, 0).getParent().toFile());
@@ -463,6 +465,12 @@ class RestoreTest {
     node.produce(topic, 0, 10);
     transaction.send(new ProducerRecord<>(topic, "k", "unstable")).get();
     node.produce(topic, 10, 60);
+  }
+
+  private Path objects() throws IOException {
+    try (Stream<Path> found = Files.find(bucket(), 2, (path, _) -> path.endsWith("objects"))) {
+      return found.findFirst().orElseThrow();
+    }
   }
 
   private Path segment(String topic, int index) throws IOException {
