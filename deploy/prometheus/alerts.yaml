@@ -111,7 +111,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot reach the cluster port of node {{ $labels.peer }} at {{ $labels.address }}"
-          description: "If the metadata leader stops, the other voters may be unable to replace it."
+          description: "If the metadata leader stops, its replacement may fail, or leave this node without a leader."
           runbook_url: docs/operations/runbook.md#milenaquorumlinkfailed
       - alert: MilenaDiskFilling
         expr: milena_log_dir_free_bytes / milena_log_dir_size_bytes < 0.15

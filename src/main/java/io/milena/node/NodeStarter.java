@@ -314,7 +314,12 @@ final class NodeStarter {
     created.add(
         stack.add(
             "the quorum link monitor",
-            new QuorumLinkMonitor(nodeId, services.member(), services.failures(), clock)));
+            new QuorumLinkMonitor(
+                nodeId,
+                services.member(),
+                config.cluster().sessionTimeout(),
+                services.failures(),
+                clock)));
     return List.copyOf(created);
   }
 

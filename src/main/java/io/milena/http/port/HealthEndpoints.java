@@ -14,6 +14,7 @@ import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.http.console.ConsoleEndpoints;
 import io.milena.metadata.raft.RaftStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,9 @@ final class HealthEndpoints {
   private static final int WAITERS_MAX = 16;
 
   private static final long POLL_MS = 500;
+
+  /** The timeout of a request to another node does not include the lookup of its name. */
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
   /** The client is anonymous, so only the log names the request. */
   private static final String STALLED =
@@ -167,7 +171,8 @@ final class HealthEndpoints {
 
   /**
    * Asks the nodes which voters they cannot reach, if they would have to elect a successor of this
-   * node. Requests share a recent query, because anyone may send them.
+   * node. Requests share a recent query, because anyone may send them. A node that does not respond
+   * prevents no stop, because it may run 0.4.0.
    */
   private synchronized CompletionStage<Map<Integer, List<Integer>>> unreachableVoters(
       @Nullable RaftStatus quorum) {
@@ -187,7 +192,7 @@ final class HealthEndpoints {
               UnreachableVotersApi.RPC,
               UnreachableVotersApi.Response::voters);
     }
-    return unreachableVoters;
+    return node.clock().completeOnTimeout(unreachableVoters.copy(), Map.of(), QUERY_TIMEOUT);
   }
 
   private static HttpResponse describe(StopImpact impact) {

@@ -32,32 +32,45 @@ public final class QuorumLinkMonitor implements Feature.Service {
 
   private static final String REMEDY =
       "Check the network, the firewalls and the name resolution between these nodes, in both"
-          + " directions. Until then, do not stop the metadata leader, because the other voters"
-          + " may be unable to replace it.";
+          + " directions. Until then, do not stop the metadata leader, because its replacement"
+          + " may fail, or leave this node without a leader.";
 
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-  /**
-   * The number of consecutive failed probes at which a link is reported. They take about ten
-   * seconds, so a voter that has stopped is fenced first.
-   */
-  private static final int FAILURES_REPORTED = 5;
+  /** This many failed probes take about ten seconds. */
+  private static final int FAILURES_REPORTED_MIN = 5;
 
   private final int nodeId;
   private final MetadataMember member;
   private final TaskFailures failures;
   private final Clock clock;
+
+  /** The number of consecutive failed probes at which a link is reported. */
+  private final long failuresReported;
+
   private final Thread thread = Threads.virtual("quorum-link-monitor").unstarted(this::run);
 
   /** The number of consecutive failed probes of each other live voter. */
   private volatile Map<Integer, Integer> failedProbes = Map.of();
 
-  public QuorumLinkMonitor(int nodeId, MetadataMember member, TaskFailures failures, Clock clock) {
+  /**
+   * Creates the monitor.
+   *
+   * @param sessionTimeout the least time before a report, so that a paused voter is fenced first
+   */
+  public QuorumLinkMonitor(
+      int nodeId,
+      MetadataMember member,
+      Duration sessionTimeout,
+      TaskFailures failures,
+      Clock clock) {
     this.nodeId = nodeId;
     this.member = member;
     this.failures = failures;
     this.clock = clock;
+    this.failuresReported =
+        Math.max(FAILURES_REPORTED_MIN, sessionTimeout.dividedBy(RETRY_INTERVAL) + 2);
   }
 
   @Override
@@ -111,7 +124,7 @@ public final class QuorumLinkMonitor implements Feature.Service {
     });
     failedProbes = Map.copyOf(failed);
     failed.forEach((voter, count) -> {
-      if (count == FAILURES_REPORTED) {
+      if (count == failuresReported) {
         report(voter);
       }
     });
@@ -155,7 +168,7 @@ public final class QuorumLinkMonitor implements Feature.Service {
   }
 
   private boolean isReported(int voter) {
-    return failedProbes.getOrDefault(voter, 0) >= FAILURES_REPORTED;
+    return failedProbes.getOrDefault(voter, 0) >= failuresReported;
   }
 
   private String address(int voter) {
