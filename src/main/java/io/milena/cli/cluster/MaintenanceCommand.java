@@ -5,6 +5,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.common.Clock;
 import io.milena.metadata.balance.BalanceStatus;
 import io.milena.metadata.image.NodeMode;
 import java.util.concurrent.Callable;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Parameters;
       "  bin/milena cluster maintenance 2 --end",
       "",
       "Exit codes: 0 success, 3 no such node, 5 the node is in maintenance, but still leads",
-      "partitions that have no other in-sync replica."
+      "partitions after --timeout, because no other replica has caught up."
     })
 final class MaintenanceCommand implements Callable<Integer> {
 
@@ -51,16 +52,22 @@ final class MaintenanceCommand implements Callable<Integer> {
       client.endMode(nodeId, NodeMode.MAINTENANCE);
       return ExitCode.OK;
     }
-    // The metadata quorum moves the leaders in the same commit.
     client.send(
         new BalanceApi.ChangeMode(nodeId, NodeMode.MAINTENANCE),
         "start the maintenance of node " + nodeId);
-    BalanceStatus status = client.status();
+    // The quorum moves each leadership only after its successor has caught up.
+    Clock clock = Clock.system();
+    long deadlineNanos = clock.monotonicNanos() + connection.timeout().toNanos();
+    BalanceStatus status =
+        client.awaitNode(
+            nodeId,
+            NodeMode.MAINTENANCE,
+            node -> node.leads() == 0 || clock.monotonicNanos() - deadlineNanos >= 0);
     int leads = status.node(nodeId).map(BalanceStatus.NodeStatus::leads).orElse(0);
     if (leads > 0) {
       throw new CliException(
           ExitCode.CONFLICT,
-          "node %d is in maintenance, but still leads %d partition(s) that have no other in-sync replica on an active node. Check them with 'bin/milena cluster' before you stop the node"
+          "node %d is in maintenance, but still leads %d partition(s), because no replica on an active node has caught up. Check them with 'bin/milena cluster' before you stop the node"
               .formatted(nodeId, leads));
     }
     client.printResult("in maintenance: node %d leads no partitions".formatted(nodeId), status);
