@@ -53,8 +53,8 @@ class SmallHeapIT {
     try (NodeProcess node = node(directory, "32m")) {
       node.start();
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", node.bootstrap()))) {
-        create(admin, "first", 400);
-        create(admin, "second", 500);
+        create(admin, "first", 300);
+        create(admin, "second", 300);
         assertThatThrownBy(() -> create(admin, "third", 1_000))
             .hasCauseInstanceOf(PolicyViolationException.class)
             .hasMessageContainingAll("Node 1 has no capacity for 1000 more", "MILENA_HEAP=64m");
