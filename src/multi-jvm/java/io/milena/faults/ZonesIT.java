@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -47,6 +48,9 @@ class ZonesIT {
             node.setting("broker.rack=zone-of-" + node.data().getFileName());
             // Otherwise the random ID of a topic would choose its share coordinator.
             node.setting("share.coordinator.state.topic.num.partitions=1");
+            // A leadership that moves during a measurement changes the number of round trips.
+            node.setting("auto.leader.rebalance.enable=false");
+            node.setting("milena.balance.load=false");
             node.setting(
                 "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector");
           });
@@ -211,7 +215,10 @@ class ZonesIT {
         time(fewest, "transaction commit", transactional::commitTransaction);
         // By now, the write for the delivery is complete, so the acknowledgement does not wait for
         // it.
-        time(fewest, "share acknowledgement", worker::commitSync);
+        time(
+            fewest,
+            "share acknowledgement",
+            () -> assertThat(worker.commitSync().values()).containsExactly(Optional.empty()));
       }
     }
     return fewest;
