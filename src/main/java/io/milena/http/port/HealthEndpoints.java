@@ -170,9 +170,9 @@ final class HealthEndpoints {
   }
 
   /**
-   * Asks the nodes which voters they cannot reach, if they would have to elect a successor of this
-   * node. Requests share a recent query, because anyone may send them. A node that does not respond
-   * prevents no stop, because it may run 0.4.0.
+   * Queries the nodes for the voters that they cannot reach, if they would have to elect a
+   * successor of this node. Requests share a recent query, because anyone may send them. A node
+   * that does not respond prevents no stop, because it may run 0.4.0.
    */
   private synchronized CompletionStage<Map<Integer, List<Integer>>> unreachableVoters(
       @Nullable RaftStatus quorum) {

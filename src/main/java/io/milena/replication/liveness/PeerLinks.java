@@ -2,6 +2,7 @@ package io.milena.replication.liveness;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
@@ -168,7 +169,7 @@ public final class PeerLinks {
   private static Map<Integer, Integer> check(
       Set<Connection> connections, Set<Integer> expected, Map<Integer, Integer> before) {
     Map<Integer, Integer> now = new HashMap<>();
-    for (Connection connection : connections) {
+    for (Connection connection : List.copyOf(connections)) {
       boolean isClosed = connection.isClosed;
       if (connection.hasProgressed) {
         connection.hasProgressed = false;
