@@ -283,6 +283,7 @@ class PartitionActorTest {
     CompletableFuture<Void> notified = new CompletableFuture<>();
     replica.beforeAppends(() -> {
       get(notified);
+      replica.beforeAppends(() -> {}); // The event is repeated only once, so that must succeed.
       throw new IllegalStateException("as the test wants it");
     });
     StateMachineActor.Serve<OffsetCommitResponseData> breaking = commitRequest();
@@ -297,7 +298,6 @@ class PartitionActorTest {
     get(other.future());
     notified.complete(null);
     get(breaking.future());
-    replica.beforeAppends(() -> {});
     until(() -> committed(partition) == -1);
   }
 
