@@ -61,7 +61,8 @@ class MonitoringFilesTest {
     // These need a second node or cluster. ReferencePagesTest verifies this page.
     String reference = Files.readString(Path.of("docs/reference/metrics.md"));
     named.removeIf(name ->
-        name.matches("milena_(replication_)?link_.*") && reference.contains("`" + name + "`"));
+        name.matches("milena_(replication_|quorum_)?link_.*")
+            && reference.contains("`" + name + "`"));
     Map<String, String> settings =
         new HashMap<>(new TestCertificates(data, "metrics").pem("CN=localhost"));
     settings.put("listeners", "PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0");

@@ -29,10 +29,13 @@ class MaintenanceCommandTest {
       assertThat(Commands.run(ExitCode.OK, "cluster", "maintenance", "2", bootstrap))
           .contains("node 2 leads no partitions");
 
+      TestNode.createTopics(
+          admin, List.of(first, second), List.of(new NewTopic("single", Map.of(0, List.of(1)))));
+      Commands.run(ExitCode.OK, "cluster", "maintenance", "2", "--end", bootstrap);
       assertThat(
               Commands.run(
-                  ExitCode.CONFLICT, "cluster", "maintenance", "1", "--timeout=3", bootstrap))
-          .contains("still leads 1 partition(s)");
+                  ExitCode.CONFLICT, "cluster", "maintenance", "1", "--timeout=5", bootstrap))
+          .contains("node 1 is in maintenance, but still leads");
     }
   }
 }
