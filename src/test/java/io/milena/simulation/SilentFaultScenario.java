@@ -71,14 +71,41 @@ final class SilentFaultScenario {
     time.every(2_000, this::checkHonesty);
     time.run(FAULT_MS);
     boolean isSlow = fault == SilentFault.ALL_DISKS_ARE_SLOW;
-    // Each node returns at once after its first stall, so it can cause two changes.
+    // A slow disk is avoided for longer after each stall, so its node can cause three changes.
     assertThat(leaderChanges)
         .as("the leader changes")
-        .isLessThanOrEqualTo(isSlow ? 6 : changesAddress() ? 2 : 1);
+        .isLessThanOrEqualTo(isSlow ? 9 : changesAddress() ? 2 : 1);
     cluster.network.filter = (_, _, _) -> false;
     time.trace("the fault ends");
-    time.run(RETURN_MS_MAX + (isSlow ? AVOIDED_MS_MAX : 0));
+    time.run(isSlow ? AVOIDED_MS_MAX : 0);
+    awaitCatchUp();
     assertThat(set().isr()).as("the ISR after the fault").hasSize(3);
+  }
+
+  /** A seed can limit each fetch to one batch, so the bound starts when the lag stops falling. */
+  private void awaitCatchUp() {
+    long leastLag = lag();
+    long progressMs = time.nowMs();
+    while (time.nowMs() - progressMs < RETURN_MS_MAX) {
+      time.run(500);
+      if (lag() < leastLag) {
+        leastLag = lag();
+        progressMs = time.nowMs();
+      }
+    }
+  }
+
+  /** Returns the number of committed records that the replicas lack. */
+  private long lag() {
+    long lag = 0;
+    for (TopicPartition partition : cluster.settings.allPartitions()) {
+      long committedEnd = cluster.checker.history(partition).endOffset();
+      for (int id : set().replicas()) {
+        long end = cluster.node(id).running().replica(partition).view().log().logEndOffset();
+        lag += Math.max(0, committedEnd - end);
+      }
+    }
+    return lag;
   }
 
   private ReplicaSetImage set() {
@@ -195,11 +222,19 @@ final class SilentFaultScenario {
               issues.stream()
                   .filter(issue -> issue.kind().stopsWrites())
                   .filter(issue -> issue.partitions().contains(partition.partition()))
-                  .anyMatch(issue -> issue.reason().matches(".*(stalled disk in /|host.:9092).*"));
+                  .anyMatch(issue -> issue.reason().matches(".*(" + expectedReason() + ").*"));
           if (!isReported && time.nowMs() < endMs) {
             time.violate("%s takes no writes, but the diagnostics are %s", partition, issues);
           }
         });
+  }
+
+  /** A follower that loses only large messages can rejoin the ISR while there are no writes. */
+  private String expectedReason() {
+    boolean mayRejoin =
+        fault == SilentFault.LEADER_LOSES_LARGE_MESSAGES
+            || fault == SilentFault.FOLLOWER_LOSES_LARGE_MESSAGES;
+    return "stalled disk in /|host.:9092" + (mayRejoin ? "|is in the ISR but is not fetching" : "");
   }
 
   private void requestStalls(SimulatedBroker node, List<ReplicaStallReason> stalls) {
