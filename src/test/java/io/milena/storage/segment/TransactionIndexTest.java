@@ -95,7 +95,8 @@ class TransactionIndexTest {
     List<Entry> model = new ArrayList<>();
     try (TransactionIndex index = TransactionIndex.create(file())) {
       for (int round = 0; round < 12; round++) {
-        append(index, model, random.nextInt(16 * TransactionIndex.BLOCK_ENTRIES), random);
+        // The truncation removes at most 500 entries.
+        append(index, model, random.nextInt(501, 16 * TransactionIndex.BLOCK_ENTRIES), random);
         long end = model.getLast().lastOffset() - random.nextInt(5000);
         index.truncateTo(end);
         model.removeIf(entry -> entry.lastOffset() >= end);
