@@ -38,9 +38,14 @@ class LivenessSimulationTest {
       SplittableRandom random = new SplittableRandom(seed);
       SimulatedQuorum quorum = started(random);
       int changeOneIn = random.nextInt(3) * 4;
+      Node lastLeader = null;
       for (int pause = 0; pause < 10; pause++) {
         Node victim = quorum.nodes.get(random.nextInt(quorum.nodes.size()));
         boolean isElecting = quorum.leader().isEmpty();
+        lastLeader = quorum.leader().orElse(lastLeader);
+        if (isElecting && victim.equals(lastLeader)) {
+          continue; // Its session runs until it follows a successor, so its pauses would add up.
+        }
         victim.fault = Fault.PAUSED;
         quorum.run(random.nextBoolean() ? 3_000 : random.nextInt(500, 3_000), changeOneIn);
         victim.fault = Fault.NONE;
