@@ -26,6 +26,9 @@ import org.junit.jupiter.api.parallel.Isolated;
 class RollingUpgradeIT {
   private static final String PAGE = "docs/operations/upgrade.md";
 
+  /** The command also warns about this machine's limits, so its exit code is ignored. */
+  private static final String CHECK = "milena check || true";
+
   @TempDir Path shared;
   @TempDir Path outside;
 
@@ -45,6 +48,7 @@ class RollingUpgradeIT {
         PageCommands page = moveTo(current, hosts, load, "second upgrade");
 
         Host first = hosts.all().getFirst();
+        assertThat(first.run(CHECK)).doesNotContain("could not be checked");
         assertThat(first.run(page.next("features --upgrade"))).contains("milena.formats.version");
         page.assertNoneRemaining();
         hosts.runOnEach("! grep 'older than the logs' /var/log/milena.log");
@@ -130,6 +134,9 @@ class RollingUpgradeIT {
           .startsWith("/opt/milena-" + release.version() + "/");
       if (host == hosts.all().getFirst()) {
         load.verifyAfter(name + " of the first node");
+        if (name.equals("upgrade")) {
+          assertThat(host.run(CHECK)).contains("could not be checked");
+        }
       }
     }
     load.verifyAfter(name);
