@@ -48,7 +48,9 @@ class RollingUpgradeIT {
         PageCommands page = moveTo(current, hosts, load, "second upgrade");
 
         Host first = hosts.all().getFirst();
-        assertThat(first.run(CHECK)).doesNotContain("could not be checked");
+        assertThat(first.run(CHECK))
+            .containsPattern("(?m)^(passed|FAILED: \\d+ problems? found)$")
+            .doesNotContain("could not be checked");
         assertThat(first.run(page.next("features --upgrade"))).contains("milena.formats.version");
         page.assertNoneRemaining();
         hosts.runOnEach("! grep 'older than the logs' /var/log/milena.log");
