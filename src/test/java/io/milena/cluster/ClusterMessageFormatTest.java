@@ -102,6 +102,22 @@ class ClusterMessageFormatTest {
   }
 
   @Test
+  void readsTheLeaderStatusOfRelease040() throws Exception {
+    ObjectNode message = cbor().valueToTree(samples.of(MetadataQuorum.LeaderStatus.class));
+    assertThat(message.remove("lagMs")).isNotNull();
+
+    var read =
+        cbor().readValue(cbor().writeValueAsBytes(message), MetadataQuorum.LeaderStatus.class);
+
+    assertThat(read.lagMs()).isEmpty();
+  }
+
+  private static ObjectMapper cbor() {
+    return JacksonObjectMapperProvider.get(Adapter.toClassic(testKit.system()))
+        .getOrCreate("jackson-cbor", Optional.empty());
+  }
+
+  @Test
   void loadReportRoundTrips() {
     verify(new LoadBalancer.LoadReport(3, 1L << 40, Map.of(7, 1L << 33, 8, 100L), Set.of(7)));
     verify(new LoadBalancer.LoadReport(3, 9, Map.of(), Set.of()));
@@ -110,9 +126,7 @@ class ClusterMessageFormatTest {
   /** A node of a newer release may send more fields, and a node of an older release fewer. */
   @Test
   void toleratesUnknownAndMissingFields() throws Exception {
-    ObjectMapper cbor =
-        JacksonObjectMapperProvider.get(Adapter.toClassic(testKit.system()))
-            .getOrCreate("jackson-cbor", Optional.empty());
+    ObjectMapper cbor = cbor();
     var command = (MetadataCommand.RegisterNode) samples.of(MetadataCommand.RegisterNode.class);
     ObjectNode message = cbor.valueToTree(command);
     message.put("newer", 7).putObject("clusterAddress").put("host", "h").put("newer", 7);

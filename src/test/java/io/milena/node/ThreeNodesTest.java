@@ -53,6 +53,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.DuplicateVoterException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -232,6 +234,34 @@ class ThreeNodesTest {
     }
     createTopic(first, "after");
     Await.until(() -> topics(second).contains("after"), "the topic at node 2");
+  }
+
+  /** Tests KIP-836. The observer often lacks the newest entry while the voter writes. */
+  @Test
+  void observerHasACaughtUpTimeWhileTheMetadataChanges() throws Exception {
+    TestNode first =
+        TestNode.start(directory.resolve("node-1"), Map.of("milena.metadata.voters", "1"));
+    nodes.add(first);
+    start(2, first.bootstrap());
+    try (Admin writer = first.admin();
+        Admin reader = first.admin()) {
+      Await.until(() -> hasCaughtUpTime(reader), "the observer has caught up");
+      for (int change = 0; change < 20; change++) {
+        var quota =
+            new ClientQuotaAlteration(
+                new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, "client-" + change)),
+                List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1e9)));
+        var altered = writer.alterClientQuotas(List.of(quota)).all();
+        do {
+          assertThat(hasCaughtUpTime(reader)).isTrue();
+        } while (!altered.isDone());
+        altered.get();
+      }
+    }
+  }
+
+  private static boolean hasCaughtUpTime(Admin admin) throws Exception {
+    return quorum(admin).observers().getFirst().lastCaughtUpTimestamp().isPresent();
   }
 
   private static QuorumInfo quorum(Admin admin) throws Exception {

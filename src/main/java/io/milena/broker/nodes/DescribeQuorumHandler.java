@@ -195,11 +195,13 @@ public final class DescribeQuorumHandler implements ApiHandler {
     Long idleMs = response.silentMs().get(nodeId);
     long lastSeenMs = idleMs == null ? UNKNOWN : nowMs - idleMs;
     boolean isCaughtUp = peer != null && peer.matchIndex() >= raft.last().index();
+    Long lagMs = response.lagMs().get(nodeId);
+    long laggingSinceMs = lagMs == null ? UNKNOWN : Math.min(nowMs - lagMs, lastSeenMs);
     return state
         // The leader does not know the log end of a node that has not responded in this epoch.
         .setLogEndOffset(peer == null || peer.matchIndex() == 0 ? UNKNOWN : peer.matchIndex() + 1)
         .setLastFetchTimestamp(lastSeenMs)
-        .setLastCaughtUpTimestamp(isCaughtUp ? lastSeenMs : UNKNOWN);
+        .setLastCaughtUpTimestamp(isCaughtUp ? lastSeenMs : laggingSinceMs);
   }
 
   private static Node node(NodeImage node) {

@@ -13,7 +13,6 @@ import io.milena.metadata.raft.core.RaftCore;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -60,9 +59,10 @@ final class MetadataMaintenance {
     return liveness.onMessage(from, message, raft);
   }
 
-  /** Returns the milliseconds since each node last made progress. */
-  Map<Integer, Long> msSinceProgress() {
-    return liveness.msSinceProgress();
+  /** Returns this member's view of the quorum. */
+  MetadataQuorum.LeaderStatus status(RaftCore raft) {
+    return new MetadataQuorum.LeaderStatus(
+        raft.status(), liveness.msSinceProgress(), liveness.msSinceCaughtUp());
   }
 
   void recordExit(int nodeId, long nodeEpoch) {

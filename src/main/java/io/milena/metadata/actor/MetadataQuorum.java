@@ -165,11 +165,15 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    *
    * @param silentMs the milliseconds since each node last made progress; nodes that the member has
    *     never tracked are omitted
+   * @param lagMs the milliseconds since each node last had all of the leader's entries; nodes that
+   *     have not caught up in this epoch are omitted, and a leader of 0.4.0 omits all
    */
-  public record LeaderStatus(RaftStatus status, Map<Integer, Long> silentMs)
+  public record LeaderStatus(
+      RaftStatus status, Map<Integer, Long> silentMs, Map<Integer, Long> lagMs)
       implements ClusterMessage {
     public LeaderStatus {
       silentMs = Map.copyOf(silentMs);
+      lagMs = lagMs == null ? Map.of() : Map.copyOf(lagMs);
     }
   }
 
@@ -537,7 +541,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   private void onGetLeaderStatus(GetLeaderStatus request) {
     int leader = core().leaderId();
     if (leader == core().nodeId() || leader == HardState.NO_NODE || request.hops() == 0) {
-      request.replyTo().tell(new LeaderStatus(core().status(), maintenance.msSinceProgress()));
+      request.replyTo().tell(maintenance.status(core()));
     } else {
       peers.send(leader, new GetLeaderStatus(request.replyTo(), request.hops() - 1));
     }

@@ -48,6 +48,9 @@ public final class NodeLiveness {
   /** How much of the log, and of a snapshot in transfer, a follower has acknowledged. */
   private record Stored(long matchIndex, long snapshotBytes) {}
 
+  /** The last index in the leader's log at a point in time. */
+  private record LogEnd(long index, long atNanos) {}
+
   private final int self;
   private final long sessionTimeoutNanos;
   private final long tickNanos;
@@ -56,6 +59,11 @@ public final class NodeLiveness {
   private final Map<Integer, Long> lastResponseNanos = new HashMap<>();
   private final Map<Integer, Stored> stored = new HashMap<>();
   private final Map<Integer, Long> exitedEpochs = new HashMap<>();
+
+  /** The end of the leader's log that each follower must reach to count as caught up again. */
+  private final Map<Integer, LogEnd> catchUpTargets = new HashMap<>();
+
+  private final Map<Integer, Long> lastCaughtUpNanos = new HashMap<>();
 
   /** The time of the last fence command for each node epoch. */
   private final Map<Long, Long> fenceRequestedNanos = new HashMap<>();
@@ -128,6 +136,20 @@ public final class NodeLiveness {
     if (now.matchIndex() >= raft.commitIndex() || !now.equals(before)) {
       lastProgressNanos.put(from, nowNanos);
     }
+    trackCatchUp(from, now.matchIndex(), new LogEnd(raft.lastIndex(), nowNanos));
+  }
+
+  /**
+   * Records the latest time whose entries a follower has stored. While the log grows continuously,
+   * a healthy follower only ever reaches an earlier end of it.
+   */
+  private void trackCatchUp(int follower, long matchIndex, LogEnd end) {
+    LogEnd target =
+        matchIndex >= end.index() ? end : catchUpTargets.computeIfAbsent(follower, _ -> end);
+    if (matchIndex >= target.index()) {
+      lastCaughtUpNanos.put(follower, target.atNanos());
+      catchUpTargets.put(follower, end);
+    }
   }
 
   private boolean onMessageFromLeader(int from, Message message, RaftCore raft) {
@@ -162,9 +184,21 @@ public final class NodeLiveness {
    * this member has never tracked are omitted.
    */
   public Map<Integer, Long> msSinceProgress() {
-    Map<Integer, Long> idleMs = new HashMap<>();
-    lastProgressNanos.forEach((node, at) -> idleMs.put(node, (nowNanos - at) / 1_000_000));
-    return idleMs;
+    return msSince(lastProgressNanos);
+  }
+
+  /**
+   * Returns the milliseconds since each follower last had all of this leader's entries (KIP-836),
+   * on this object's clock. Followers that have not caught up in this epoch are omitted.
+   */
+  public Map<Integer, Long> msSinceCaughtUp() {
+    return msSince(lastCaughtUpNanos);
+  }
+
+  private Map<Integer, Long> msSince(Map<Integer, Long> nanosByNode) {
+    Map<Integer, Long> elapsedMs = new HashMap<>();
+    nanosByNode.forEach((node, at) -> elapsedMs.put(node, (nowNanos - at) / 1_000_000));
+    return elapsedMs;
   }
 
   /**
@@ -198,6 +232,8 @@ public final class NodeLiveness {
         (node, at) -> node == previousLeader ? at : Long.valueOf(nowNanos));
     lastResponseNanos.clear();
     stored.clear();
+    catchUpTargets.clear();
+    lastCaughtUpNanos.clear();
     fenceRequestedNanos.clear();
   }
 

@@ -1,6 +1,7 @@
 package io.milena.metadata.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.milena.metadata.MetadataFixture;
 import io.milena.metadata.command.MetadataCommand.FenceNode;
@@ -101,6 +102,47 @@ class NodeLivenessTest {
     liveness.becomeLeader();
 
     assertThat(fencedAfter(3_000)).isEmpty();
+  }
+
+  @Test
+  void followerIsCaughtUpToTheLatestLogEndThatItHasStored() {
+    var leader =
+        new RaftCore(
+            RaftConfig.defaults(0), DurableState.initial(new Membership(Set.of(0), Set.of(1))), 1);
+    leader.start();
+    liveness.becomeLeader();
+    long first = append(leader);
+    acknowledge(leader, first - 1);
+    assertThat(liveness.msSinceCaughtUp()).isEmpty();
+
+    // The follower never reaches the current end of the log.
+    long second = append(leader);
+    long third = append(leader);
+    acknowledge(leader, first);
+    assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 200L));
+    long fourth = append(leader);
+    acknowledge(leader, second);
+    assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 300L));
+    acknowledge(leader, third);
+    assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 100L));
+
+    acknowledge(leader, fourth);
+    assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 0L));
+    liveness.becomeLeader();
+    assertThat(liveness.msSinceCaughtUp()).isEmpty();
+  }
+
+  /** Appends an entry after 100 ms, and returns its index. */
+  private long append(RaftCore leader) {
+    liveness.advanceClock(100 * MILLISECOND);
+    leader.step(new Input.Propose(0, new byte[1]));
+    return leader.lastIndex();
+  }
+
+  private void acknowledge(RaftCore leader, long index) {
+    var response = new Message.AppendResponse(leader.epoch(), index);
+    leader.step(new Input.Receive(1, response));
+    liveness.onMessage(1, response, leader);
   }
 
   private void followNode1() {

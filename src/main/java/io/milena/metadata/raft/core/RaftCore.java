@@ -159,6 +159,11 @@ public final class RaftCore {
     return server.role() instanceof Leader;
   }
 
+  /** Returns the last index in this server's log, which may not be committed yet. */
+  public long lastIndex() {
+    return server.log.last().index();
+  }
+
   /** Returns the last index that this server knows to be committed. */
   public long commitIndex() {
     return server.log.commitIndex();
