@@ -549,7 +549,7 @@ final class LogLoader implements LogScan.Listener {
         .run();
     // A killed process may have left a truncation in the page cache only.
     if (report.truncatedBytes > 0 || (!state.cleanShutdown() && manifestFile.number() > 1)) {
-      log.truncations++; // The log flushes the truncation when it is closed.
+      log.countTruncation(); // The log flushes the truncation when it is closed.
     }
     LogFailedException.unlessShortage(manifestFile::maintain);
   }

@@ -48,7 +48,12 @@ public final class LogMove {
   private final DiskReserve reserve;
   private final Clock clock;
   private volatile @Nullable PartitionLog copy;
-  private int truncations = -1;
+
+  /**
+   * The source's truncations when the copy was last empty. Only the owner thread writes this,
+   * because another thread could count a truncation that the source's view does not show yet.
+   */
+  private int truncations;
 
   /**
    * Prepares a move and suspends compaction of the source log.
@@ -63,6 +68,7 @@ public final class LogMove {
     this.target = target.logPath(source.partition());
     this.reserve = target.reserve();
     this.clock = clock;
+    this.truncations = source.truncations();
     // Otherwise the copy could get a record and miss the tombstone that was purged meanwhile.
     source.setMoving(true);
   }
@@ -80,7 +86,8 @@ public final class LogMove {
   }
 
   /**
-   * Copies the log up to its current end offset and flushes the copy.
+   * Copies the log up to its current end offset and flushes the copy. If the log has been
+   * truncated, this method returns early, and {@link #finish} discards the copy.
    *
    * @return false if copying was stopped
    * @throws LogFailedException if the copy cannot be written or the log is corrupt
@@ -91,9 +98,24 @@ public final class LogMove {
     if (to == null) {
       to = begin();
     }
+    try {
+      return copyToEnd(to, pace);
+    } catch (IOException failure) {
+      if (mayHaveDiverged()) {
+        return true;
+      }
+      throw failure;
+    }
+  }
+
+  private boolean mayHaveDiverged() {
+    return source.truncations() != truncations;
+  }
+
+  private boolean copyToEnd(PartitionLog to, CompactionThrottle pace) throws IOException {
     // Records appended after this point are copied in the next round or by the owner thread.
     long end = source.view().logEndOffset();
-    while (true) {
+    while (!mayHaveDiverged()) {
       LogView from = source.view();
       if (from.logStartOffset() > to.logEndOffset()) {
         restartCopy(to, from);
@@ -155,7 +177,6 @@ public final class LogMove {
             .log();
     opened.keepFree(reserve);
     copy = opened;
-    truncations = source.truncations();
     return opened;
   }
 
@@ -218,8 +239,7 @@ public final class LogMove {
       throw new IllegalStateException(owned.partition() + " is not the log that was copied");
     }
     LogView from = owned.view();
-    if (owned.truncations() != truncations) {
-      // The log was truncated, so the copy may have diverged from it.
+    if (mayHaveDiverged()) {
       to.truncateFullyAndStartAt(0).run();
       truncations = owned.truncations();
       return Optional.empty();

@@ -68,7 +68,7 @@ final class LogState {
   int directoryChangesForced;
 
   /** The number of truncations. */
-  int truncations;
+  volatile int truncations;
 
   /** Shared by the views since the last truncation. The next truncation sets and replaces it. */
   AtomicBoolean areViewsOutdated = new AtomicBoolean();
@@ -171,6 +171,12 @@ final class LogState {
         compaction(),
         manifest.state().damage().firstLostOffset(),
         areViewsOutdated);
+  }
+
+  /** Counts a truncation, which must precede its changes to the files. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the owner thread writes the field.
+  void countTruncation() {
+    truncations++;
   }
 
   /**

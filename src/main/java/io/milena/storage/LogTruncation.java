@@ -88,7 +88,7 @@ final class LogTruncation {
 
   private static void truncateFiles(LogState log, int last, SegmentReader.Boundary end)
       throws IOException {
-    log.truncations++;
+    log.countTruncation();
     // The newest segments go first, so that a crash leaves no gap.
     for (int index = log.segments.count() - 1; index > last; index--) {
       log.removeSegments(index, index + 1, 0);
@@ -112,7 +112,7 @@ final class LogTruncation {
   }
 
   private static void removeAllFiles(LogState log) throws IOException {
-    log.truncations++;
+    log.countTruncation();
     // The newest files go first, so that a crash leaves a valid prefix of the log. A remaining
     // suffix would look like a complete log whose start had been deleted.
     for (long snapshot : log.snapshots.offsets()) {

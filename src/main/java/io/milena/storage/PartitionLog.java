@@ -843,7 +843,7 @@ public final class PartitionLog implements ReplicatedLog {
     moving = isMoving;
   }
 
-  /** Returns the number of truncations since the log was opened. */
+  /** Returns the number of truncations since the log was opened. This method is thread-safe. */
   int truncations() {
     return log.truncations;
   }

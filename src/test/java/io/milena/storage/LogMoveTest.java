@@ -146,6 +146,44 @@ class LogMoveTest {
     assertThat(log.logEndOffset()).isEqualTo(end);
   }
 
+  @Test
+  void moveStartsOverIfATruncationChangesTheBatchAtTheEndOfTheCopy() throws Exception {
+    append(4);
+    LogMove move = move();
+    move.copy(CompactionThrottle.unlimited());
+    log.truncateTo(9).run();
+    append(LogFixtures.batch(NOW_MS, 5, 50));
+    List<byte[]> before = content();
+
+    assertThat(move.copy(CompactionThrottle.unlimited())).isTrue();
+    assertThat(finish(move)).isFalse();
+    assertThat(move.copy(CompactionThrottle.unlimited())).isTrue();
+    assertThat(finish(move)).isTrue();
+
+    assertThat(content()).usingRecursiveComparison().isEqualTo(before);
+  }
+
+  @Test
+  void truncationDuringTheCopyDoesNotFailTheMove() throws Exception {
+    append(100);
+    LogMove move = move();
+    AtomicInteger chunks = new AtomicInteger();
+    move.copy(_ -> {
+      if (chunks.getAndIncrement() == 0) {
+        log.truncateTo(move.copiedToOffset() - 3).run();
+        append(LogFixtures.batch(NOW_MS, 5, 50));
+      }
+      return true;
+    });
+    List<byte[]> before = content();
+
+    assertThat(finish(move)).isFalse();
+    move.copy(CompactionThrottle.unlimited());
+    assertThat(finish(move)).isTrue();
+
+    assertThat(content()).usingRecursiveComparison().isEqualTo(before);
+  }
+
   /** The copy must match the log, however the log changes during the copy. */
   static List<Long> seeds() {
     return Seeds.range(12);
