@@ -113,6 +113,7 @@ final class SimulatedQuorum {
   }
 
   private void drain(List<Handover> handovers, HandoverGate gate, Runnable then) {
+    MetadataImage atStart = image;
     Set<Handover> drained = new HashSet<>();
     CompletableFuture<Void> ended = new CompletableFuture<>();
     for (Handover handover : handovers) {
@@ -130,7 +131,7 @@ final class SimulatedQuorum {
     var _ =
         ended.thenRun(() -> {
           time.trace("drained {} of {}", drained.size(), handovers);
-          gate.onDrained(handovers, drained);
+          gate.onDrained(atStart, handovers, drained);
           time.after(0, then);
         });
   }

@@ -48,7 +48,8 @@ final class Handovers {
         drainer
             .drain(image, awaited)
             .whenComplete((drained, _) ->
-                self.tell(new Drained(request, awaited, drained == null ? Set.of() : drained)));
+                self.tell(
+                    new Drained(request, image, awaited, drained == null ? Set.of() : drained)));
   }
 
   /** Starts the drains that a decision has left to a later one. */
@@ -60,7 +61,7 @@ final class Handovers {
   }
 
   void onDrained(Drained result) {
-    result.request().handovers().onDrained(result.requested(), result.succeeded());
+    result.request().handovers().onDrained(result.image(), result.requested(), result.succeeded());
     commands.waiting().addFirst(result.request()); // The leaders are paused until it is decided.
     if (result.request().command() instanceof CompleteHandovers) {
       isCompleting = !result.succeeded().containsAll(result.requested());

@@ -195,8 +195,13 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    */
   record Written(ActorRef<RaftJournal.Write> journal, long sequence) implements Command {}
 
-  /** Reports the result of the drains for which a command has waited. */
-  record Drained(Request request, List<Handover> requested, Set<Handover> succeeded)
+  /**
+   * Reports the result of the drains for which a command has waited.
+   *
+   * @param image the image when the drains started
+   */
+  record Drained(
+      Request request, MetadataImage image, List<Handover> requested, Set<Handover> succeeded)
       implements Command {}
 
   enum Internal implements Command {

@@ -2,11 +2,16 @@ package io.milena.metadata.placement;
 
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the decision of one command move a leadership away from a working leader only after that
@@ -25,6 +30,9 @@ public final class HandoverGate {
   private final List<Handover> awaited = new ArrayList<>();
   private final List<Handover> deferred = new ArrayList<>();
   private int rounds;
+
+  /** The latest topics in which {@link #drained} is known to cover every partition of its sets. */
+  private Map<Uuid, TopicImage> coveredTopics = Map.of();
 
   private HandoverGate(boolean isOpen) {
     this.isOpen = isOpen;
@@ -72,11 +80,44 @@ public final class HandoverGate {
   }
 
   private boolean isAllowed(MetadataImage image, ReplicaSetImage set, Handover handover) {
+    if (handover.partitions().isEmpty()) {
+      forgetDrainsOfGrownSets(image);
+    }
     return isOpen
         || set.leader() == ReplicaSetImage.NO_LEADER
         || set.leader() == handover.successor()
         || image.isEmpty(set)
         || drained.contains(handover);
+  }
+
+  /**
+   * A drain pauses only the partitions that its set had when it started. A merge or a new topic can
+   * add others without changing the set's leader epoch.
+   */
+  @SuppressWarnings("ReferenceEquality") // Images share their unchanged parts.
+  private void forgetDrainsOfGrownSets(MetadataImage image) {
+    Map<Uuid, TopicImage> topics = image.topicsById();
+    if (!drained.isEmpty() && topics != coveredTopics) {
+      Set<Integer> grown = new HashSet<>();
+      for (TopicImage topic : topics.values()) {
+        TopicImage before = coveredTopics.get(topic.id());
+        if (topic != before) {
+          topic.partitions().stream()
+              .filter(partition -> hasJoinedItsSet(partition, before))
+              .forEach(partition -> grown.add(partition.replicaSetId()));
+        }
+      }
+      drained.removeIf(
+          handover -> handover.partitions().isEmpty() && grown.contains(handover.setId()));
+    }
+    coveredTopics = topics;
+  }
+
+  private static boolean hasJoinedItsSet(PartitionImage partition, @Nullable TopicImage before) {
+    return before == null
+        || !before.has(partition.partition())
+        || before.partitions().get(partition.partition()).replicaSetId()
+            != partition.replicaSetId();
   }
 
   /** Removes and returns the handovers to drain before the command is decided again. */
@@ -98,8 +139,13 @@ public final class HandoverGate {
     return taken;
   }
 
-  /** Records which of the requested drains have succeeded. */
-  public void onDrained(List<Handover> requested, Set<Handover> succeeded) {
+  /**
+   * Records which of the requested drains have succeeded.
+   *
+   * @param image the image from which the drains took the partitions of their sets
+   */
+  public void onDrained(MetadataImage image, List<Handover> requested, Set<Handover> succeeded) {
+    forgetDrainsOfGrownSets(image);
     rounds++;
     requested.forEach(handover -> (succeeded.contains(handover) ? drained : late).add(handover));
   }
