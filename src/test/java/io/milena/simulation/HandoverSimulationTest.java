@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class HandoverSimulationTest {
 
   private static final int CHANGES_MS = 20_000;
+  private static final int CATCH_UP_MS = 180_000;
 
   private record Acknowledged(TopicPartition partition, RecordBatch batch) {}
 
@@ -66,7 +67,10 @@ class HandoverSimulationTest {
         changeLeader();
         time.run(time.random.nextInt(600));
       }
-      time.run(10_000);
+      // A new replica may copy only one batch in each round trip, because fetch sizes are random.
+      do {
+        time.run(10_000);
+      } while (isReassigning() && time.nowMs() < endMs + CATCH_UP_MS);
       MetadataInvariants.check(cluster.quorum.image());
       assertThat(cluster.quorum.image().replicaSets().values())
           .noneMatch(ReplicaSetImage::isReassigning);
@@ -82,6 +86,11 @@ class HandoverSimulationTest {
                   .filter(this::isLost)
                   .map(it -> it.partition() + "@" + it.batch().baseOffset()))
           .isEmpty();
+    }
+
+    private boolean isReassigning() {
+      return cluster.quorum.image().replicaSets().values().stream()
+          .anyMatch(ReplicaSetImage::isReassigning);
     }
 
     /** Reads the leader's log, because two replicas commit nothing after the shutdown of one. */
