@@ -72,6 +72,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
+  /** The interval at which a drain checks whether its replicas have been assigned. */
+  private static final long ASSIGNMENT_POLL_MS = 20;
+
   /**
    * The intervals of the periodic maintenance tasks.
    *
@@ -387,21 +390,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * @return its {@linkplain Drain#result result}, which the caller must complete at its timeout
    */
   public CompletableFuture<Boolean> drain(Handover handover) {
-    List<ReplicaHandle> handles;
-    try {
-      handles = handlesOf(handover.partitions());
-    } catch (IOException notAssignedYet) {
-      return CompletableFuture.completedFuture(false);
-    }
+    int count = handover.partitions().stream().mapToInt(it -> it.partitions().size()).sum();
     Drain drain =
-        new Drain(
-            handover.leaderEpoch(), handover.successor(), handles.size(), clock.monotonicNanos());
-    for (ReplicaHandle handle : handles) {
-      // A replica that hangs has failed, and waiting for it would keep the leadership there.
-      if (handle.isBlocked() || !handle.tell(new ReplicaCommand.BeginDrain(drain))) {
-        drain.onDrained();
-      }
-    }
+        new Drain(handover.leaderEpoch(), handover.successor(), count, clock.monotonicNanos());
     var _ =
         drain
             .result()
@@ -415,10 +406,40 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
                     handover.successor(),
                     handover.setId(),
                     Drain.TIMEOUT_MS);
+              }
+            });
+    begin(drain, handover.partitions());
+    return drain.result();
+  }
+
+  /**
+   * Waits for missing replicas, because the quorum leader's image may be newer than this node's.
+   */
+  private void begin(Drain drain, List<TopicPartitions> partitions) {
+    if (drain.result().isDone()) {
+      return;
+    }
+    List<ReplicaHandle> handles;
+    try {
+      handles = handlesOf(partitions);
+    } catch (IOException notAssignedYet) {
+      clock.delayed(ASSIGNMENT_POLL_MS).execute(() -> begin(drain, partitions));
+      return;
+    }
+    for (ReplicaHandle handle : handles) {
+      // A replica that hangs has failed, and waiting for it would keep the leadership there.
+      if (handle.isBlocked() || !handle.tell(new ReplicaCommand.BeginDrain(drain))) {
+        drain.onDrained();
+      }
+    }
+    var _ =
+        drain
+            .result()
+            .thenAccept(isDrained -> {
+              if (!isDrained) {
                 handles.forEach(handle -> handle.tell(new ReplicaCommand.ExpireWaiting()));
               }
             });
-    return drain.result();
   }
 
   /** Returns the elections that this node runs. */

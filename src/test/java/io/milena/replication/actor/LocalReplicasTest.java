@@ -28,6 +28,7 @@ import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.ReplicaState;
 import io.milena.metadata.image.TestReplicaSets;
+import io.milena.metadata.placement.Handover;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.network.ManualClock;
 import io.milena.node.Await;
@@ -279,6 +280,27 @@ class LocalReplicasTest {
         MetadataReplay.apply(image, image.appliedIndex() + 1, List.of(records));
     image = applied.image();
     replicas.onImage(applied.delta(), image);
+  }
+
+  /** The quorum leader can request a drain before this node has applied the new topic. */
+  @Test
+  void drainPausesAReplicaThatIsAssignedAndOpenedLater() throws Exception {
+    Uuid later = new Uuid(6, 6);
+    mayOpen = new CompletableFuture<>();
+    CompletableFuture<Boolean> drained =
+        replicas.drain(
+            new Handover(0, 3, NODE, 2, List.of(new TopicPartitions(later, List.of(0)))));
+    assertThat(drained).isNotDone();
+
+    apply(new MetadataRecord.TopicCreated("later", later, false, List.of(0)));
+    mayOpen.complete(null);
+    assertThat(drained.get()).isTrue();
+
+    Replica replica = replicas.find(new TopicPartition("later", 0));
+    CompletionStage<AppendOutcome> paused =
+        replica.append(LogFixtures.batch(1, 1, 10), -1, AppendOrigin.CLIENT, (short) 1, 30_000);
+    apply(new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 2, 4, false)));
+    assertThat(paused.toCompletableFuture().get()).isInstanceOf(AppendOutcome.Rejected.class);
   }
 
   /**
