@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -124,8 +125,7 @@ public final class AcknowledgedRecords implements AutoCloseable {
     properties.put("acks", "all");
     properties.put("delivery.timeout.ms", "240000");
     properties.put("request.timeout.ms", "5000");
-    properties.put("reconnect.backoff.max.ms", "100");
-    properties.put("retry.backoff.max.ms", "100");
+    properties.putAll(ClientAccess.SHORT_BACKOFFS);
     properties.put("max.block.ms", "60000");
     properties.putAll(settings);
     producer = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer());
@@ -208,9 +208,27 @@ public final class AcknowledgedRecords implements AutoCloseable {
           .until(() -> count.getAsLong() >= target);
     } catch (ConditionTimeoutException timeout) {
       throw new AssertionError(
-          "%s: only %d of %d records acknowledged in time; failures: %s"
-              .formatted(scope, count.getAsLong(), target, failures.stream().limit(3).toList()),
+          "%s: only %d of %d records acknowledged in time; failures: %s; partitions: %s"
+              .formatted(
+                  scope,
+                  count.getAsLong(),
+                  target,
+                  failures.stream().limit(3).toList(),
+                  describePartitions()),
           timeout);
+    }
+  }
+
+  /** Returns the leaders and ISRs that a new client sees, which may differ from the producer's. */
+  private String describePartitions() {
+    try (Admin admin = access.admin()) {
+      return admin
+          .describeTopics(List.of(topic))
+          .allTopicNames()
+          .toCompletionStage()
+          .handle((topics, failure) -> String.valueOf(failure == null ? topics : failure))
+          .toCompletableFuture()
+          .join();
     }
   }
 

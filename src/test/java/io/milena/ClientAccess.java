@@ -35,6 +35,21 @@ import org.apache.kafka.common.utils.Utils;
  */
 public record ClientAccess(Map<String, String> settings) {
 
+  /**
+   * The backoffs of a producer or consumer that must recover quickly from a fault.
+   *
+   * <p>The retry backoff must be the shorter one. The Java client opens no connection for a
+   * metadata request while another connection attempt is pending, and each failed attempt restarts
+   * both backoffs. It could otherwise reconnect to a powered-off leader forever, without requesting
+   * metadata from another node.
+   */
+  public static final Map<String, String> SHORT_BACKOFFS =
+      Map.of(
+          "retry.backoff.ms", "50",
+          "retry.backoff.max.ms", "50",
+          "reconnect.backoff.ms", "100",
+          "reconnect.backoff.max.ms", "100");
+
   private static final String LOGIN = "sasl.jaas.config";
 
   public ClientAccess {

@@ -40,7 +40,7 @@ public final class ContinuousReader implements AutoCloseable {
     properties.putAll(access.settings());
     properties.put("auto.offset.reset", "none");
     properties.put("request.timeout.ms", "2000");
-    properties.put("reconnect.backoff.max.ms", "100");
+    properties.putAll(ClientAccess.SHORT_BACKOFFS);
     consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
     consumer.assign(partitions);
     for (TopicPartition partition : partitions) {

@@ -62,16 +62,8 @@ final class DamageProbe implements AutoCloseable {
     this.registries = registries;
     String timeout = Long.toString(REQUEST_TIMEOUT.toMillis());
     Map<String, Object> settings =
-        access.with(
-            Map.of(
-                "request.timeout.ms",
-                timeout,
-                "default.api.timeout.ms",
-                timeout,
-                "retry.backoff.max.ms",
-                "200",
-                "reconnect.backoff.max.ms",
-                "200"));
+        access.with(Map.of("request.timeout.ms", timeout, "default.api.timeout.ms", timeout));
+    settings.putAll(ClientAccess.SHORT_BACKOFFS);
     admin = Admin.create(settings);
     http = access.httpClient();
     settings.put("isolation.level", "read_committed");

@@ -80,7 +80,7 @@ public final class GroupReaders implements AutoCloseable {
     properties.put("group.id", group);
     properties.put("auto.offset.reset", "earliest");
     properties.put("enable.auto.commit", "false");
-    properties.put("reconnect.backoff.max.ms", "100");
+    properties.putAll(ClientAccess.SHORT_BACKOFFS);
     properties.putAll(settings);
     for (int i = 1; i <= MEMBERS; i++) {
       Thread member = new Thread(() -> read(properties, topic), group + "-" + i);

@@ -66,9 +66,8 @@ public final class JobWorker {
                     "socket.connection.setup.timeout.ms",
                     2_000,
                     "default.api.timeout.ms",
-                    5_000,
-                    "reconnect.backoff.max.ms",
-                    200)));
+                    5_000)));
+    settings.putAll(ClientAccess.SHORT_BACKOFFS);
   }
 
   /**
