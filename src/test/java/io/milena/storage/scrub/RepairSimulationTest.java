@@ -161,11 +161,12 @@ class RepairSimulationTest {
         MemoryRecords batch = isTail ? plainBatch(i, valueSeed, 'a') : randomBatch(i, valueSeed);
         for (int r = 0; r < replicas.size(); r++) {
           // The diverged batches have the same offsets and sizes, and only their epoch differs.
+          // It differs in several bits, because no checksum covers the epoch in a response.
           boolean diverges = isTail && r == 2;
           ScrubbedReplica replica = replicas.get(r);
           replica.append(
               diverges ? plainBatch(i, valueSeed, 'b') : batch,
-              isTail && !diverges ? epoch + 1 : epoch);
+              isTail && !diverges ? epoch + 3 : epoch);
           if (isCompacted && random.nextInt(30) == 0) {
             replica.compact(i);
           }
