@@ -370,12 +370,12 @@ public final class LogScan {
           endOffset =
               knownEndOffset() >= 0 ? knownEndOffset() : Math.max(endOffset, state.recoveryPoint());
         }
-        endOffset = Math.clamp(endOffset, nextOffset, expected().endOffset());
-        if (end == sizeBytes && base == files.lastKey()) {
-          // No truncation could remove a range without offsets, and appends would follow it.
-          endOffset = Math.max(endOffset, nextOffset + 1);
-        }
-        range = new DamagedRange(position, end, nextOffset, endOffset);
+        range =
+            new DamagedRange(
+                position,
+                end,
+                nextOffset,
+                Math.clamp(endOffset, nextOffset, expected().endOffset()));
       }
       if (!classify(Verdict.CORRUPT, remainder, fault)) {
         return false;

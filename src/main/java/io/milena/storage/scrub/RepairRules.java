@@ -14,8 +14,27 @@ import java.util.function.LongToIntFunction;
  * (KIP-101), unless compaction has rewritten it on one of them. Replicas compact independently, and
  * mixing their results could restore a deleted key. Where either may have compacted, a batch must
  * therefore also match the checksum of the corrupt batch.
+ *
+ * <p>A range that recovery has found can include a torn write, whose offsets it could not count.
+ * Its last offset is therefore restored only together with its last byte. No truncation would
+ * remove the remaining bytes, and the next recovery would find the following batch corrupt too.
  */
 final class RepairRules {
+
+  /** The way in which a corrupt range was found. */
+  enum Origin {
+    /** A reader has found it, and the log's state still includes its batches. */
+    READ,
+
+    /** Recovery has found it, and scans the log again after the repair. */
+    RECOVERY_OFFLINE,
+
+    /**
+     * Recovery has found it, and the log is in service with a producer state that lacks its
+     * batches. Restoring only the bytes of a transactional batch could then expose aborted records.
+     */
+    RECOVERY_IN_SERVICE
+  }
 
   private RepairRules() {}
 
@@ -24,9 +43,6 @@ final class RepairRules {
    *
    * @param stored the start of the corrupt range: as many bytes as are offered, or all of them
    * @param epochAt returns the leader epoch of an offset in the local log, or -1 if it is unknown
-   * @param isMissingFromState whether the log is in service with a producer state that recovery has
-   *     built without this range. Restoring only the bytes of a transactional batch could then
-   *     expose aborted records.
    * @return the size of a whole number of batches, which may be 0
    */
   static int replaceableBytes(
@@ -34,7 +50,7 @@ final class RepairRules {
       ByteBuffer stored,
       VerifiedBatches offer,
       LongToIntFunction epochAt,
-      boolean isMissingFromState) {
+      Origin origin) {
     ByteBuffer offered = offer.bytes().slice().limit(stored.limit());
     boolean isUnchanged =
         corruption.isOffsetCertain() && offer.compactedOffset() <= corruption.firstOffset();
@@ -45,9 +61,14 @@ final class RepairRules {
       int epoch = epochAt.applyAsInt(batch.lastOffset());
       // The range ends at the next base offset, which no checksum covers, so it may be too low.
       boolean exceedsRange = batch.nextOffset() > corruption.nextOffset();
+      boolean leavesBytesWithoutOffsets =
+          batch.nextOffset() >= corruption.nextOffset()
+              && position + batch.sizeBytes() < corruption.sizeBytes();
       if (batch.baseOffset() != offset
+          || (origin != Origin.READ && leavesBytesWithoutOffsets)
           || (exceedsRange && !isUnchanged)
-          || (isMissingFromState && (exceedsRange || batch.transactional() || batch.control()))
+          || (origin == Origin.RECOVERY_IN_SERVICE
+              && (exceedsRange || batch.transactional() || batch.control()))
           || (epoch >= 0 && epoch != batch.leaderEpoch())) {
         break;
       }

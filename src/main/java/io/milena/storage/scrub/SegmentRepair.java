@@ -3,6 +3,7 @@ package io.milena.storage.scrub;
 import io.milena.storage.LogCommand;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.scrub.RepairRules.Origin;
 import io.milena.storage.scrub.RepairSources.Source;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
@@ -233,10 +234,12 @@ final class SegmentRepair {
             : Math.min(corruption.sizeBytes(), offer.bytes().remaining());
     ByteBuffer stored = SegmentVerifier.storedBytes(segment, corruption.position(), bytes);
     LeaderEpochHistory epochs = log.reader(index).expected().epochs();
-    boolean isMissingFromState = !isOffline && log.isRecordedDamage(index, corruption.position());
+    Origin origin = Origin.READ;
+    if (log.isRecordedDamage(index, corruption.position())) {
+      origin = isOffline ? Origin.RECOVERY_OFFLINE : Origin.RECOVERY_IN_SERVICE;
+    }
     int replaceable =
-        RepairRules.replaceableBytes(
-            corruption, stored, offer, epochs::epochAt, isMissingFromState);
+        RepairRules.replaceableBytes(corruption, stored, offer, epochs::epochAt, origin);
     return offer.bytes().slice().limit(replaceable);
   }
 

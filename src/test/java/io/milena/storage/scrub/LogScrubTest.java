@@ -16,9 +16,7 @@ import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogFixtures;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.SegmentSnapshot.Gap;
-import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.recovery.OpenState;
-import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
@@ -592,57 +590,6 @@ class LogScrubTest {
     assertThat(repairOffline()).isEqualTo(Long.MAX_VALUE);
     assertThat(local.corruptRanges).hasSize(1);
     assertThat(local.log.logEndOffset()).isEqualTo(4);
-  }
-
-  /** Recovery cannot count the offsets of an incomplete batch that follows a corrupt one. */
-  private void corruptBatchBeforeIncompleteTail() throws IOException {
-    allowsRecopy = true;
-    appendToBoth(BATCH, 3);
-    Path file = local.files().firstKey();
-    flipBit(file, BATCH_BYTES + BatchLayout.LEADER_EPOCH + 3);
-    truncate(file, 3 * BATCH_BYTES - 10);
-    local.reopen(new OpenState(2, 0, false, true, 1));
-    assertThat(local.corruptRanges).singleElement().returns(2L, CorruptRange::nextOffset);
-  }
-
-  @Test
-  void offlineRepairLeavesNoInvalidBytesBeforeTheNextAppend() throws Exception {
-    corruptBatchBeforeIncompleteTail();
-
-    assertThat(repairOffline()).isEqualTo(Long.MAX_VALUE);
-    local.log.truncateTo(2).run();
-    local.append(BATCH, 1);
-
-    assertThat(local.files().values()).containsExactlyElementsOf(peer.files().values());
-  }
-
-  @Test
-  void repairOfAnOpenLogLeavesNoInvalidBytesBetweenBatches() throws Exception {
-    corruptBatchBeforeIncompleteTail();
-    local.append(BATCH, 1);
-    appendToBoth(BATCH, 2);
-
-    allowsRecopy = false;
-    assertThat(local.scrub(sources)).containsExactly(REPAIRED, UNREPAIRABLE);
-    for (int offset = 0; offset < 5; offset++) {
-      assertThat(
-              local
-                  .log
-                  .view()
-                  .readVerified(offset, 1, Long.MAX_VALUE, true, new CheckBudget())
-                  .firstBatchBaseOffset())
-          .isEqualTo(offset);
-    }
-    allowsRecopy = true;
-    assertThat(local.scrub(sources)).containsExactly(RECOPYING);
-    assertThat(local.failure.firstLostOffset()).isEqualTo(2);
-    local.recover();
-    local.log.truncateTo(2).run();
-    for (int i = 0; i < 3; i++) {
-      local.append(BATCH, 1);
-    }
-
-    assertThat(local.files().values()).containsExactlyElementsOf(peer.files().values());
   }
 
   /** Recovery assumes that the lost batch has epoch 1, as the other replica's batch does. */

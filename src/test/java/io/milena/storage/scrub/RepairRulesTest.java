@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.storage.Batches;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.scrub.RepairRules.Origin;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -42,11 +43,11 @@ class RepairRulesTest {
       int withoutChecksum) {
     Corruption range = range(4, isOffsetCertain);
     VerifiedBatches offer = offer(compactedOffset);
-    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch, false))
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch, Origin.READ))
         .isEqualTo(withChecksum * SIZE);
 
     stored.putInt(BatchLayout.CRC, 0);
-    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch, false))
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> epoch, Origin.READ))
         .isEqualTo(withoutChecksum * SIZE);
   }
 
@@ -62,13 +63,13 @@ class RepairRulesTest {
   void repairStopsAtABatchThatWasCorruptedInTransit(int field) {
     offered.put(SIZE + field, (byte) 99);
 
-    assertThat(RepairRules.replaceableBytes(range(4, true), stored, offer(0), _ -> 0, false))
+    assertThat(RepairRules.replaceableBytes(range(4, true), stored, offer(0), _ -> 0, Origin.READ))
         .isEqualTo(SIZE);
   }
 
   @Test
   void repairStopsAtABatchThatExceedsTheRange() {
-    assertThat(RepairRules.replaceableBytes(range(3, true), stored, offer(0), _ -> 0, false))
+    assertThat(RepairRules.replaceableBytes(range(3, true), stored, offer(0), _ -> 0, Origin.READ))
         .isEqualTo(SIZE);
   }
 
@@ -82,21 +83,27 @@ class RepairRulesTest {
     Corruption range = range(1, true);
     VerifiedBatches offer = offer(compactedOffset);
 
-    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> 0, false))
+    assertThat(RepairRules.replaceableBytes(range, stored, offer, _ -> 0, Origin.READ))
         .isEqualTo(replaced * SIZE);
   }
 
   @ParameterizedTest
-  @CsvSource({"false, 2", "true, 1"})
-  void transactionalBatchIsNotRestoredIfTheProducerStateLacksIt(
-      boolean isMissingFromState, int replaced) {
+  @CsvSource({"READ, 2", "RECOVERY_OFFLINE, 2", "RECOVERY_IN_SERVICE, 1"})
+  void transactionalBatchIsNotRestoredIfTheProducerStateLacksIt(Origin origin, int replaced) {
     offered
         .put(SIZE, Batches.copyOf(Batches.batch().at(2).by(7, 0, 0).transactional().ofCount(2)))
         .putInt(SIZE + BatchLayout.LEADER_EPOCH, 0);
 
-    assertThat(
-            RepairRules.replaceableBytes(
-                range(4, true), stored, offer(0), _ -> 0, isMissingFromState))
+    assertThat(RepairRules.replaceableBytes(range(4, true), stored, offer(0), _ -> 0, origin))
+        .isEqualTo(replaced * SIZE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"READ, 2", "RECOVERY_OFFLINE, 1", "RECOVERY_IN_SERVICE, 1"})
+  void lastOffsetOfARecoveredRangeIsNotRestoredIfBytesWouldRemain(Origin origin, int replaced) {
+    Corruption range = new Corruption(0, 2 * SIZE + 1, 0, 4, true, false, "test");
+
+    assertThat(RepairRules.replaceableBytes(range, stored, offer(0), _ -> 0, origin))
         .isEqualTo(replaced * SIZE);
   }
 
