@@ -56,6 +56,7 @@ final class SilentFaultScenario {
   private int leaderChanges;
   private int lastLeader;
   private boolean hasFileHung;
+  private long fullIsrAtMs;
 
   SilentFaultScenario(ClusterSimulation cluster, SilentFault fault) {
     this.cluster = cluster;
@@ -178,6 +179,7 @@ final class SilentFaultScenario {
   private void produce() {
     leaderChanges += set().leader() == lastLeader ? 0 : 1;
     lastLeader = set().leader();
+    fullIsrAtMs = set().isr().size() == 3 ? time.nowMs() : fullIsrAtMs;
     for (TopicPartition partition : cluster.settings.allPartitions()) {
       cluster.clients.produce(cluster.node(lastLeader), partition);
       Long end = cluster.checker.history(partition).endOffset();
@@ -209,15 +211,19 @@ final class SilentFaultScenario {
     if (gapMs(partition) <= GAP_MS_MAX || fault == SilentFault.ALL_DISKS_ARE_SLOW) {
       return;
     }
-    MetadataImage image = cluster.quorum.image();
+    MetadataImage before = cluster.quorum.image();
     List<ReplicaStallReason> stalls = new ArrayList<>();
     cluster.nodes.forEach(node -> requestStalls(node, stalls));
     time.after(
         DIAGNOSIS_MS,
         () -> {
-          List<PartitionHealthIssue> issues =
-              new PartitionDiagnosis(image, cluster.settings.nodeConfig(), stalls)
-                  .issues(image.topicsByName().values());
+          // The ISR can change while the nodes respond, so their reasons may refer to either image.
+          List<PartitionHealthIssue> issues = new ArrayList<>();
+          for (MetadataImage image : List.of(before, cluster.quorum.image())) {
+            issues.addAll(
+                new PartitionDiagnosis(image, cluster.settings.nodeConfig(), stalls)
+                    .issues(image.topicsByName().values()));
+          }
           boolean isReported =
               issues.stream()
                   .filter(issue -> issue.kind().stopsWrites())
@@ -229,12 +235,19 @@ final class SilentFaultScenario {
         });
   }
 
-  /** A follower that loses only large messages can rejoin the ISR while there are no writes. */
+  /**
+   * A follower that loses only large messages can rejoin the ISR while there are no writes. It can
+   * then be removed again before it has noticed that its new connection is dead too.
+   */
   private String expectedReason() {
     boolean mayRejoin =
         fault == SilentFault.LEADER_LOSES_LARGE_MESSAGES
             || fault == SilentFault.FOLLOWER_LOSES_LARGE_MESSAGES;
-    return "stalled disk in /|host.:9092" + (mayRejoin ? "|is in the ISR but is not fetching" : "");
+    boolean wasInSync = time.nowMs() - fullIsrAtMs < cluster.settings.sessionTimeout().toMillis();
+    return "stalled disk in /|host.:9092"
+        + (mayRejoin && wasInSync
+            ? "|is in the ISR but is not fetching|is live and catching up"
+            : "");
   }
 
   private void requestStalls(SimulatedBroker node, List<ReplicaStallReason> stalls) {
