@@ -134,7 +134,7 @@ class RandomQueriesIT {
     // A selected key column has the value of the key even in an outer join, so these are copies.
     comparePersistent(
         isStream ? "STREAM" : "TABLE",
-        "SELECT x.id || '' AS c0, y.id || '' AS c1, %s AS c2 FROM %s"
+        "SELECT x.id || '' AS c0, y.id || '' AS c1, AS_VALUE(%s) AS c2 FROM %s"
             .formatted(r.number(1, "x.", "y."), from));
   }
 
@@ -198,7 +198,7 @@ class RandomQueriesIT {
   private static void comparePersistent(String kind, String query) throws Exception {
     try (SqlSession temporary = new SqlSession()) {
       temporary.run("CREATE " + kind + " rq_result AS " + query, 0);
-      compare("SELECT c0, c1, c2 FROM rq_result", query);
+      compare("SELECT c0, c1, c2 FROM rq_result", query.replace("AS_VALUE(", "("));
     }
   }
 
