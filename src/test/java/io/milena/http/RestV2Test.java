@@ -89,6 +89,19 @@ class RestV2Test {
     return all;
   }
 
+  @Test
+  void conflictQuotesOnlyExcerptsOfTheSubscription() throws Exception {
+    create("unsubscribed", 1);
+    String consumer = consumer("long-names", "{}");
+    assertThat(post(consumer + "/subscription", "{\"topics\":[\"" + "x".repeat(249) + "\"]}"))
+        .isEqualTo(204);
+
+    HttpResponse<String> response = http.get(consumer + "/topics/unsubscribed");
+
+    assertThat(response.statusCode()).isEqualTo(409);
+    assertThat(response.body()).contains("other topics: " + "x".repeat(100) + "...");
+  }
+
   /** As the npm package kafka-rest 0.0.5 does it. */
   @Test
   void clientsOfVersionOne() throws Exception {

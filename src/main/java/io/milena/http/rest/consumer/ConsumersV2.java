@@ -13,6 +13,7 @@ import io.milena.common.Principals;
 import io.milena.common.RegexSize;
 import io.milena.common.budget.HeapPart;
 import io.milena.common.budget.SharedBudget;
+import io.milena.common.notation.Excerpts;
 import io.milena.http.Bodies;
 import io.milena.http.Client;
 import io.milena.http.Endpoint;
@@ -565,7 +566,7 @@ public final class ConsumersV2 {
           40901,
           "Consumer cannot subscribe the specified target because it has already subscribed to"
               + " other topics: "
-              + subscription);
+              + Excerpts.list(subscription.stream().map(Excerpts::of).toList()));
     }
     return records(exchange, instance, instance.format.v1MediaType());
   }
