@@ -316,7 +316,7 @@ public final class RaftCore {
   }
 
   private void tick() {
-    server.nowTick++;
+    server.tick();
     for (long readId : server.reads.takeExpired(server.nowTick)) {
       server.out.outcome(new ReadOutcome.Rejected(readId, server.leaderId()));
     }

@@ -24,6 +24,7 @@ final class Server {
   final Outbox out = new Outbox();
   final FollowerReads reads;
   final SplittableRandom random;
+  private final ElectionBackoff backoff;
   private HardState hardState;
   private Role role = new Follower(NO_NODE);
 
@@ -50,7 +51,10 @@ final class Server {
    */
   int electionElapsedTicks;
 
-  /** The value of the election timer at which a follower campaigns and a leader resigns. */
+  /**
+   * The value of the election timer at which a follower campaigns and a leader resigns, unless the
+   * backoff lengthens it.
+   */
   private int electionTimeoutTicks;
 
   Server(RaftConfig config, DurableState durable, long seed) {
@@ -59,6 +63,7 @@ final class Server {
     log = new RaftLog(durable);
     hardState = durable.hardState();
     reads = new FollowerReads(random.nextLong());
+    backoff = new ElectionBackoff(config.electionTicks());
     drawElectionTimeout();
   }
 
@@ -108,13 +113,18 @@ final class Server {
     return last.compareTo(log.last()) >= 0 && last.compareTo(electionFloor) >= 0;
   }
 
+  void tick() {
+    nowTick++;
+    backoff.tick(leaderId() != NO_NODE, electionElapsedTicks);
+  }
+
   boolean isElectionDue() {
     return ticksToElection() == 0;
   }
 
   /** Returns the number of ticks until the election timeout expires. */
   int ticksToElection() {
-    return Math.max(0, electionTimeoutTicks - electionElapsedTicks);
+    return Math.max(0, backoff.lengthen(electionTimeoutTicks) - electionElapsedTicks);
   }
 
   /** Returns whether a peer of this leader has responded within the last election timeout. */
@@ -122,7 +132,7 @@ final class Server {
     return peer.lastResponseTick() > nowTick - config.electionTicks();
   }
 
-  /** Restarts the election timer with exactly the given timeout. */
+  /** Restarts the election timer with a timeout that is not random. */
   void electionIn(int ticks) {
     electionElapsedTicks = 0;
     electionTimeoutTicks = ticks;
@@ -170,6 +180,7 @@ final class Server {
   /** Enters a new epoch and votes for this server. */
   void becomeCandidate(Candidate candidate) {
     setHardState(new HardState(epoch() + 1, self(), hardState.historyId()));
+    onVote();
     role = candidate;
     drawElectionTimeout();
   }
@@ -185,6 +196,7 @@ final class Server {
    */
   void voteFor(int candidate) {
     setHardState(new HardState(epoch(), candidate, hardState.historyId()));
+    onVote();
     if (role instanceof PreCandidate) {
       role = new Follower(NO_NODE);
     }
@@ -199,6 +211,10 @@ final class Server {
   void append(Entry entry) {
     log.append(entry);
     out.append(entry);
+  }
+
+  private void onVote() {
+    backoff.onVote(epoch(), log.epochAt(log.commitIndex()));
   }
 
   private void setHardState(HardState newHardState) {

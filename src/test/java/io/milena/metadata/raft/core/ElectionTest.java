@@ -275,6 +275,67 @@ class ElectionTest {
     }
   }
 
+  /** Two writes take longer than any normal timeout. */
+  @Test
+  void votersWithSlowDisksElectLeaderAndKeepIt() {
+    var group = RaftGroup.ofVoters(1, 2, 3);
+    int leader = electWithSlowDisks(group);
+    int epoch = group.core(leader).epoch();
+
+    for (int value = 0; value < 30; value++) {
+      group.propose(leader, value);
+      group.run(30);
+    }
+
+    assertThat(group.core(leader).epoch()).isEqualTo(epoch);
+    assertThat(group.applied(leader)).hasSize(30);
+  }
+
+  /** The session timeout is four times the minimum election timeout. */
+  @Test
+  void leaderWithLengthenedTimeoutResignsBeforeSessionTimeout() {
+    var group = RaftGroup.ofVoters(1, 2, 3);
+    int leader = electWithSlowDisks(group);
+    group.setWriteTicks(0);
+    group.run(20);
+
+    group.cutOff(leader);
+    group.run(20);
+    assertThat(group.leaders()).containsExactly(leader);
+
+    group.run(20);
+    assertThat(group.leaders()).isEmpty();
+  }
+
+  @Test
+  void timeoutReturnsToNormalWhenDisksAreFastAgain() {
+    var group = RaftGroup.ofVoters(1, 2, 3);
+    int leader = electWithSlowDisks(group);
+    group.setWriteTicks(0);
+    group.run(250);
+
+    group.cutOff(leader);
+    group.run(20);
+
+    assertThat(group.leaders()).isEmpty();
+  }
+
+  @Test
+  void successfulElectionsDoNotLengthenTimeout() {
+    var group = RaftGroup.ofVoters(1, 2, 3);
+    group.elect(1);
+    for (int leader : List.of(1, 2, 1, 2)) {
+      group.step(leader, new Input.TransferLeadership(3 - leader));
+      group.run(4);
+    }
+    assertThat(group.leaders()).containsExactly(1);
+
+    group.cutOff(1);
+    group.run(20);
+
+    assertThat(group.leaders()).doesNotContain(1);
+  }
+
   @Test
   void abortsHandOverToDeadServer() {
     var group = RaftGroup.ofVoters(1, 2, 3);
@@ -298,5 +359,14 @@ class ElectionTest {
 
     assertThat(group.propose(2, 5).proposals())
         .containsExactly(new ProposalOutcome.Rejected(5, ProposalOutcome.Reason.NOT_LEADER, 1));
+  }
+
+  /** Stops the first leader, and returns its successor once that has committed an entry. */
+  private static int electWithSlowDisks(RaftGroup group) {
+    group.elect(1);
+    group.setWriteTicks(12);
+    group.stop(1);
+    group.runUntil(() -> group.core(2).isLeaderUpToDate() || group.core(3).isLeaderUpToDate());
+    return group.leaders().getFirst();
   }
 }

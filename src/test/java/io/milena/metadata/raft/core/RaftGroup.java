@@ -38,6 +38,20 @@ final class RaftGroup {
   private final Set<Integer> cutOff = new HashSet<>();
   private final Set<Integer> deaf = new HashSet<>();
 
+  private final Map<Integer, ArrayDeque<Write>> writes = new HashMap<>();
+  private int writeTicks;
+
+  /** The effects of a step that wait for their own write or an earlier one. */
+  private static final class Write {
+    final Effects effects;
+    int remainingTicks;
+
+    Write(Effects effects, int remainingTicks) {
+      this.effects = effects;
+      this.remainingTicks = remainingTicks;
+    }
+  }
+
   /** An in-flight message. */
   record Sent(int from, int to, Message message) {}
 
@@ -57,6 +71,7 @@ final class RaftGroup {
     var core = new RaftCore(config, disk, config.nodeId());
     cores.put(config.nodeId(), core);
     disks.put(config.nodeId(), disk);
+    writes.put(config.nodeId(), new ArrayDeque<>());
     applied.put(config.nodeId(), new ArrayList<>());
     reads.put(config.nodeId(), new ArrayList<>());
     installed.put(config.nodeId(), new ArrayList<>());
@@ -102,8 +117,14 @@ final class RaftGroup {
 
   void tick(int nodeId, int count) {
     for (int i = 0; i < count; i++) {
+      writes.get(nodeId).forEach(write -> write.remainingTicks--);
       step(nodeId, new Input.Tick());
     }
+  }
+
+  /** Sets the number of ticks that each later write takes. Messages wait for earlier writes. */
+  void setWriteTicks(int ticks) {
+    writeTicks = ticks;
   }
 
   /** Ticks one server and delivers until it leads. */
@@ -210,8 +231,15 @@ final class RaftGroup {
   }
 
   private void carryOut(int nodeId, Effects effects) {
-    RaftCore core = cores.get(nodeId);
-    core.checkInvariants();
+    cores.get(nodeId).checkInvariants();
+    ArrayDeque<Write> pending = writes.get(nodeId);
+    pending.addLast(new Write(effects, effects.persist().isEmpty() ? 0 : writeTicks));
+    while (!pending.isEmpty() && pending.getFirst().remainingTicks <= 0) {
+      complete(nodeId, pending.removeFirst().effects);
+    }
+  }
+
+  private void complete(int nodeId, Effects effects) {
     disks.get(nodeId).replay(effects.persist());
     for (Envelope envelope : effects.messages()) {
       var sent = new Sent(nodeId, envelope.to(), envelope.message());
