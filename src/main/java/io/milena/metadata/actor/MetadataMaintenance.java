@@ -97,9 +97,9 @@ final class MetadataMaintenance {
   }
 
   /** Returns the fence commands that the leader should submit now. */
-  List<MetadataCommand<?>> commands(MetadataImage image) {
+  List<MetadataCommand<?>> commands(MetadataImage image, RaftCore raft) {
     List<MetadataCommand<?>> commands = new ArrayList<>();
-    for (NodeLiveness.FenceDecision verdict : liveness.fenceDecisions(image)) {
+    for (NodeLiveness.FenceDecision verdict : liveness.fenceDecisions(image, raft)) {
       NodeImage node = image.members().get(verdict.command().nodeId());
       LOG.atLevel(node != null && node.controlledShutdown() ? Level.INFO : Level.WARN)
           .log(

@@ -632,7 +632,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
       maintainedEpoch = raft.epoch();
       handovers.onLeadership(application.image());
     }
-    for (MetadataCommand<?> command : maintenance.commands(application.image())) {
+    for (MetadataCommand<?> command : maintenance.commands(application.image(), raft)) {
       commands.add(new Request(command, ReplyTarget.NoReply.INSTANCE, 0));
     }
     maintenance

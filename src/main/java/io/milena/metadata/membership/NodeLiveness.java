@@ -240,8 +240,14 @@ public final class NodeLiveness {
   /**
    * Returns the nodes to fence now. A registration is returned again if it is still unfenced after
    * the retry delay.
+   *
+   * <p>No session expires while the leader has no contact with a majority, because the fault may be
+   * its own. It could not commit the decision, but its successor could.
+   *
+   * @param raft this node's member, which is the leader
    */
-  public List<FenceDecision> fenceDecisions(MetadataImage image) {
+  public List<FenceDecision> fenceDecisions(MetadataImage image, RaftCore raft) {
+    boolean canExpire = sessionTimeoutNanos > 0 && raft.hasRecentQuorumContact();
     List<FenceDecision> decisions = new ArrayList<>();
     Set<Long> live = new HashSet<>();
     for (NodeImage node : image.members().values()) {
@@ -252,7 +258,7 @@ public final class NodeLiveness {
       Long exitedEpoch = exitedEpochs.get(node.id());
       boolean hasExited = exitedEpoch != null && exitedEpoch == node.nodeEpoch();
       long idleNanos = nowNanos - lastProgressNanos.computeIfAbsent(node.id(), _ -> nowNanos);
-      boolean isExpired = sessionTimeoutNanos > 0 && idleNanos > sessionTimeoutNanos;
+      boolean isExpired = canExpire && idleNanos > sessionTimeoutNanos;
       Long requestedAt = fenceRequestedNanos.get(node.nodeEpoch());
       if ((hasExited || isExpired)
           && (requestedAt == null || nowNanos - requestedAt >= REPEAT_NANOS)) {

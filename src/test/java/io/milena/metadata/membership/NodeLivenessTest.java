@@ -14,7 +14,6 @@ import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.core.RaftCore;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +24,16 @@ class NodeLivenessTest {
 
   private final MetadataFixture group = MetadataFixture.withNodes(3);
   private final NodeLiveness liveness = new NodeLiveness(0, 3_600 * MILLISECOND, 50 * MILLISECOND);
+  private final RaftCore leader = electNode0();
+
+  private static RaftCore electNode0() {
+    var raft =
+        new RaftCore(RaftConfig.defaults(0), DurableState.initial(Membership.ofVoters(0, 1, 2)), 1);
+    raft.start();
+    raft.step(new Input.Receive(1, new Message.PreVoteResponse(0, 1, true)));
+    raft.step(new Input.Receive(1, new Message.VoteResponse(1, true)));
+    return raft;
+  }
 
   private long epoch(int node) {
     return group.image().nodes().get(node).nodeEpoch();
@@ -32,7 +41,7 @@ class NodeLivenessTest {
 
   private List<FenceDecision> decisionsAfter(long millis) {
     liveness.advanceClock(millis * MILLISECOND);
-    return liveness.fenceDecisions(group.image());
+    return liveness.fenceDecisions(group.image(), leader);
   }
 
   private List<Integer> fencedAfter(long millis) {
@@ -52,6 +61,21 @@ class NodeLivenessTest {
     assertThat(decisionsAfter(1)).singleElement().matches(decision -> !decision.isNewTimeout());
     group.fence(2);
     assertThat(decisionsAfter(5_000)).isEmpty();
+  }
+
+  @Test
+  void noSessionExpiresWhileLeaderHasNoMajority() {
+    assertThat(fencedAfter(0)).isEmpty();
+    for (int tick = 0; tick < RaftConfig.defaults(0).electionTicks(); tick++) {
+      leader.step(new Input.Tick());
+    }
+    assertThat(leader.isLeader()).isTrue();
+    assertThat(fencedAfter(3_601)).isEmpty();
+
+    acknowledge(leader.lastIndex());
+    leader.step(new Input.Tick());
+
+    assertThat(fencedAfter(0)).containsExactly(2);
   }
 
   @Test
@@ -89,12 +113,6 @@ class NodeLivenessTest {
   @Test
   void reelectedLeaderRestartsTheTimeoutOfAPredecessorThatHasFollowedIt() {
     followNode1();
-    var leader =
-        new RaftCore(
-            RaftConfig.defaults(0),
-            DurableState.initial(new Membership(Set.of(0), Set.of(1, 2))),
-            1);
-    leader.start();
     liveness.becomeLeader();
     liveness.onMessage(1, new Message.HeartbeatResponse(leader.epoch(), 0), leader);
     assertThat(fencedAfter(3_000)).isEmpty();
@@ -106,40 +124,36 @@ class NodeLivenessTest {
 
   @Test
   void followerIsCaughtUpToTheLatestLogEndThatItHasStored() {
-    var leader =
-        new RaftCore(
-            RaftConfig.defaults(0), DurableState.initial(new Membership(Set.of(0), Set.of(1))), 1);
-    leader.start();
     liveness.becomeLeader();
-    long first = append(leader);
-    acknowledge(leader, first - 1);
+    long first = append();
+    acknowledge(first - 1);
     assertThat(liveness.msSinceCaughtUp()).isEmpty();
 
     // The follower never reaches the current end of the log.
-    long second = append(leader);
-    long third = append(leader);
-    acknowledge(leader, first);
+    long second = append();
+    long third = append();
+    acknowledge(first);
     assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 200L));
-    long fourth = append(leader);
-    acknowledge(leader, second);
+    long fourth = append();
+    acknowledge(second);
     assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 300L));
-    acknowledge(leader, third);
+    acknowledge(third);
     assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 100L));
 
-    acknowledge(leader, fourth);
+    acknowledge(fourth);
     assertThat(liveness.msSinceCaughtUp()).containsExactly(entry(1, 0L));
     liveness.becomeLeader();
     assertThat(liveness.msSinceCaughtUp()).isEmpty();
   }
 
   /** Appends an entry after 100 ms, and returns its index. */
-  private long append(RaftCore leader) {
+  private long append() {
     liveness.advanceClock(100 * MILLISECOND);
     leader.step(new Input.Propose(0, new byte[1]));
     return leader.lastIndex();
   }
 
-  private void acknowledge(RaftCore leader, long index) {
+  private void acknowledge(long index) {
     var response = new Message.AppendResponse(leader.epoch(), index);
     leader.step(new Input.Receive(1, response));
     liveness.onMessage(1, response, leader);
@@ -157,8 +171,8 @@ class NodeLivenessTest {
   @Test
   void noNodeIsFencedWithoutTimeout() {
     NodeLiveness patient = new NodeLiveness(0, 0, 50 * MILLISECOND);
-    assertThat(patient.fenceDecisions(group.image())).isEmpty();
+    assertThat(patient.fenceDecisions(group.image(), leader)).isEmpty();
     patient.advanceClock(TimeUnit.HOURS.toNanos(1));
-    assertThat(patient.fenceDecisions(group.image())).isEmpty();
+    assertThat(patient.fenceDecisions(group.image(), leader)).isEmpty();
   }
 }

@@ -140,7 +140,9 @@ final class SimulatedQuorum {
         receive(inbox.removeFirst());
       }
       if (raft.isLeaderUpToDate()) {
-        liveness.fenceDecisions(metadata.image()).forEach(decision -> propose(decision.command()));
+        liveness
+            .fenceDecisions(metadata.image(), raft)
+            .forEach(decision -> propose(decision.command()));
       }
       rejoin();
     }

@@ -6,9 +6,9 @@ package io.milena.metadata.raft.core;
  * every election (Raft, section 5.6).
  *
  * <p>After two failed elections, the timeout lies between three and four times its minimum instead
- * of between once and twice. It grows no further, because a leader without a majority must resign
- * before the default session timeout, or it would fence healthy nodes. It returns to normal once a
- * leader has kept in timely contact for a while.
+ * of between once and twice. It grows no further, so that an election still starts within the
+ * default session timeout. It returns to normal once a leader has kept in timely contact for a
+ * while.
  */
 final class ElectionBackoff {
   /** The number of failed elections that starts the backoff. A single one can be a split vote. */

@@ -186,6 +186,11 @@ public final class RaftCore {
     return server.electionElapsedTicks;
   }
 
+  /** Returns whether {@link #ticksSinceQuorumContact} is below the minimum election timeout. */
+  public boolean hasRecentQuorumContact() {
+    return ticksSinceQuorumContact() < server.config.electionTicks();
+  }
+
   /**
    * Returns the number of ticks during which this server has nothing to do unless a message
    * arrives. For a follower with a leader and no pending reads, this is the time until its election
