@@ -195,8 +195,12 @@ final class Server {
    * with it.
    */
   void voteFor(int candidate) {
-    setHardState(new HardState(epoch(), candidate, hardState.historyId()));
-    onVote();
+    // A candidate repeats its request until the vote is durable. Another write would delay the
+    // response.
+    if (votedFor() != candidate) {
+      setHardState(new HardState(epoch(), candidate, hardState.historyId()));
+      onVote();
+    }
     if (role instanceof PreCandidate) {
       role = new Follower(NO_NODE);
     }

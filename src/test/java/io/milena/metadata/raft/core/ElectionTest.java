@@ -83,6 +83,19 @@ class ElectionTest {
         .containsExactly(new Envelope(1, new Message.VoteResponse(1, true)));
   }
 
+  @Test
+  void repeatedVoteRequestIsGrantedWithoutAnotherWrite() {
+    var core = RaftGroup.ofVoters(1, 2, 3).core(2);
+    var request = new Input.Receive(1, new Message.VoteRequest(1, LogPosition.START, false));
+    core.step(request);
+
+    Effects effects = core.step(request);
+
+    assertThat(effects.persist().isEmpty()).isTrue();
+    assertThat(effects.messages())
+        .containsExactly(new Envelope(1, new Message.VoteResponse(1, true)));
+  }
+
   /** Section 5.2: a server votes once per epoch, even across a restart. */
   @Test
   void secondCandidateOfAnEpochGetsNoVoteEvenAfterARestart() {
@@ -287,13 +300,12 @@ class ElectionTest {
       group.run(30);
     }
 
+    group.runUntil(() -> group.applied(leader).size() == 30);
     assertThat(group.core(leader).epoch()).isEqualTo(epoch);
-    assertThat(group.applied(leader)).hasSize(30);
   }
 
-  /** The session timeout is four times the minimum election timeout. */
   @Test
-  void leaderWithLengthenedTimeoutResignsBeforeSessionTimeout() {
+  void leaderResignsAfterLengthenedTimeout() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     int leader = electWithSlowDisks(group);
     group.setWriteTicks(0);
