@@ -45,7 +45,7 @@ final class HttpRequests {
   private final String clusterId;
   private Mutations mutations;
   private boolean isPlain;
-  private boolean isQuery;
+  private String endpoint = "";
   private LongList unkeyed;
   private int entryIndex;
 
@@ -109,7 +109,7 @@ final class HttpRequests {
     fields.values().removeIf(List::isEmpty);
     mutations = new Mutations(isPlain ? Map.of() : fields, random);
     this.isPlain = isPlain;
-    isQuery = operation.path().startsWith("/query");
+    endpoint = operation.path();
 
     String path = operation.path();
     StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
@@ -323,9 +323,11 @@ final class HttpRequests {
       case "cluster_id" -> clusterId;
       case "schema", "key_schema", "value_schema" -> AVRO;
       case "ksql", "sql" ->
-          isQuery
+          endpoint.startsWith("/query")
               ? "SELECT * FROM mine;"
               : pick(List.of("SHOW STREAMS;", "DESCRIBE mine;", "SHOW TOPICS;"), random);
+      // A group has one type, so the jobs get a group that other requests do not create.
+      case "group" -> endpoint.startsWith("/jobs") ? TENANT_TOPIC + "Jobs" : TENANT_TOPIC;
       case "mode" -> "READWRITE";
       case "version" -> "latest";
       case "subject" -> TENANT_TOPIC + "-value";
