@@ -37,6 +37,9 @@ public final class JobWorker {
   private static final int REQUEST_TIMEOUT_MS = 3_000;
   private static final Duration POLL = Duration.ofMillis(100);
 
+  /** This is not the client's default API timeout, because that also limits its initialization. */
+  private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(5);
+
   /** A share consumer releases one in this many jobs at their first delivery. */
   private static final int RELEASED_ONE_IN = 10;
 
@@ -64,9 +67,7 @@ public final class JobWorker {
                     "request.timeout.ms",
                     REQUEST_TIMEOUT_MS,
                     "socket.connection.setup.timeout.ms",
-                    2_000,
-                    "default.api.timeout.ms",
-                    5_000)));
+                    2_000)));
     settings.putAll(ClientAccess.SHORT_BACKOFFS);
   }
 
@@ -124,7 +125,7 @@ public final class JobWorker {
     journal.append(received.reversed());
     List<Integer> confirmed = new ArrayList<>();
     consumer
-        .commitSync()
+        .commitSync(COMMIT_TIMEOUT)
         .forEach((partition, error) -> {
           if (error.isEmpty()) {
             confirmed.add(partition.partition());
@@ -145,7 +146,7 @@ public final class JobWorker {
           ConsumerRecords<Integer, Integer> records = consumer.poll(POLL);
           if (!records.isEmpty()) {
             journal.append(events(Type.ACCEPTING, records, 0));
-            consumer.commitSync(records.nextOffsets());
+            consumer.commitSync(records.nextOffsets(), COMMIT_TIMEOUT);
             journal.append(events(Type.CONFIRMED, records, System.currentTimeMillis()));
           }
         } catch (CommitFailedException | RetriableException failure) {
