@@ -14,7 +14,8 @@ spec:
   # No node becomes ready until a majority is running, so an ordered startup would deadlock. An update still replaces one pod at a time.
   podManagementPolicy: Parallel
   # A replaced node first takes its own partitions and clients back, so that it is no longer cold when it gets those of the next one.
-  minReadySeconds: 10
+  # Leadership returns only about ten seconds after the node is in sync.
+  minReadySeconds: 30
   selector:
     matchLabels: {{- include "milena.selector" $nodes | nindent 6 }}
   template:
