@@ -64,7 +64,11 @@ public final class SmallDisk implements AutoCloseable {
 
   /** Frees the space that {@link #fill} used. */
   public void free() throws IOException {
-    Files.deleteIfExists(ballast());
+    // A process that is being started may have inherited the file, so only truncation is immediate.
+    if (Files.exists(ballast())) {
+      Files.write(ballast(), new byte[0]);
+      Files.delete(ballast());
+    }
   }
 
   private Path ballast() {

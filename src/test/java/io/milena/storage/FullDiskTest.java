@@ -33,12 +33,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests logs on a real file system of 8 MiB. The tests are skipped if mounting is not allowed. */
+/**
+ * Tests logs on a real file system of 8 MiB. The tests are skipped if mounting is not allowed.
+ *
+ * <p>They run alone, because a process that another test starts briefly inherits all open files. A
+ * segment that is deleted in that time still occupies its space.
+ */
 @EnabledOnOs(OS.LINUX)
+@Isolated
 class FullDiskTest {
 
   private static final long RESERVE_BYTES = (8 << 20) / 20;
