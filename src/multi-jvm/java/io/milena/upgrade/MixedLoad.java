@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
@@ -34,6 +35,13 @@ final class MixedLoad {
   private static final String TIERED = "history";
   private static final String MIRRORED = "from-peer";
   private static final String QUEUE = "workers";
+
+  /**
+   * The settings with which a consumer receives and commits records twice per second. A commit of
+   * each single record would leave too little of two cores for a node that has restarted.
+   */
+  private static final Map<String, String> BATCHING =
+      Map.of("fetch.min.bytes", "100000", "fetch.max.wait.ms", "500");
 
   private final ClientAccess cluster;
   private final ClientAccess peer;
@@ -62,15 +70,15 @@ final class MixedLoad {
     run(link.formatted("out", peerBootstrap, bootstrap, ORDERS, "source"));
 
     transactions = new TransactionalLoad(cluster, "payments");
-    // Each order causes about ten requests. These rates leave a starting node some of two cores.
     orders = produce(cluster, ORDERS, new LoadRate(30, 100));
-    tiered = produce(cluster, TIERED, new LoadRate(15, 20_000));
+    tiered = produce(cluster, TIERED, new LoadRate(15, 2_000));
     peerRecords = produce(peer, MIRRORED, new LoadRate(10, 100));
     for (String protocol : List.of("classic", "consumer")) {
-      Map<String, String> settings = Map.of("group.protocol", protocol);
+      Map<String, String> settings = new HashMap<>(BATCHING);
+      settings.put("group.protocol", protocol);
       groups.add(new GroupReaders(cluster, protocol, ORDERS, PARTITIONS, settings));
     }
-    queue = new QueueWorker(cluster, QUEUE, ORDERS);
+    queue = new QueueWorker(cluster, QUEUE, ORDERS, BATCHING);
   }
 
   private static void run(String words) throws Exception {
@@ -85,7 +93,7 @@ final class MixedLoad {
     Map<String, String> tiering =
         Map.of(
             "remote.storage.enable", "true",
-            "segment.bytes", "1048576",
+            "segment.ms", "10000",
             "local.retention.ms", "1000");
     admin
         .createTopics(

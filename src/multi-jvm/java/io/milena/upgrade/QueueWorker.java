@@ -25,13 +25,16 @@ final class QueueWorker {
   private final Set<Long> received = ConcurrentHashMap.newKeySet();
   private final Set<Long> confirmed = ConcurrentHashMap.newKeySet();
 
-  /** Starts the worker, which runs until the JVM ends. */
-  QueueWorker(ClientAccess access, String group, String topic) {
+  /**
+   * Starts the worker, which runs until the JVM ends.
+   *
+   * @param settings additional consumer settings
+   */
+  QueueWorker(ClientAccess access, String group, String topic, Map<String, String> settings) {
+    Map<String, Object> all = access.with(settings);
+    all.put("group.id", group);
     var consumer =
-        new KafkaShareConsumer<>(
-            access.with(Map.of("group.id", group)),
-            new StringDeserializer(),
-            new StringDeserializer());
+        new KafkaShareConsumer<>(all, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(topic));
     Thread.ofPlatform().name(group).start(() -> work(consumer));
   }
