@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Upgrades the previous release's chart and image under an {@link UpgradeLoad}, rolls them back,
- * and upgrades them again. The charts and the images come from the Linux archives.
+ * Upgrades the previous release's chart and image under an {@link UpgradeLoad}, rolls the image
+ * back, and upgrades it again. The charts and the images come from the Linux archives.
  */
 @Tag("kubernetes")
 @Timeout(1800)
@@ -42,7 +42,9 @@ class ChartUpgradeIT {
     ReleaseArchive current = ReleaseArchive.thisBuild();
     Path previousHome = previous.unpack(directory);
     Path currentHome = current.unpack(directory);
-    cluster.loadImage(currentHome); // Building it under load would take the nodes' CPU.
+    // Building the images under load would take the nodes' CPU.
+    String previousTag = cluster.loadImage(previousHome);
+    cluster.loadImage(currentHome);
     Release release = new Release(cluster, NAME, directory, previousHome);
     List<String> entry = List.of(KubernetesCluster.ENTER.split(" "));
     Path log = Release.LOGS.resolve(NAME + "-load.log");
@@ -52,7 +54,7 @@ class ChartUpgradeIT {
 
       release.upgradeTo(currentHome);
       verify(release, current, load, "upgrade");
-      release.rollBack();
+      release.set("image.tag=" + previousTag);
       verify(release, previous, load, "rollback");
       release.upgradeTo(currentHome);
       release.milena("features --upgrade milena.formats.version");
@@ -83,11 +85,17 @@ class ChartUpgradeIT {
 
   private static void verify(Release release, ReleaseArchive archive, UpgradeLoad load, String step)
       throws Exception {
+    // The last pod gets as much time as the others before the commands and the next step need CPU.
+    release.kubectl("wait --timeout=2m --for=jsonpath={.status.availableReplicas}=3 statefulset/m");
     load.verifyAfter(step);
     for (String pod : List.of("m-0", "m-1", "m-2")) {
       assertThat(release.kubectl("exec %s -- milena --version".formatted(pod)))
           .contains("Milena " + archive.version());
       assertThat(release.kubectl("logs " + pod)).doesNotContain("ERROR");
+      // An idle client still has the address that either chart has advertised, and it does not
+      // retry if the certificate lacks that name.
+      release.verifyCertificate(pod + ".m-nodes");
+      release.verifyCertificate(pod.replace("m-", "m-node-"));
     }
     assertThat(release.milena("tier --back-up")).doesNotContain("not backed up");
     release.milena("link status");

@@ -63,12 +63,6 @@ final class Release {
     set("image.tag=" + tag);
   }
 
-  /** Returns to the previous revision, and waits for the rollout. */
-  void rollBack() throws Exception {
-    cluster.run(0, "helm rollback m -n " + namespace);
-    awaitReady();
-  }
-
   /** Changes comma-separated values, and waits for the rollout. */
   void set(String values) throws Exception {
     helm(0, "--set " + values);
@@ -99,6 +93,14 @@ final class Release {
         "%s/bin/milena %s -b %s --command-config %s"
             .formatted(checkout, words, bootstrap, credentials()),
         more);
+  }
+
+  /** Asserts that a host name within the namespace leads to a node whose certificate covers it. */
+  void verifyCertificate(String host) throws Exception {
+    cluster.run(
+        0,
+        "curl -fsS --max-time 20 --cacert %s https://%s.%s.svc.cluster.local:8080/health/live"
+            .formatted(directory.resolve("ca/ca.pem"), host, namespace));
   }
 
   /** Returns the address of the bootstrap Service. */
