@@ -104,7 +104,7 @@ class ClusterChangeHandlersTest {
         .isEqualTo(
             "transaction.version 0-2 2, group.version 0-1 1, eligible.leader.replicas.version 0-1"
                 + " 1, share.version 0-2 2, streams.version 0-1 1, kraft.version 0-1 1,"
-                + " metadata.version 7-33 33, milena.formats.version 10-10 10");
+                + " metadata.version 7-33 33, milena.formats.version 10-11 11");
   }
 
   @Test

@@ -162,7 +162,7 @@ class FeatureRulesTest {
     assertThat(rejected.message())
         .contains(
             "node 1",
-            ClusterFeatures.FORMATS + " 10 (the node supports 5-9)",
+            ClusterFeatures.FORMATS + " 11 (the node supports 5-9)",
             "the same release as the other nodes");
     assertThat(group.image().nodes()).doesNotContainKey(1);
   }

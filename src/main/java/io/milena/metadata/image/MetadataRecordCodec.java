@@ -37,7 +37,7 @@ import org.apache.kafka.common.config.ConfigResource;
 public final class MetadataRecordCodec {
 
   /** The newest version that this release supports. */
-  public static final short NEWEST = 10;
+  public static final short NEWEST = 11;
 
   /** The oldest version that this release supports. */
   public static final short OLDEST = 10;

@@ -266,7 +266,7 @@ class MetadataRecordCodecTest {
     bytes[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decode(bytes))
         .isInstanceOf(UnsupportedFormatException.class)
-        .hasMessageContaining("milena.formats.version 11 (this release supports up to 10)");
+        .hasMessageContaining("milena.formats.version 12 (this release supports up to 11)");
     byte[] image = MetadataRecordCodec.encodeImage(MetadataImage.EMPTY);
     image[0] = MetadataRecordCodec.NEWEST + 1;
     assertThatThrownBy(() -> MetadataRecordCodec.decodeImage(image))
