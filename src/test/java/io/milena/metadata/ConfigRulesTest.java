@@ -201,7 +201,7 @@ class ConfigRulesTest {
             new Synonym("log.retention.hours", "168", ConfigSource.DEFAULT_CONFIG));
     assertThat(EffectiveConfigs.effectiveTopicConfig(group.image(), file, "t"))
         .containsEntry("retention.ms", "6")
-        .containsEntry("durability", "replicated")
+        .containsEntry("durability", "fsync")
         .containsEntry("max.message.bytes", "1048588");
   }
 

@@ -92,6 +92,7 @@ public sealed class MilenaCluster implements AutoCloseable permits ClusterExtens
     this.size = size;
     settings.put("default.replication.factor", Integer.toString(Math.min(size, 3)));
     settings.put("min.insync.replicas", size < 3 ? "1" : "2");
+    settings.put("log.durability", "replicated"); // No power failure can matter to this data.
     settings.put("group.initial.rebalance.delay.ms", "0");
     settings.put("offsets.topic.num.partitions", "3");
     settings.put("transaction.state.log.num.partitions", "3");

@@ -46,7 +46,8 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
    *     ID has none of them, it belongs to a different node
    * @param recordsMayBeLost true if unflushed records may have been lost because the machine, and
    *     not only the process, went down (unclean shutdown, KIP-966)
-   * @param fsyncByDefault whether the node's static configuration has {@code log.durability=fsync}
+   * @param fsyncByDefault whether the node's static configuration gives {@code
+   *     log.durability=fsync}
    * @param features the feature levels that the node's release supports, by name (KIP-584)
    * @param heapBytes the maximum heap size; 0 if not reported
    * @param settings the static settings that other nodes need to know

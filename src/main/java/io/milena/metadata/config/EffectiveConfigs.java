@@ -110,6 +110,13 @@ public final class EffectiveConfigs {
         topicValue(image, nodeConfig, overrides, TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG));
   }
 
+  /** Returns whether the static configuration of a node leaves its topics with {@code fsync}. */
+  public static boolean isFsyncByDefault(Map<String, String> staticNodeConfig) {
+    String value =
+        effectiveNodeValue(MetadataImage.EMPTY, staticNodeConfig, ConfigDefinitions.LOG_DURABILITY);
+    return value != null && value.trim().equals(ConfigDefinitions.DURABILITY_FSYNC);
+  }
+
   private static boolean isOne(@Nullable String number) {
     return number != null && ONE.matcher(number.trim()).matches();
   }

@@ -34,13 +34,13 @@ final class TopicConfigDefinitions {
           .define(
               ConfigDefinitions.DURABILITY,
               ConfigDef.Type.STRING,
-              ConfigDefinitions.DURABILITY_REPLICATED,
+              ConfigDefinitions.DURABILITY_FSYNC,
               ValidString.in(
                   ConfigDefinitions.DURABILITY_REPLICATED, ConfigDefinitions.DURABILITY_FSYNC),
               Importance.HIGH,
-              "The guarantee that an acknowledgement gives. With 'replicated' (as in Apache Kafka),"
-                  + " the record is in the page cache of every in-sync replica. With 'fsync', it"
-                  + " has also been flushed to disk.")
+              "The guarantee that an acknowledgement gives. With 'fsync', the record is on the disk"
+                  + " of every in-sync replica. With 'replicated' (as in Apache Kafka), it may be"
+                  + " only in their page caches, and a power failure can lose it.")
           .defineInternal(
               "internal.segment.bytes",
               ConfigDef.Type.INT,

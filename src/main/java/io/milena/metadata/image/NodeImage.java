@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     failed; a fenced node is never a leader and is hidden from clients
  * @param controlledShutdown true after the node has requested a controlled shutdown; it is then no
  *     longer elected leader
- * @param fsyncByDefault whether its static configuration has {@code log.durability=fsync}, which
+ * @param fsyncByDefault whether its static configuration gives {@code log.durability=fsync}, which
  *     determines the topics whose acknowledged records survive a machine crash in this incarnation
  * @param features the feature levels that its release supports, by name (KIP-584)
  * @param heapBytes the maximum heap size, used by {@code ReplicaCapacity}; 0 if unknown

@@ -8,7 +8,6 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
-import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.config.RetentionCheck;
@@ -128,8 +127,7 @@ public final class Registration {
             Optional.ofNullable(staticConfig.get("broker.rack")),
             List.of(clusterIdentity.directoryId()),
             directories.mayHaveLostRecords(),
-            ConfigDefinitions.DURABILITY_FSYNC.equals(
-                staticConfig.get(ConfigDefinitions.LOG_DURABILITY)),
+            EffectiveConfigs.isFsyncByDefault(staticConfig),
             ClusterFeatures.ofThisRelease(),
             plan.heapBytes(),
             RegisteredSettings.select(settings),

@@ -422,7 +422,11 @@ public final class Restores {
     topic
         .inherited()
         .forEach((setting, value) -> {
-          if (!value.equals(defaults.get(setting))) {
+          // Nobody may have chosen this value, which was the default up to release 0.5.0.
+          boolean isUnflushed =
+              setting.equals(ConfigDefinitions.DURABILITY)
+                  && value.equals(ConfigDefinitions.DURABILITY_REPLICATED);
+          if (!isUnflushed && !value.equals(defaults.get(setting))) {
             configs.putIfAbsent(setting, value);
           }
         });

@@ -859,6 +859,9 @@ final class ServingReplica {
     log.updateConfig(config.log());
     flushes.schedule(config.log().flushMs());
     core.reconfigure(config);
+    if (core.isFsync()) {
+      onFlushDue(); // A replica without a leader may have acknowledged records too.
+    }
     return onChange();
   }
 

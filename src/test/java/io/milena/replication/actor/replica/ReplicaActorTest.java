@@ -53,6 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicaActorTest {
 
@@ -445,6 +446,25 @@ class ReplicaActorTest {
     awaitIo().run();
     assertThat(await(again)).isInstanceOf(AppendOutcome.Duplicate.class);
     assertThat(handle.view().highWatermark()).isEqualTo(shown);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void changingATopicToFsyncFlushesWhatItHas(boolean hasLeader) {
+    open(Map.of("durability", "replicated"), 1);
+    handle.tell(lead(0, List.of(NODE), List.of(NODE)));
+    await(append(ACKS_LEADER, "a"));
+    if (!hasLeader) {
+      handle.tell(new ReplicaCommand.StepDown(1));
+    }
+    assertThat(handle.offsets().recoveryPoint()).isZero();
+
+    handle.tell(
+        new ReplicaCommand.Reconfigure(
+            new ReplicaConfig(LogConfig.of(Map.of("durability", "fsync")), 1)));
+    awaitIo().run();
+
+    Await.await("the flush").until(() -> handle.offsets().recoveryPoint() == 1);
   }
 
   private static MemoryRecords idempotentBatch() {
