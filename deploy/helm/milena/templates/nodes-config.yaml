@@ -38,7 +38,8 @@
 {{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}
 {{- end }}
 {{- end }}
-{{- $defaults := dict "default.replication.factor" $contacts "min.insync.replicas" (eq $contacts 3 | ternary 2 1) }}
+{{- /* A smaller cluster raises its defaults as it grows. */}}
+{{- $defaults := eq $contacts 3 | ternary (dict "default.replication.factor" 3 "min.insync.replicas" 2) dict }}
 {{- if .Values.security.enabled }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (printf "%s.svc" $service) (include "milena.bootstrapHost" .) }}

@@ -198,14 +198,26 @@ final class BalanceRules {
     Decision<ItemResults<TopicPartition>> decision =
         ReassignmentRules.alter(image, new AlterReassignments(current, true), false);
     Draft draft = new Draft(decision);
-    successful(image, decision.reply())
-        .forEach((topicId, partitions) -> {
-          partitions.retainAll(image.balance().manualPartitions(topicId));
-          mark(draft, topicId, partitions, PlacementMark.ADJUSTED);
-        });
+    Map<Uuid, List<Integer>> accepted = successful(image, decision.reply());
+    accepted.forEach((topicId, partitions) -> {
+      partitions.retainAll(image.balance().manualPartitions(topicId));
+      mark(draft, topicId, partitions, PlacementMark.ADJUSTED);
+    });
+    for (ReplicaMove move : command.moves()) {
+      TopicImage topic = image.topic(move.partition().topic());
+      if (topic != null && accepted.containsKey(topic.id()) && choosesReplicationFactor(move)) {
+        GrowingTopics.stop(draft, topic.id());
+      }
+    }
     ReplicaSets.removeEmpty(draft, set -> !image.isEmpty(set));
     results.addAll(decision.reply().results());
     return draft.decided(new ItemResults<>(results));
+  }
+
+  /** The balancer only replaces replicas and cancels moves. */
+  private static boolean choosesReplicationFactor(ReplicaMove move) {
+    return move.to().equals(move.from())
+        || (!move.to().isEmpty() && move.to().size() != move.from().size());
   }
 
   private static void checkIsCurrent(MetadataImage image, ReplicaMove move) {

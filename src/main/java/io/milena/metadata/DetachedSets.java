@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
@@ -96,6 +97,21 @@ final class DetachedSets {
    * the number of replicas of these topics have changed.
    */
   static void separateByConfigs(Draft draft, Collection<String> topics) {
+    separateByConfigs(
+        draft,
+        topics,
+        set -> Optional.ofNullable(set.configs().get(ReplicaSetImage.INTERIM_MIN_ISR)));
+  }
+
+  /**
+   * Does the same, and changes the {@link ReplicaSetImage#INTERIM_MIN_ISR} of the partitions.
+   *
+   * @param interimMinIsr returns the new value for the partitions of a set
+   */
+  static void separateByConfigs(
+      Draft draft,
+      Collection<String> topics,
+      Function<ReplicaSetImage, Optional<String>> interimMinIsr) {
     record Change(int setId, Map<String, String> configs) {}
     MetadataImage image = draft.image();
     Map<Change, Map<Uuid, List<Integer>>> changes = new LinkedHashMap<>();
@@ -105,12 +121,20 @@ final class DetachedSets {
         continue;
       }
       Map<String, String> overrides = image.overrides(MetadataReplay.topicResource(name));
-      Map<Integer, Map<String, String>> bySize = new HashMap<>();
+      Map<Integer, Map<String, String>> bySet = new HashMap<>();
       for (PartitionImage partition : topic.partitions()) {
         ReplicaSetImage set = image.replicaSetOf(partition);
         Map<String, String> configs =
-            bySize.computeIfAbsent(
-                set.replicas().size(), size -> ReplicaSetConfigs.select(overrides, size));
+            bySet.computeIfAbsent(
+                set.id(),
+                _ -> {
+                  Map<String, String> selected =
+                      new HashMap<>(ReplicaSetConfigs.select(overrides, set.replicas().size()));
+                  interimMinIsr
+                      .apply(set)
+                      .ifPresent(value -> selected.put(ReplicaSetImage.INTERIM_MIN_ISR, value));
+                  return selected;
+                });
         if (!configs.equals(set.configs())) {
           changes
               .computeIfAbsent(new Change(set.id(), configs), _ -> new TreeMap<>())

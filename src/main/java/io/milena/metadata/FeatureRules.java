@@ -39,6 +39,10 @@ final class FeatureRules {
         results.add(new ItemResult<>(update.name(), e.error(), e.reason()));
       }
     }
+    if (ClusterFeatures.formats(image) < GrowingTopics.FORMATS_LEVEL
+        && ClusterFeatures.formats(draft.image()) >= GrowingTopics.FORMATS_LEVEL) {
+      SafeDefaults.onUpgrade(draft, context);
+    }
     ReplicaSets.reviewEligibility(draft, context.nodeConfig());
     Draft outcome = rejected || command.validateOnly() ? new Draft(image) : draft;
     return outcome.decided(new ItemResults<>(results));

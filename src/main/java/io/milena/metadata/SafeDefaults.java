@@ -8,12 +8,12 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.TopicImage;
-import io.milena.metadata.placement.InternalTopicReplicas;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigResource;
@@ -21,13 +21,13 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Raises the cluster defaults to three replicas and {@code min.insync.replicas=2} when the third
- * broker of a new cluster registers, except for a setting that the operator has chosen.
+ * broker of a cluster registers, except for a setting that the operator has chosen.
  *
  * <p>The first registration of a cluster records both settings as pending, in a resource that
- * clients cannot see. A cluster that an earlier release has created therefore never changes. The
- * results are ordinary cluster defaults, which an earlier release applies too.
+ * clients cannot see. A cluster of release 0.4.0 records them when it finalizes its upgrade. The
+ * results are ordinary cluster defaults.
  */
-final class SafeDefaults {
+public final class SafeDefaults {
 
   private static final String REPLICATION_FACTOR = "default.replication.factor";
   private static final String OFFSETS_REPLICATION_FACTOR = "offsets.topic.replication.factor";
@@ -48,11 +48,68 @@ final class SafeDefaults {
     }
   }
 
-  /** Drops the pending value of each cluster default that a client has altered, even to 1. */
+  /**
+   * Gives a cluster the safe defaults when it finalizes an upgrade from release 0.5.0. Every
+   * cluster stores a default {@code min.insync.replicas}, so only the nodes' files show that 1 was
+   * chosen.
+   */
+  static void onUpgrade(Draft draft, DecisionContext context) {
+    MetadataImage image = draft.image();
+    if (image.overrides(RegisteredSettings.PENDING_DEFAULTS).isEmpty()) {
+      Map<String, Optional<String>> pending = new HashMap<>();
+      VALUES.forEach((name, value) -> pending.put(name, Optional.of(value)));
+      if (image.overrides(EffectiveConfigs.nodeDefault()).containsKey(REPLICATION_FACTOR)) {
+        pending.remove(REPLICATION_FACTOR);
+      }
+      if (stored(image, MIN_IN_SYNC_REPLICAS_CONFIG) > 1) {
+        pending.remove(MIN_IN_SYNC_REPLICAS_CONFIG);
+      }
+      if (!pending.isEmpty()) {
+        draft.add(new MetadataRecord.ConfigsChanged(RegisteredSettings.PENDING_DEFAULTS, pending));
+      }
+    }
+    GrowingTopics.onUpgrade(draft, context.nodeConfig());
+    onNewNode(draft, context);
+  }
+
+  /**
+   * Drops the pending value of each cluster default that a client has altered, even to 1. An
+   * altered minimum also ends the interim minimums that it concerns.
+   */
   static void onAltered(Draft draft, ConfigResource resource, Collection<String> names) {
-    if (resource.equals(EffectiveConfigs.nodeDefault())) {
+    boolean isDefault = resource.equals(EffectiveConfigs.nodeDefault());
+    if (isDefault) {
       drop(draft, names.stream().filter(VALUES::containsKey).toList());
     }
+    if (names.contains(MIN_IN_SYNC_REPLICAS_CONFIG)) {
+      MetadataImage image = draft.image();
+      if (resource.type() == ConfigResource.Type.TOPIC) {
+        GrowingTopics.onMinIsrChosen(draft, List.of(resource.name()));
+      } else if (isDefault) {
+        GrowingTopics.onMinIsrChosen(
+            draft,
+            image.topicsByName().keySet().stream()
+                .filter(name -> inheritsMinIsr(image, name))
+                .toList());
+      }
+    }
+  }
+
+  /** Returns whether the default replication factor is three, limited by the number of brokers. */
+  static boolean followsBrokers(MetadataImage image, Map<String, String> nodeConfig) {
+    return image.overrides(RegisteredSettings.PENDING_DEFAULTS).containsKey(REPLICATION_FACTOR)
+        && !image.overrides(EffectiveConfigs.nodeDefault()).containsKey(REPLICATION_FACTOR)
+        && !nodeConfig.containsKey(REPLICATION_FACTOR)
+        && configured(image, REPLICATION_FACTOR).findAny().isEmpty();
+  }
+
+  /** Returns the number of replicas for a topic that requests none, given enough brokers. */
+  public static int replicationFactor(MetadataImage image, Map<String, String> nodeConfig) {
+    String value =
+        followsBrokers(image, nodeConfig)
+            ? VALUES.get(REPLICATION_FACTOR)
+            : EffectiveConfigs.effectiveNodeValue(image, nodeConfig, REPLICATION_FACTOR);
+    return Integer.parseInt(Objects.requireNonNull(value).trim());
   }
 
   /**
@@ -69,16 +126,12 @@ final class SafeDefaults {
 
   /**
    * Rejects a topic with the default replication factor while the nodes that have bootstrapped the
-   * cluster together are still registering, because it would keep its single replica.
+   * cluster together are still registering, because its first records would have too few replicas.
    */
-  static void checkDecided(MetadataImage image, int replicationFactor) {
+  static void checkDecided(MetadataImage image) {
     Map<String, String> pending = image.overrides(RegisteredSettings.PENDING_DEFAULTS);
     int expected = Integer.parseInt(pending.getOrDefault(RegisteredSettings.BOOTSTRAP_NODES, "0"));
-    if (replicationFactor == 1
-        && expected >= BROKERS_MIN
-        && image.members().size() < expected
-        && pending.containsKey(REPLICATION_FACTOR)
-        && configured(image, REPLICATION_FACTOR).findAny().isEmpty()) {
+    if (expected >= BROKERS_MIN && image.members().size() < expected) {
       throw new Rejection(
           Errors.INVALID_REPLICATION_FACTOR,
           "Only %d of the %d nodes of this new cluster have registered. Retry when all are running, or specify a replication factor."
@@ -109,6 +162,7 @@ final class SafeDefaults {
       String safe = prefersTwo ? "1" : pending.getOrDefault(MIN_IN_SYNC_REPLICAS_CONFIG, "1");
       if (raise(draft, MIN_IN_SYNC_REPLICAS_CONFIG, safe)) {
         keepMinIsrOfTwoReplicas(draft, before);
+        GrowingTopics.onMinIsrRaised(draft, before);
         ReplicaSets.reviewEligibility(draft, context.nodeConfig());
       }
     }
@@ -139,9 +193,8 @@ final class SafeDefaults {
     List<String> kept = new ArrayList<>();
     for (TopicImage topic : image.topicsByName().values()) {
       ConfigResource resource = MetadataReplay.topicResource(topic.name());
-      // Internal topics gain their third replica automatically.
-      if (InternalTopicReplicas.replicationFactorSetting(topic.name()).isEmpty()
-          && !image.overrides(resource).containsKey(MIN_IN_SYNC_REPLICAS_CONFIG)
+      if (!GrowingTopics.grows(image, topic)
+          && inheritsMinIsr(image, topic.name())
           && topic.partitions().stream()
               .anyMatch(each -> image.replicaSetOf(each).targetReplicas().size() == 2)) {
         draft.add(set(resource, MIN_IN_SYNC_REPLICAS_CONFIG, minIsr));
@@ -149,6 +202,12 @@ final class SafeDefaults {
       }
     }
     DetachedSets.separateByConfigs(draft, kept);
+  }
+
+  private static boolean inheritsMinIsr(MetadataImage image, String topic) {
+    return !image
+        .overrides(MetadataReplay.topicResource(topic))
+        .containsKey(MIN_IN_SYNC_REPLICAS_CONFIG);
   }
 
   private static Stream<Integer> configured(MetadataImage image, String name) {

@@ -175,13 +175,15 @@ final class TopicRules {
       new Creation(draft, context)
           .addPartitions(new MorePartitions(topic.name(), count, List.of()));
     }
+    GrowingTopics.startIfOnAllBrokers(draft, topic.name(), context.nodeConfig());
   }
 
-  /** Creates a topic, or adds the partitions that it lacks. */
+  /** Creates a mirror topic, which grows to the default replication factor, or adds partitions. */
   static void createOrGrow(Draft draft, NewTopic topic, DecisionContext context) {
     Creation creation = new Creation(draft, context);
     if (draft.image().topic(topic.name()) == null) {
       creation.create(topic);
+      GrowingTopics.start(draft, topic.name(), context.nodeConfig());
     } else {
       creation.addPartitions(new MorePartitions(topic.name(), topic.partitionCount(), List.of()));
     }
@@ -283,12 +285,20 @@ final class TopicRules {
       if (!topic.internal()) { // Internal topics are few and essential.
         Assignments.requireCapacity(capacity, lists);
       }
-      List<Integer> sets = setsOf(lists, topic.configs());
+      Map<String, String> setConfigs = new HashMap<>(topic.configs());
+      if (GrowingTopics.hasInterimMinIsr(
+          draft.image(), context.nodeConfig(), topic.name(), topic.configs())) {
+        setConfigs.put(ReplicaSetImage.INTERIM_MIN_ISR, "1");
+      }
+      List<Integer> sets = setsOf(lists, setConfigs);
       Uuid id = newId();
       boolean internal = topic.internal() || Topic.isInternal(topic.name());
       draft.add(new MetadataRecord.TopicCreated(topic.name(), id, internal, sets));
       similarNames.add(topic.name());
       BalanceRules.markManual(draft, id, 0, topic.assignments().size());
+      if (topic.replicationFactor() == -1 && topic.assignments().isEmpty()) {
+        GrowingTopics.start(draft, topic.name(), context.nodeConfig());
+      }
       if (!topic.configs().isEmpty()) {
         Map<String, Optional<String>> overrides = new HashMap<>();
         topic.configs().forEach((name, value) -> overrides.put(name, Optional.of(value)));
@@ -326,6 +336,9 @@ final class TopicRules {
       List<List<Integer>> lists;
       if (more.assignments().isEmpty()) {
         admit(added);
+        if (draft.image().balance().growingTopics().contains(topic.id())) {
+          replicationFactor = Math.max(replicationFactor, reachableDefault());
+        }
         lists = place(placement.after(last.replicas().getFirst()), added, replicationFactor);
       } else {
         lists = more.assignments();
@@ -407,12 +420,13 @@ final class TopicRules {
       }
       int partitions =
           topic.partitionCount() == -1 ? nodeNumber("num.partitions") : topic.partitionCount();
-      int replicationFactor =
-          topic.replicationFactor() == -1
-              ? nodeNumber("default.replication.factor")
-              : topic.replicationFactor();
-      if (topic.replicationFactor() == -1) {
-        SafeDefaults.checkDecided(draft.image(), replicationFactor);
+      int replicationFactor = topic.replicationFactor();
+      if (replicationFactor == -1
+          && SafeDefaults.followsBrokers(draft.image(), context.nodeConfig())) {
+        SafeDefaults.checkDecided(draft.image());
+        replicationFactor = reachableDefault();
+      } else if (replicationFactor == -1) {
+        replicationFactor = nodeNumber("default.replication.factor");
       }
       // Check before the replica lists are built, so that a rejected topic allocates nothing.
       checkLimit(partitions);
@@ -422,6 +436,14 @@ final class TopicRules {
               partitions,
               LoadBalance.loadByNode(draft.image(), context.loadBySet().get()));
       return place(begin, partitions, replicationFactor);
+    }
+
+    /** Returns the default replication factor, limited by the number of brokers. */
+    private int reachableDefault() {
+      return Math.clamp(
+          placement.nodeCount(),
+          1,
+          SafeDefaults.replicationFactor(draft.image(), context.nodeConfig()));
     }
 
     /** Assigns replicas, skipping nodes without capacity as long as enough other nodes remain. */

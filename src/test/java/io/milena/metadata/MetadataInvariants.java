@@ -153,8 +153,14 @@ public final class MetadataInvariants {
           image.replicaSets().containsKey(partition.replicaSetId()),
           topic.name() + "-" + index + " is in unknown set " + partition.replicaSetId());
       ReplicaSetImage set = image.replicaSetOf(partition);
+      Map<String, String> configs = new HashMap<>(set.configs());
       require(
-          set.configs().equals(ReplicaSetConfigs.select(overrides, set.replicas().size())),
+          configs.remove(ReplicaSetImage.INTERIM_MIN_ISR) == null
+              || set.isReassigning()
+              || set.replicas().size() < ReplicaSetConfigs.SAFE_REPLICAS,
+          "a partition with three replicas has an interim minimum ISR size");
+      require(
+          configs.equals(ReplicaSetConfigs.select(overrides, set.replicas().size())),
           "a partition is in a set with other configs than its topic");
       index++;
     }

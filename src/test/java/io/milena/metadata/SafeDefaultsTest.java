@@ -6,18 +6,35 @@ import static io.milena.metadata.MetadataFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.metadata.command.MetadataCommand.AlterConfigs;
+import io.milena.metadata.command.MetadataCommand.AlterReassignments;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
+import io.milena.metadata.command.MetadataCommand.CreatePartitions;
+import io.milena.metadata.command.MetadataCommand.FeatureUpdate;
+import io.milena.metadata.command.MetadataCommand.MorePartitions;
+import io.milena.metadata.command.MetadataCommand.MoveReplicas;
+import io.milena.metadata.command.MetadataCommand.NewTopic;
+import io.milena.metadata.command.MetadataCommand.Reassignment;
+import io.milena.metadata.command.MetadataCommand.ReplicaMove;
+import io.milena.metadata.command.MetadataCommand.UpdateFeatures;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.config.ReplicaSetConfigs;
+import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.ReplicaGrowth;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SafeDefaultsTest {
 
@@ -55,6 +72,27 @@ class SafeDefaultsTest {
     return set.minInSyncReplicas(ReplicaSetConfigs.minIsr(cluster.image(), set));
   }
 
+  private List<Integer> sizes(String topic) {
+    return cluster.replicasOf(topic).stream().map(List::size).toList();
+  }
+
+  private void upgrade() {
+    var update = new FeatureUpdate(ClusterFeatures.FORMATS, (short) 11, false);
+    assertThat(cluster.submit(new UpdateFeatures(List.of(update), false)).results())
+        .allMatch(result -> result.isDone());
+  }
+
+  /** Lets new replicas catch up until no reassignment remains. */
+  private void settle() {
+    cluster.image().replicaSets().values().stream()
+        .filter(set -> !set.addingReplicas().isEmpty())
+        .findFirst()
+        .ifPresent(set -> {
+          cluster.catchUp(set, set.addingReplicas().toArray(Integer[]::new));
+          settle();
+        });
+  }
+
   @ParameterizedTest
   @CsvSource({
     "'', '', 3/2",
@@ -77,14 +115,160 @@ class SafeDefaultsTest {
     assertThat(cluster.image().overrides(RegisteredSettings.PENDING_DEFAULTS)).isEmpty();
   }
 
-  @Test
-  void aClusterOfAnEarlierReleaseDoesNotChange() {
-    for (int id = 0; id < 3; id++) {
-      start(id, "");
-      start(0, RegisteredSettings.BOOTSTRAP_NODES + "=1");
-    }
+  @ParameterizedTest
+  @CsvSource({
+    "'', 3/2",
+    "default.replication.factor=3, 3/2",
+    "default.replication.factor=2, 2/1",
+    "default.replication.factor=1 min.insync.replicas=1, 1/1"
+  })
+  void aClusterOfAnEarlierReleaseGetsTheDefaultsWhenItsUpgradeIsFinalized(
+      String settings, String expected) {
+    start(0, settings);
+    cluster.atFormatLevel(10);
+    start(1, settings);
+    start(2, settings);
+    cluster.create(topic("one", 1, 1));
+    cluster.create(topic("two", 1, 2));
+    assertThat(defaults()).endsWith("/1");
 
-    assertThat(defaults()).isEqualTo("1/1");
+    upgrade();
+
+    assertThat(defaults()).isEqualTo(expected);
+    assertThat(sizes("one")).containsOnly(1);
+    assertThat(sizes("two")).containsOnly(2);
+    assertThat(minIsr("two")).isEqualTo(1);
+  }
+
+  @Test
+  void theTopicsOfAnUpgradedSingleNodeGrow() {
+    start(0, "");
+    cluster.atFormatLevel(10);
+    cluster.create(topic("old", 2, -1));
+    cluster.create(topic("placed", Map.of(0, List.of(0))));
+    assertThat(cluster.image().balance().growingTopics()).isEmpty();
+
+    upgrade();
+    start(1, "");
+    start(2, "");
+    settle();
+
+    assertThat(defaults()).isEqualTo("3/2");
+    assertThat(sizes("old")).containsOnly(3);
+    assertThat(minIsr("old")).isEqualTo(2);
+    assertThat(sizes("placed")).containsOnly(1);
+  }
+
+  @Test
+  void aTopicThatRequestedNoFactorGrowsAsBrokersJoin() {
+    bootstrap(1, "");
+    cluster.create(topic("first", 2 * ReplicaGrowth.STEP_PARTITIONS_MAX + 1, -1));
+    cluster.create(topic("explicit", 2, 1));
+    start(1, "");
+    cluster.create(topic("second", 2, -1));
+    assertThat(sizes("second")).containsOnly(2);
+    assertThat(sizes("first"))
+        .filteredOn(size -> size == 2)
+        .hasSize(ReplicaGrowth.STEP_PARTITIONS_MAX);
+    settle();
+    assertThat(sizes("first")).containsOnly(2);
+
+    start(2, "");
+    cluster.submit(
+        new CreatePartitions(List.of(new MorePartitions("second", 3, List.of())), false));
+    assertThat(cluster.setOf("second", 2).isr()).hasSize(3);
+    settle();
+    start(3, "");
+
+    assertThat(sizes("first")).containsOnly(3);
+    assertThat(sizes("second")).containsOnly(3);
+    assertThat(sizes("explicit")).containsOnly(1);
+    assertThat(cluster.image().balance().growingTopics()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", Topic.GROUP_METADATA_TOPIC_NAME, Topic.TRANSACTION_STATE_TOPIC_NAME})
+  void theMinimumOfTwoAppliesOnceTheThirdReplicaIsInSync(String name) {
+    bootstrap(1, "");
+    boolean hasOwnMinimum = name.equals(Topic.TRANSACTION_STATE_TOPIC_NAME);
+    cluster.create(
+        new NewTopic(
+            name, 1, -1, Map.of(), hasOwnMinimum ? Map.of(MIN_ISR, "2") : Map.of(), false));
+    start(1, "");
+    settle();
+    assertThat(minIsr(name)).isEqualTo(1);
+
+    start(2, "");
+    assertThat(cluster.setOf(name, 0).addingReplicas()).containsExactly(2);
+    assertThat(cluster.setOf(name, 0).isrSizeToCommit(2)).isEqualTo(1);
+    cluster.alter(MetadataFixture.topicResource(name), set("segment.ms", "100000"));
+    assertThat(minIsr(name)).isEqualTo(1);
+
+    settle();
+    assertThat(cluster.setOf(name, 0).isrSizeToCommit(2)).isEqualTo(2);
+    assertThat(minIsr(name)).isEqualTo(2);
+  }
+
+  @Test
+  void aChosenMinimumAppliesDuringTheGrowth() {
+    bootstrap(1, "");
+    start(1, "");
+    cluster.create(new NewTopic("created", 1, -1, Map.of(), Map.of(MIN_ISR, "2"), false));
+    cluster.create(topic("altered", 1, -1));
+    start(2, "");
+    cluster.alter(MetadataFixture.topicResource("altered"), set(MIN_ISR, "2"));
+
+    assertThat(minIsr("created")).isEqualTo(2);
+    assertThat(minIsr("altered")).isEqualTo(2);
+  }
+
+  @Test
+  void aLaterChoiceOfTheReplicasStays() {
+    bootstrap(1, "");
+    List.of("reassigned", "lowered", "confirmed")
+        .forEach(name -> cluster.create(topic(name, 2, -1)));
+    cluster.submit(
+        new MoveReplicas(
+            List.of(new ReplicaMove(new TopicPartition("confirmed", 0), List.of(0), List.of(0)))));
+    start(1, "");
+    settle();
+    cluster.submit(
+        new MoveReplicas(
+            List.of(new ReplicaMove(new TopicPartition("lowered", 0), List.of(0, 1), List.of(0)))));
+    cluster.submit(
+        new AlterReassignments(
+            List.of(
+                new Reassignment(new TopicPartition("reassigned", 0), Optional.of(List.of(1, 0)))),
+            true));
+    start(2, "");
+    settle();
+
+    assertThat(sizes("confirmed")).containsExactly(1, 1);
+    assertThat(sizes("lowered")).containsExactly(1, 2);
+    assertThat(sizes("reassigned")).containsExactly(2, 3);
+    assertThat(minIsr("reassigned")).isEqualTo(1);
+  }
+
+  @Test
+  void aChosenDefaultOfOneStays() {
+    bootstrap(1, "default.replication.factor=1");
+    cluster.create(topic("t", 1, -1));
+    start(1, "");
+    start(2, "");
+
+    assertThat(sizes("t")).containsOnly(1);
+  }
+
+  @Test
+  void aSnapshotKeepsTheGrowingTopics() {
+    bootstrap(1, "");
+    Uuid id = cluster.create(topic("t", 1, -1)).topicId().orElseThrow();
+
+    assertThat(
+            MetadataRecordCodec.decodeImage(MetadataRecordCodec.encodeImage(cluster.image()))
+                .balance()
+                .growingTopics())
+        .containsExactly(id);
   }
 
   @Test

@@ -42,7 +42,8 @@ public final class ReplicationFactorChange {
   }
 
   /**
-   * Returns the moves, of which there are none if the topic already has this replication factor.
+   * Returns the moves, of which there are none if the topic already has this replication factor. A
+   * topic that would still grow then gets a move without a change, which ends its growth.
    *
    * @param nodeConfig the static configuration of this node
    * @throws ApiException if the change is impossible or unsafe
@@ -63,6 +64,17 @@ public final class ReplicationFactorChange {
       change
           .plan(partition, usage.sizeBytes(topic.id(), partition.partition()))
           .ifPresent(moves::add);
+    }
+    if (moves.isEmpty() && image.balance().growingTopics().contains(topic.id())) {
+      topic.partitions().stream()
+          .filter(partition -> !image.replicaSetOf(partition).isReassigning())
+          .findFirst()
+          .ifPresent(partition -> {
+            List<Integer> replicas = image.replicaSetOf(partition).replicas();
+            moves.add(
+                new ReplicaMove(
+                    new TopicPartition(name, partition.partition()), replicas, replicas));
+          });
     }
     return moves;
   }

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaSetConfigs {
 
+  /** The fewest replicas with which two have each record while any one of them is down. */
+  public static final int SAFE_REPLICAS = 3;
+
   private ReplicaSetConfigs() {}
 
   /**
@@ -34,6 +37,7 @@ public final class ReplicaSetConfigs {
                 replicas == 1
                     ? null
                     : Integer.toString(Math.min(Integer.parseInt(value), replicas));
+            case ReplicaSetImage.INTERIM_MIN_ISR -> replicas < SAFE_REPLICAS ? value : null;
             case ConfigDefinitions.DURABILITY -> value;
             case FLUSH_MESSAGES_INTERVAL_CONFIG ->
                 Long.toString(Long.parseLong(value) == 1 ? 1 : Long.MAX_VALUE);
@@ -77,6 +81,9 @@ public final class ReplicaSetConfigs {
 
   private static int minIsr(ReplicaSetImage set, @Nullable String inherited) {
     String value = set.configs().getOrDefault(MIN_IN_SYNC_REPLICAS_CONFIG, inherited);
-    return value == null ? 1 : Integer.parseInt(value.trim());
+    int configured = value == null ? 1 : Integer.parseInt(value.trim());
+    return set.configs().containsKey(ReplicaSetImage.INTERIM_MIN_ISR)
+        ? set.minInSyncReplicas(configured)
+        : configured;
   }
 }

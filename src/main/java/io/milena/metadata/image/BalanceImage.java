@@ -11,6 +11,7 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PMap;
 import org.pcollections.PSet;
+import org.pcollections.TreePSet;
 
 /**
  * The goals and restrictions of replica balancing. The metadata stores no plan, so any node can
@@ -25,18 +26,26 @@ import org.pcollections.PSet;
  *     is no rebalance
  * @param awaitedNodes the nodes without which the rebalance could not finish, in ascending order.
  *     It is paused for as long as all of them are unavailable.
+ * @param growingTopics the sorted IDs of the topics that requested no replication factor, and gain
+ *     replicas as brokers join
  */
 public record BalanceImage(
     PMap<Integer, NodeMode> modes,
     PMap<Uuid, PMap<Integer, PlacementMark>> manual,
     PSet<Uuid> retiredDirectories,
     int rebalanceRequests,
-    List<Integer> awaitedNodes) {
+    List<Integer> awaitedNodes,
+    PSet<Uuid> growingTopics) {
 
   /** The image before the first record. */
   public static final BalanceImage EMPTY =
       new BalanceImage(
-          HashTreePMap.empty(), HashTreePMap.empty(), HashTreePSet.empty(), 0, List.of());
+          HashTreePMap.empty(),
+          HashTreePMap.empty(),
+          HashTreePSet.empty(),
+          0,
+          List.of(),
+          TreePSet.empty());
 
   public NodeMode mode(int nodeId) {
     return modes.getOrDefault(nodeId, NodeMode.ACTIVE);
@@ -78,7 +87,8 @@ public record BalanceImage(
               manual,
               retiredDirectories,
               rebalanceRequests,
-              awaitedNodes);
+              awaitedNodes,
+              growingTopics);
       case BalanceRecord.PlacementMarked(
               Uuid topicId,
               List<Integer> changed,
@@ -94,9 +104,22 @@ public record BalanceImage(
       }
       case BalanceRecord.DirectoryRetired(Uuid directoryId) ->
           new BalanceImage(
-              modes, manual, retiredDirectories.plus(directoryId), rebalanceRequests, awaitedNodes);
+              modes,
+              manual,
+              retiredDirectories.plus(directoryId),
+              rebalanceRequests,
+              awaitedNodes,
+              growingTopics);
       case BalanceRecord.RebalanceChanged(int requests, List<Integer> awaited) ->
-          new BalanceImage(modes, manual, retiredDirectories, requests, awaited);
+          new BalanceImage(modes, manual, retiredDirectories, requests, awaited, growingTopics);
+      case BalanceRecord.GrowthChanged(Uuid topicId, boolean grows) ->
+          new BalanceImage(
+              modes,
+              manual,
+              retiredDirectories,
+              rebalanceRequests,
+              awaitedNodes,
+              grows ? growingTopics.plus(topicId) : growingTopics.minus(topicId));
     };
   }
 
@@ -105,7 +128,8 @@ public record BalanceImage(
   }
 
   BalanceImage withoutTopic(Uuid topicId) {
-    return withManual(topicId, HashTreePMap.empty());
+    return withManual(topicId, HashTreePMap.empty())
+        .with(new BalanceRecord.GrowthChanged(topicId, false));
   }
 
   private BalanceImage withManual(Uuid topicId, PMap<Integer, PlacementMark> marks) {
@@ -114,7 +138,8 @@ public record BalanceImage(
         marks.isEmpty() ? manual.minus(topicId) : manual.plus(topicId, marks),
         retiredDirectories,
         rebalanceRequests,
-        awaitedNodes);
+        awaitedNodes,
+        growingTopics);
   }
 
   /** Returns the records that rebuild this image from an empty one, in a deterministic order. */
@@ -137,6 +162,7 @@ public record BalanceImage(
     if (isRebalancing()) {
       records.add(new BalanceRecord.RebalanceChanged(rebalanceRequests, awaitedNodes));
     }
+    growingTopics.forEach(topicId -> records.add(new BalanceRecord.GrowthChanged(topicId, true)));
     return records;
   }
 }

@@ -26,4 +26,7 @@ public sealed interface BalanceRecord {
       awaitedNodes = List.copyOf(awaitedNodes);
     }
   }
+
+  /** Adds a topic to {@link BalanceImage#growingTopics}, or removes it. Requires level 11. */
+  record GrowthChanged(Uuid topicId, boolean grows) implements BalanceRecord {}
 }

@@ -13,6 +13,7 @@ final class BalanceRecordCodec {
   private static final int PLACEMENT_MARKED = 2;
   private static final int DIRECTORY_RETIRED = 3;
   private static final int REBALANCE_CHANGED = 4;
+  private static final int GROWTH_CHANGED = 5;
 
   /** A mode is stored as its index in this list. */
   private static final List<NodeMode> MODES =
@@ -46,6 +47,11 @@ final class BalanceRecordCodec {
         out.number(requests);
         out.ints(awaitedNodes);
       }
+      case BalanceRecord.GrowthChanged(Uuid topicId, boolean grows) -> {
+        out.u8(GROWTH_CHANGED);
+        out.uuid(topicId);
+        out.bool(grows);
+      }
     }
   }
 
@@ -59,6 +65,7 @@ final class BalanceRecordCodec {
               in.uuid(), in.ints(), readOneOf(in, MARKS, "placement mark"));
       case DIRECTORY_RETIRED -> new BalanceRecord.DirectoryRetired(in.uuid());
       case REBALANCE_CHANGED -> new BalanceRecord.RebalanceChanged(in.int32(), in.ints());
+      case GROWTH_CHANGED -> new BalanceRecord.GrowthChanged(in.uuid(), in.bool());
       default -> throw new UnreadableBytesException("unknown balance record type " + type);
     };
   }

@@ -61,6 +61,12 @@ public record ReplicaSetImage(
    */
   public static final int NO_EPOCH = -1;
 
+  /**
+   * The key in {@link #configs} of a cap on {@code min.insync.replicas}, which keeps a growing
+   * partition writable until its third replica is in sync. Requires level 11.
+   */
+  public static final String INTERIM_MIN_ISR = "interim.min.insync.replicas";
+
   /** Starts the first version of a shared set, which has no leader and no replica in sync. */
   public static Builder builder(int id, List<Integer> replicas) {
     var empty =
@@ -149,12 +155,15 @@ public record ReplicaSetImage(
   /**
    * Returns the ISR size that is required to commit records. This is the configured value, capped
    * at the number of replicas other than those being added. A partition whose replication factor is
-   * being increased therefore stays writable while the new replicas catch up.
+   * being increased therefore stays writable while the new replicas catch up. {@link
+   * #INTERIM_MIN_ISR} can lower it further.
    *
    * @param configured the value of {@code min.insync.replicas}
    */
   public int minInSyncReplicas(int configured) {
-    return Math.clamp(configured, 1, Math.max(1, replicas().size() - addingReplicas().size()));
+    String interim = configs.get(INTERIM_MIN_ISR);
+    int wanted = interim == null ? configured : Math.min(configured, Integer.parseInt(interim));
+    return Math.clamp(wanted, 1, Math.max(1, replicas().size() - addingReplicas().size()));
   }
 
   /**

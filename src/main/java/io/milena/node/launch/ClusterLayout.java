@@ -115,7 +115,6 @@ record ClusterLayout(
       }
       return false;
     }
-    int replicas = Math.min(start.nodes(), 3);
     StringJoiner lines = new StringJoiner("\n", "", "\n");
     lines.add(
         "# Written by 'bin/milena start --nodes %d'. You can edit this file. It overrides config/milena.conf, and the command line overrides it."
@@ -126,8 +125,10 @@ record ClusterLayout(
     }
     lines.add(
         "listeners = \"%s://%s\"".formatted(isSecured ? "SASL_SSL" : "PLAINTEXT", address(number)));
-    lines.add("default.replication.factor = " + replicas);
-    lines.add("min.insync.replicas = " + (replicas < 3 ? 1 : 2));
+    if (start.nodes() >= 3) { // A smaller cluster raises its defaults as it grows.
+      lines.add("default.replication.factor = 3");
+      lines.add("min.insync.replicas = 2");
+    }
     start
         .http()
         .ifPresent(http -> lines.add("milena.http = \"" + addToPort(http, number - 1) + "\""));

@@ -231,14 +231,20 @@ public final class Metastore implements AutoCloseable {
     cluster.write(List.of(new ProducerRecord<>(definition.topic(), Utils.utf8(key), json)));
   }
 
-  /** Every statement needs this topic, and the default replication factor of a cluster is 1. */
+  /**
+   * Every statement needs this topic, so it gets three replicas whatever the default is. In a
+   * smaller cluster it requests none, and therefore gains replicas as brokers join.
+   */
   private void createTopic() {
     int nodes =
         StatementException.await(cluster.admin().describeCluster().nodes(), "describe the cluster")
             .size();
     var _ =
         cluster.ensure(
-            new NewTopic(definition.topic(), 1, (short) Math.min(REPLICAS, nodes))
+            new NewTopic(
+                    definition.topic(),
+                    Optional.of(1),
+                    nodes < REPLICAS ? Optional.empty() : Optional.of((short) REPLICAS))
                 .configs(
                     Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT)));
   }

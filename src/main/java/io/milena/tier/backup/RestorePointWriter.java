@@ -1,6 +1,7 @@
 package io.milena.tier.backup;
 
 import io.milena.common.Durations;
+import io.milena.metadata.SafeDefaults;
 import io.milena.metadata.command.TierCommand;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
@@ -300,11 +301,19 @@ final class RestorePointWriter {
         topic.name(),
         topic.id(),
         topic.internal(),
-        image.replicaSetOf(topic.partitions().getFirst()).targetReplicas().size(),
+        replicationFactor(image, topic),
         image.overrides(MetadataReplay.topicResource(topic.name())),
         SavedSettings.inherited(image, context.node().staticConfig(), topic.name()),
         coverageOf(image, topic),
         pointers);
+  }
+
+  /** A growing topic is restored with the replicas that it would gain in a larger cluster. */
+  private int replicationFactor(MetadataImage image, TopicImage topic) {
+    int replicas = image.replicaSetOf(topic.partitions().getFirst()).targetReplicas().size();
+    return image.balance().growingTopics().contains(topic.id())
+        ? Math.max(replicas, SafeDefaults.replicationFactor(image, context.node().staticConfig()))
+        : replicas;
   }
 
   /**

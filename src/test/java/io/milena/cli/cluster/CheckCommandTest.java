@@ -78,20 +78,28 @@ class CheckCommandTest {
   void aNewClusterHasSafeDefaultsAndItsRisksAreListed() throws Exception {
     start(1, Map.of());
     try (Admin admin = nodes.getFirst().admin()) {
-      NewTopic early = new NewTopic("payroll", Optional.empty(), Optional.empty());
-      TestNode.createTopics(admin, nodes, List.of(early));
+      NewTopic early = new NewTopic("early", Optional.empty(), Optional.empty());
+      TestNode.createTopics(admin, nodes, List.of(early, new NewTopic("payroll", 1, (short) 1)));
+      Commands.run(0, arguments("topics create pinned"));
+      Commands.run(0, arguments("topics alter pinned --replication-factor 1"));
       start(2, Map.of("milena.http", "0.0.0.0:0"));
       start(3, Map.of("milena.http", "0.0.0.0:0"));
       TestNode.createTopics(
           admin, nodes, List.of(new NewTopic("safe", Optional.empty(), Optional.empty())));
     }
+    Await.until(
+        () -> {
+          var image = nodes.getFirst().image();
+          return image.replicaSetOf(image.topic("early").partitions().getFirst()).isr().size() == 3;
+        },
+        "the topic that requested no replication factor has grown");
     Path file = directory.resolve("report.json");
 
     assertThat(Commands.run(0, arguments("cluster config")))
         .contains("default.replication.factor=3", "min.insync.replicas=2");
     assertThat(Commands.run(1, arguments("check --load --duration 1s --report " + file)))
         .contains(
-            "warning: 1 topic has only one replica\n  Topics: payroll\n",
+            "warning: 2 topics have only one replica\n  Topics: payroll, pinned\n",
             "No backup is configured",
             "Node 3 accepts clients without authentication",
             "latency with fsync",
@@ -100,7 +108,7 @@ class CheckCommandTest {
         .doesNotContain("Node 1 accepts", "could not be checked", "lost");
 
     assertThat(Files.readString(file))
-        .contains("1 topic has only one replica")
+        .contains("2 topics have only one replica")
         .doesNotContain("payroll", "0.0.0.0", "127.0.0.1", directory.toString());
     JsonNode report = new ObjectMapper().readTree(file.toFile());
     assertThat(report.get("failures")).as("only the findings").hasSize(1);
