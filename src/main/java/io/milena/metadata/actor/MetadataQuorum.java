@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * This node's member of the metadata quorum. It runs {@link RaftCore}, decides commands while it is
  * the leader, and publishes committed changes through {@link MetadataPublisher}. Each node has one.
  *
- * <p>{@link RaftJournal} stores Raft's durable state. Outgoing messages wait for the journal (see
+ * <p>{@link RaftJournal} stores Raft's durable state. Most outgoing messages wait for it (see
  * {@link RaftWriteQueue}), but images do not, because committed entries are already stored by a
  * majority. A node with a slow disk therefore learns of leader changes as early as the others.
  * While a write is in flight, the leader queues commands and then decides them as one batch with
@@ -207,6 +207,8 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   enum Internal implements Command {
     /** Decides the queued commands. One message covers all commands ahead of it in the mailbox. */
     DECIDE,
+    /** Reports that the journal has completed a flush, but not yet the write. */
+    FLUSHED,
     TICK,
     RETRY_HANDOVERS,
     /** Fails the commands that have waited too long for a leader. */
@@ -495,6 +497,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
         decideIsSent = false;
         decide();
       }
+      case Internal.FLUSHED -> step(new Input.Flushed());
       case Internal.TICK -> onTick();
       case Internal.EXPIRE -> expire();
     }
@@ -596,7 +599,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   private void onTick() {
     ticker.timerIsOff();
     long ranNanos = ticker.takeElapsedNanos();
-    if (!writeQueue.isStalled()) {
+    if (!core().isDiskStalled()) {
       // While the disk is stalled this member sends nothing, so missing responses are not the other
       // nodes' fault.
       maintenance.advanceClock(ranNanos);

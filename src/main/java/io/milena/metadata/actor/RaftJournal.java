@@ -8,6 +8,7 @@ import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.RecoveryCompleted;
 import akka.persistence.typed.RecoveryFailed;
 import akka.persistence.typed.SnapshotAdapter;
+import akka.persistence.typed.SnapshotCompleted;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
@@ -86,6 +87,7 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
   public SignalHandler<DurableState> signalHandler() {
     return newSignalHandlerBuilder()
         .onSignal(RecoveryCompleted.instance(), this::onRecovered)
+        .onSignal(SnapshotCompleted.class, (_, _) -> member.tell(MetadataQuorum.Internal.FLUSHED))
         .onSignal(RecoveryFailed.class, (_, failed) -> onRecoveryFailed(failed.getFailure()))
         .build();
   }
@@ -110,10 +112,14 @@ final class RaftJournal extends EventSourcedBehavior<RaftJournal.Write, Persist,
     return (_, write) ->
         Effect()
             .persist(write.persists().stream().filter(Persist::changesJournal).toList())
-            .thenRun((DurableState state) -> onStored(write.persists().getLast(), state));
+            .thenRun((DurableState state) -> onStored(write.persists(), state));
   }
 
-  private void onStored(Persist last, DurableState state) throws IOException {
+  private void onStored(List<Persist> persists, DurableState state) throws IOException {
+    if (persists.stream().anyMatch(Persist::changesJournal)) {
+      member.tell(MetadataQuorum.Internal.FLUSHED);
+    }
+    Persist last = persists.getLast();
     settings.storage().mark(lastSequenceNumber(context), last.marker().orElseThrow(), state);
     member.tell(new Written(self, last.sequence()));
   }

@@ -36,9 +36,6 @@ final class RaftWriteQueue {
   /** The sequence number of the latest durable {@link Persist}. */
   private long durable;
 
-  /** The durable sequence number at the previous call of {@link #isStalled}. */
-  private long seenDurable;
-
   /**
    * Creates an empty queue.
    *
@@ -54,23 +51,7 @@ final class RaftWriteQueue {
     return durable < newest;
   }
 
-  /**
-   * Returns whether the disk is stalled: a write is pending, and none has completed since the
-   * previous call.
-   *
-   * <p>A leader's heartbeats are held back too, although Raft would allow sending them. A leader
-   * that cannot write cannot commit anything, and the missed heartbeats make the other voters elect
-   * one that can.
-   */
-  boolean isStalled() {
-    boolean isStalled = isBusy() && durable == seenDurable;
-    seenDurable = durable;
-    return isStalled;
-  }
-
-  /**
-   * Persists the state in the effects, and sends their messages after all state so far is durable.
-   */
+  /** Persists the state in the effects, and sends each of their messages as soon as it may. */
   void carryOut(Effects effects) {
     if (!effects.persist().isEmpty()) {
       newest = effects.persist().sequence();
@@ -78,7 +59,7 @@ final class RaftWriteQueue {
       write();
     }
     for (Envelope envelope : effects.messages()) {
-      if (!isBusy()) {
+      if (!isBusy() || !envelope.waitsForDisk()) {
         network.accept(envelope);
       } else if (held.size() < HELD_MAX) {
         held.addLast(new Held(newest, envelope));

@@ -19,10 +19,11 @@ import java.util.Set;
  * when it has made no progress for the session timeout. This class is not thread-safe.
  *
  * <p>A node <em>makes progress</em> when it responds to the current leader, and either has all
- * committed entries or has stored more than before. Other traffic does not count, because a node
- * that can send but not receive still requests votes, and a node that receives no entries may still
- * respond to heartbeats. Every member tracks the progress of the leader, so that a new leader knows
- * how long its predecessor has been unresponsive.
+ * committed entries, has stored more than before, or reports that its disk completes flushes. Other
+ * traffic does not count, because a node that can send but not receive still requests votes, and a
+ * node that receives no entries may still respond to heartbeats. Every member tracks the progress
+ * of the leader, and its responses during the election that follows, so that a new leader knows how
+ * long its predecessor has been unresponsive.
  *
  * <p>Time advances only through {@link #advanceClock}, and covers only periods in which this node
  * was running. A node that was paused or blocked on its disk therefore does not fence others for
@@ -76,7 +77,10 @@ public final class NodeLiveness {
   /** This node's commit index after the previous request from a leader. */
   private long ownCommitIndex;
 
-  /** The last other leader, unless it has followed this node since. */
+  /**
+   * The last other leader, unless it has followed this node since, or this node has stopped
+   * observing it.
+   */
   private int previousLeader = HardState.NO_NODE;
 
   private long nowNanos;
@@ -104,9 +108,11 @@ public final class NodeLiveness {
    *
    * @param raft this node's member, which has already processed the message
    * @return whether the message shows that this node follows the leader: it has committed more
-   *     entries than before, or all that the leader is known to have and has seen it store
+   *     entries than before, or it has received all that the leader is known to have, and is
+   *     writing them or the leader has seen it store them
    */
   public boolean onMessage(int from, Message message, RaftCore raft) {
+    observeElection(from, message, raft);
     if (message.epoch() != raft.epoch()) {
       return false;
     }
@@ -117,12 +123,29 @@ public final class NodeLiveness {
     return from == raft.leaderId() && onMessageFromLeader(from, message, raft);
   }
 
+  /** Keeps the previous leader's silence limited to the time in which this node could notice it. */
+  private void observeElection(int from, Message message, RaftCore raft) {
+    boolean isResponse =
+        message instanceof Message.PreVoteResponse || message instanceof Message.VoteResponse;
+    if (isResponse && from == previousLeader) {
+      lastProgressNanos.put(from, nowNanos);
+    } else if (raft.isWaitingForLeader()) {
+      // Only a candidate receives responses, so the previous leader may resume unnoticed.
+      previousLeader = HardState.NO_NODE;
+    }
+  }
+
   private void onMessageToLeader(int from, Message message, RaftCore raft) {
     Stored before = stored.getOrDefault(from, new Stored(0, 0));
     long snapshotBytes = before.snapshotBytes();
     switch (message) {
       case Message.HeartbeatResponse _, Message.AppendResponse _, Message.AppendRejected _ -> {}
       case Message.SnapshotResponse response -> snapshotBytes = response.receivedBytes();
+      case Message.StillWriting(_, int overdueTicks) -> {
+        lastResponseNanos.put(from, nowNanos);
+        lastProgressNanos.put(from, nowNanos - overdueTicks * tickNanos);
+        return;
+      }
       default -> {
         return;
       }
@@ -133,7 +156,8 @@ public final class NodeLiveness {
     if (from == previousLeader) {
       previousLeader = HardState.NO_NODE;
     }
-    if (now.matchIndex() >= raft.commitIndex() || !now.equals(before)) {
+    // A follower cannot store the entries that wait for this leader's disk.
+    if (now.matchIndex() >= raft.commitIndex() || !now.equals(before) || raft.isWritingSlowly()) {
       lastProgressNanos.put(from, nowNanos);
     }
     trackCatchUp(from, now.matchIndex(), new LogEnd(raft.lastIndex(), nowNanos));
@@ -176,7 +200,8 @@ public final class NodeLiveness {
     }
     boolean hasAdvanced = raft.commitIndex() > ownCommitIndex;
     ownCommitIndex = raft.commitIndex();
-    return hasAdvanced || (isAcknowledged && ownCommitIndex >= announcedIndex);
+    return hasAdvanced
+        || ((isAcknowledged || raft.isWriting()) && raft.hasReceived(announcedIndex));
   }
 
   /**

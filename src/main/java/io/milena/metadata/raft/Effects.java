@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param persist the change to make durable, after those of earlier steps. When it is durable, the
  *     caller steps with {@link Input.Persisted}.
  * @param messages the messages to send once this step's {@code persist} and all earlier ones are
- *     durable. Message loss is tolerated.
+ *     durable, or at once (see {@link Envelope#waitsForDisk}). Message loss is tolerated.
  * @param install a snapshot that immediately replaces the state of the state machine
  * @param apply committed entries to apply immediately and in order, after {@code install}. Each
  *     entry is returned exactly once per process incarnation. Entries other than {@link

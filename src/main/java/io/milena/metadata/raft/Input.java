@@ -23,6 +23,9 @@ public sealed interface Input {
   /** The {@link Persist} with this sequence number and all earlier ones are durable. */
   record Persisted(long sequence) implements Input {}
 
+  /** The disk has completed a flush, but the oldest {@link Persist} needs further ones. */
+  record Flushed() implements Input {}
+
   /**
    * A request to append a command to the log. The effects of the same step contain exactly one
    * {@link ProposalOutcome} for it.

@@ -93,6 +93,15 @@ public sealed interface Message {
   record HeartbeatResponse(int epoch, long readSequence) implements Message {}
 
   /**
+   * An immediate response to a {@link Heartbeat} whose {@link HeartbeatResponse} waits for the
+   * follower's disk. It acknowledges nothing.
+   *
+   * @param overdueTicks for how many ticks the current flush has lasted longer than the speed of
+   *     that disk explains
+   */
+  record StillWriting(int epoch, int overdueTicks) implements Message {}
+
+  /**
    * A chunk of a snapshot (Raft, figure 13).
    *
    * @param offsetBytes the offset of {@code data} within the snapshot

@@ -243,6 +243,11 @@ public final class RaftCodec {
         begin(out, HEARTBEAT_RESPONSE, epoch);
         out.number(readSequence);
       }
+      case Message.StillWriting(int epoch, int overdueTicks) -> {
+        // Release 0.5.0 reads this as the response to a heartbeat that confirms no read.
+        begin(out, HEARTBEAT_RESPONSE, epoch);
+        out.number(-1L - overdueTicks);
+      }
       case Message.SnapshotChunk chunk -> {
         begin(out, SNAPSHOT_CHUNK, chunk.epoch());
         write(out, chunk.position());
@@ -298,7 +303,12 @@ public final class RaftCodec {
       case APPEND_RESPONSE -> new Message.AppendResponse(epoch, in.number());
       case APPEND_REJECTED -> new Message.AppendRejected(epoch, in.number(), readPosition(in));
       case HEARTBEAT -> new Message.Heartbeat(epoch, in.number(), in.number(), in.int32());
-      case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(epoch, in.number());
+      case HEARTBEAT_RESPONSE -> {
+        long readSequence = in.number();
+        yield readSequence < 0
+            ? new Message.StillWriting(epoch, (int) Math.min(-1 - readSequence, Integer.MAX_VALUE))
+            : new Message.HeartbeatResponse(epoch, readSequence);
+      }
       case SNAPSHOT_CHUNK ->
           new Message.SnapshotChunk(
               epoch, readPosition(in), readMembership(in), in.number(), in.number(), in.bytes());

@@ -65,6 +65,11 @@ public record RaftConfig(
     return 4 * electionTicks;
   }
 
+  /** Returns the time for which a flush may be overdue before its disk counts as stalled. */
+  public int diskStallTicks() {
+    return 3 * electionTicks;
+  }
+
   /** Returns the replacement for {@link #pollTicks} if the server's files are the original ones. */
   public int shortPollTicks() {
     return Math.ceilDiv(pollTicks, 6);

@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a typed persistent actor with both plugins across restarts of its actor system. */
 class PersistentActorTest {
@@ -50,6 +52,20 @@ class PersistentActorTest {
     try (var snapshots = Files.walk(directory.resolve("snapshots"))) {
       assertThat(snapshots.filter(file -> file.toString().endsWith(".snapshot"))).isNotEmpty();
     }
+  }
+
+  /** Akka's defaults would restart the member after 10 s, and then reject its requests for 30 s. */
+  @ParameterizedTest
+  @CsvSource({"milena.journal, journal", "milena.snapshot-store, snapshot-store"})
+  void nodeWaitsForAStalledDiskAndRetriesAtOnce(String plugin, String kind) {
+    Config node = ConfigFactory.parseResources("milena-akka.conf").withFallback(config()).resolve();
+    Config breaker =
+        node.getConfig(plugin)
+            .withFallback(node.getConfig("akka.persistence." + kind + "-plugin-fallback"))
+            .getConfig("circuit-breaker");
+
+    assertThat(breaker.getDuration("call-timeout")).isZero();
+    assertThat(breaker.getInt("max-failures")).isEqualTo(Integer.MAX_VALUE);
   }
 
   private Config config() {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks which faults fence a node, how soon, and that it rejoins afterwards. */
 @Seeded
@@ -38,14 +39,9 @@ class LivenessSimulationTest {
       SplittableRandom random = new SplittableRandom(seed);
       SimulatedQuorum quorum = started(random);
       int changeOneIn = random.nextInt(3) * 4;
-      Node lastLeader = null;
       for (int pause = 0; pause < 10; pause++) {
         Node victim = quorum.nodes.get(random.nextInt(quorum.nodes.size()));
         boolean isElecting = quorum.leader().isEmpty();
-        lastLeader = quorum.leader().orElse(lastLeader);
-        if (isElecting && victim.equals(lastLeader)) {
-          continue; // Its session runs until it follows a successor, so its pauses would add up.
-        }
         victim.fault = Fault.PAUSED;
         quorum.run(random.nextBoolean() ? 3_000 : random.nextInt(500, 3_000), changeOneIn);
         victim.fault = Fault.NONE;
@@ -55,6 +51,81 @@ class LivenessSimulationTest {
         quorum.run(random.nextInt(1_000, 3_000), changeOneIn);
       }
       assertThat(quorum.fencings).as("seed %d", seed).isEmpty();
+    }
+  }
+
+  /** A split vote keeps the election open while the former leader resumes and pauses again. */
+  @Test
+  void pausesOfALeaderDuringAnElectionDoNotAddUp() {
+    for (long seed : SEEDS) {
+      SplittableRandom random = new SplittableRandom(seed);
+      SimulatedQuorum quorum = started(random);
+      Node leader = quorum.leader().orElseThrow();
+      quorum.splitsVotes = true;
+      leader.fault = Fault.PAUSED;
+      quorum.run(3_000, 0);
+      leader.fault = Fault.NONE;
+      quorum.run(random.nextInt(500, 2_000), 0);
+      leader.fault = Fault.PAUSED;
+      quorum.splitsVotes = false;
+      quorum.run(3_000, 0);
+      leader.fault = Fault.NONE;
+      quorum.run(ELECTIONS_MS, 0);
+      assertThat(quorum.fencings).as("seed %d", seed).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 40, 200})
+  void slowFlushesCauseNoElectionAndFenceOrIsolateNoNode(int changeOneIn) {
+    for (long seed : SEEDS) {
+      SplittableRandom random = new SplittableRandom(seed);
+      SimulatedQuorum quorum = started(random);
+      int epoch = quorum.epoch();
+      boolean areAllSlow = seed % 3 != 0;
+      quorum.nodes.forEach(node -> node.flushMs = areAllSlow || random.nextBoolean() ? 2_000 : 0);
+      long committed = quorum.committedIndex();
+      for (int step = 0; step < 240; step++) {
+        quorum.run(250, changeOneIn);
+        assertThat(quorum.nodes).as("seed %d", seed).allMatch(Node::believesItIsLive);
+      }
+      assertThat(quorum.epoch()).as("seed %d: the epoch", seed).isEqualTo(epoch);
+      assertThat(quorum.fencings).as("seed %d", seed).isEmpty();
+      if (changeOneIn == 1) {
+        assertThat(quorum.committedIndex()).as("seed %d", seed).isGreaterThan(committed + 800);
+      }
+    }
+  }
+
+  @Test
+  void votersWithSlowFlushesReplaceALeaderAndFenceOnlyIt() {
+    for (long seed : SEEDS) {
+      SplittableRandom random = new SplittableRandom(seed);
+      SimulatedQuorum quorum = started(random);
+      int changeOneIn = random.nextInt(2) * 10;
+      quorum.nodes.forEach(
+          node -> node.flushMs = seed % 3 != 0 || random.nextBoolean() ? 2_000 : 0);
+      quorum.run(random.nextInt(2) * 20_000, changeOneIn);
+      Node victim = quorum.leader().orElseThrow();
+      victim.fault = Fault.PAUSED;
+      // A round takes 8 s, and five voters split their votes more often.
+      quorum.run(quorum.nodes.size() == 3 ? 90_000 : 180_000, changeOneIn);
+      assertThat(quorum.fencings).as("seed %d", seed).containsExactly(victim.id);
+      int epoch = quorum.epoch();
+      quorum.run(20_000, changeOneIn);
+      assertThat(quorum.epoch()).as("seed %d: the epoch", seed).isEqualTo(epoch);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void busyNodeWithAStalledDiskIsFencedWithinTheSessionTimeout(boolean isLeader) {
+    for (long seed : SEEDS) {
+      SimulatedQuorum quorum = started(new SplittableRandom(seed));
+      Node victim = isLeader ? quorum.leader().orElseThrow() : follower(quorum);
+      victim.fault = Fault.DISK_STALLED;
+      quorum.run(SESSION_TIMEOUT_MS + 12 * TICK_MS, 1);
+      assertThat(quorum.fencings).as("seed %d", seed).containsExactly(victim.id);
     }
   }
 

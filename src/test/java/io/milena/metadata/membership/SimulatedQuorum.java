@@ -50,6 +50,9 @@ final class SimulatedQuorum {
   /** The IDs of the nodes that were fenced, in the order of the log. */
   final List<Integer> fencings = new ArrayList<>();
 
+  /** Whether every vote request is denied, as after a split vote. */
+  boolean splitsVotes;
+
   private final SplittableRandom random;
   private final List<MetadataCommand<?>> commands = new ArrayList<>();
   private long newestIndex;
@@ -70,6 +73,16 @@ final class SimulatedQuorum {
   /** Returns whether a node is fenced in the newest committed image. */
   boolean isFenced(Node node) {
     return newest.nodes().get(node.id).fenced();
+  }
+
+  /** Returns the index of the last committed command. */
+  long committedIndex() {
+    return newestIndex;
+  }
+
+  /** Returns the highest epoch. */
+  int epoch() {
+    return nodes.stream().mapToInt(node -> node.raft.epoch()).max().orElseThrow();
   }
 
   /** Returns the leader of the highest epoch. */
@@ -104,12 +117,21 @@ final class SimulatedQuorum {
     final int id;
     Fault fault = Fault.NONE;
 
+    /** The longest time of a flush. Some are up to a tenth shorter, so that nodes drift apart. */
+    int flushMs;
+
     private final MetadataFixture metadata;
     private final RaftCore raft;
     private final NodeLiveness liveness;
     private final Rejoin rejoin;
     private final ArrayDeque<InFlight> inbox = new ArrayDeque<>();
     private final ArrayDeque<Effects> unwritten = new ArrayDeque<>();
+
+    /** The effects whose state is being written together. */
+    private final ArrayDeque<Effects> writing = new ArrayDeque<>();
+
+    private int flushesLeft;
+    private long flushEndMs;
     private int ledEpoch;
     private long contactMs;
     private long appliedIndex;
@@ -133,7 +155,7 @@ final class SimulatedQuorum {
       }
       write();
       carryOut(raft.step(new Input.Tick()));
-      if (unwritten.isEmpty()) {
+      if (!raft.isDiskStalled()) {
         liveness.advanceClock(TICK_NANOS);
       }
       while (!inbox.isEmpty() && inbox.peekFirst().dueMs() <= nowMs) {
@@ -191,22 +213,57 @@ final class SimulatedQuorum {
           liveness.becomeLeader();
         }
       }
+      send(effects, false);
       unwritten.addLast(effects);
       write();
     }
 
+    /** Writes as a node does: in batches, first to the journal and then to the marker. */
     private void write() {
-      while (!unwritten.isEmpty()
-          && (fault != Fault.DISK_STALLED || unwritten.peekFirst().persist().isEmpty())) {
-        Effects written = unwritten.removeFirst();
-        written.messages().forEach(envelope -> send(nodes.get(envelope.to()), envelope.message()));
-        if (!written.persist().isEmpty()) {
-          carryOut(raft.step(new Input.Persisted(written.persist().sequence())));
+      while (true) {
+        while (writing.isEmpty()
+            && !unwritten.isEmpty()
+            && unwritten.peekFirst().persist().isEmpty()) {
+          send(unwritten.removeFirst(), true);
         }
+        if (writing.isEmpty() && !unwritten.isEmpty()) {
+          writing.addAll(unwritten);
+          unwritten.clear();
+          flushesLeft = writing.stream().anyMatch(each -> each.persist().changesJournal()) ? 2 : 1;
+          startFlush();
+        }
+        if (writing.isEmpty() || fault == Fault.DISK_STALLED || nowMs < flushEndMs) {
+          return;
+        }
+        if (--flushesLeft > 0) {
+          startFlush();
+          var _ = raft.step(new Input.Flushed());
+          continue;
+        }
+        long sequence =
+            writing.stream().mapToLong(each -> each.persist().sequence()).max().orElseThrow();
+        writing.forEach(each -> send(each, true));
+        writing.clear();
+        carryOut(raft.step(new Input.Persisted(sequence)));
       }
     }
 
-    private void send(Node to, Message message) {
+    private void startFlush() {
+      flushEndMs =
+          flushMs == 0 ? 0 : nowMs + flushMs - random.nextInt(2) * random.nextInt(flushMs / 10);
+    }
+
+    private void send(Effects effects, boolean waitsForDisk) {
+      effects.messages().stream()
+          .filter(envelope -> envelope.waitsForDisk() == waitsForDisk)
+          .forEach(envelope -> send(nodes.get(envelope.to()), envelope.message()));
+    }
+
+    private void send(Node to, Message sent) {
+      Message message =
+          splitsVotes && sent instanceof Message.VoteResponse
+              ? new Message.VoteResponse(sent.epoch(), false)
+              : sent;
       boolean hasEntries =
           message instanceof Message.AppendRequest request && !request.entries().isEmpty();
       if (fault != Fault.CANNOT_SEND

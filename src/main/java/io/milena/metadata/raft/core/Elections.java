@@ -26,6 +26,9 @@ final class Elections {
 
   /** Handles a tick on a server that is not the leader. */
   void tick() {
+    if (isStoringVote()) {
+      return; // The election begins for the others when the vote is sent.
+    }
     server.electionElapsedTicks++;
     if (!server.mayCampaign()) {
       return;
@@ -56,7 +59,7 @@ final class Elections {
       campaign(false);
       return;
     }
-    server.becomePreCandidate(new PreCandidate(self()));
+    server.becomePreCandidate(new PreCandidate(self(), votes()));
     server.sendToOtherVoters(preVoteRequest());
   }
 
@@ -96,12 +99,15 @@ final class Elections {
 
   void onPreVoteRequest(int from, Message.PreVoteRequest request) {
     boolean isGranted =
-        request.epoch() > server.epoch() && !isSticky() && server.isUpToDate(request.last());
+        request.epoch() > server.epoch()
+            && !isSticky()
+            && !isStoringVote()
+            && server.isUpToDate(request.last());
     server.send(from, new Message.PreVoteResponse(server.epoch(), request.epoch(), isGranted));
   }
 
   void onPreVoteResponse(int from, Message.PreVoteResponse response) {
-    if (server.role() instanceof PreCandidate(var granted)
+    if (server.role() instanceof PreCandidate(var granted, _)
         && response.granted()
         && response.campaignEpoch() == server.epoch() + 1) {
       granted.add(from);
@@ -124,12 +130,26 @@ final class Elections {
   }
 
   void onVoteResponse(int from, Message.VoteResponse response) {
-    if (server.role() instanceof Candidate(var granted, _)
-        && response.granted()
-        && response.epoch() == server.epoch()) {
-      granted.add(from);
-      electIfQuorum(granted);
+    Set<Integer> votes = votes();
+    if (!votes.isEmpty() && response.granted() && response.epoch() == server.epoch()) {
+      votes.add(from);
+      electIfQuorum(votes);
     }
+  }
+
+  /** Returns the votes for this server in the current epoch, or none if it is not campaigning. */
+  private Set<Integer> votes() {
+    return switch (server.role()) {
+      case Candidate candidate -> candidate.granted();
+      case PreCandidate preCandidate -> preCandidate.votes();
+      case Follower _, Leader _ -> Set.of();
+    };
+  }
+
+  private boolean isStoringVote() {
+    return server.leaderId() == NO_NODE
+        && server.votedFor() != NO_NODE
+        && server.isStoringHardState();
   }
 
   void onTimeoutNow(Message.TimeoutNow request) {
@@ -175,7 +195,7 @@ final class Elections {
    */
   private void resendVoteRequests() {
     switch (server.role()) {
-      case PreCandidate(var granted) -> {
+      case PreCandidate(var granted, _) -> {
         for (int voter : server.log.membership().voters()) {
           if (!granted.contains(voter)) {
             server.send(voter, preVoteRequest());

@@ -116,6 +116,10 @@ final class FollowerRules {
     if (server.log.last().epoch() == server.epoch()) {
       server.log.commitTo(heartbeat.commitIndex());
     }
+    if (!server.writes.isEmpty() || server.out.mustPersist()) {
+      server.out.sendAtOnce(
+          from, new Message.StillWriting(server.epoch(), server.writes.overdueTicks()));
+    }
     server.send(from, new Message.HeartbeatResponse(server.epoch(), heartbeat.readSequence()));
   }
 

@@ -52,9 +52,13 @@ final class LeaderRules {
       leader.transferTarget = OptionalInt.empty();
     }
     if (server.nowTick % server.config.diskCheckTicks() == 0
+        && server.writes.isEmpty()
         && !server.log.membership().isSoleVoter(server.self())) {
-      // Heartbeats wait for this write, so an idle leader whose disk has stalled is replaced.
+      // This write reveals a stalled disk on an idle leader.
       server.out.markerChanged();
+    }
+    if (server.writes.isStalled()) {
+      promptSuccessor(leader);
     }
     leader.ticksSinceHeartbeat++;
     if (leader.ticksSinceHeartbeat >= server.config.heartbeatTicks()) {
@@ -170,6 +174,14 @@ final class LeaderRules {
     confirmReads(leader);
   }
 
+  /** Counts a peer with a slow disk toward the majority, but not one with a stalled disk. */
+  void onStillWriting(Leader leader, int from, Message.StillWriting response) {
+    Progress peer = leader.peers.get(from);
+    if (peer != null && response.overdueTicks() < server.config.diskStallTicks()) {
+      peer.recordResponse(server.nowTick);
+    }
+  }
+
   /** Resumes replication at once, because a peer drops all requests while it polls. */
   void onPoll(Leader leader, int from) {
     Progress peer = leader.peers.get(from);
@@ -271,6 +283,14 @@ final class LeaderRules {
     server.becomeFollower(server.epoch(), NO_NODE);
   }
 
+  /** Spares the voters their election timeout, because this leader's disk has stalled. */
+  private void promptSuccessor(Leader leader) {
+    int successor = mostUpToDateVoter(leader);
+    if (successor != NO_NODE) {
+      server.out.sendAtOnce(successor, new Message.TimeoutNow(server.epoch()));
+    }
+  }
+
   private void confirmReads(Leader leader) {
     while (leader.reads.confirm(server.log.membership(), server.self())) {
       sendHeartbeats(leader);
@@ -332,14 +352,22 @@ final class LeaderRules {
     // count as missed.
     int ticksSinceContact =
         Math.max(0, server.electionElapsedTicks - server.config.heartbeatTicks());
-    leader.peers.forEach((peer, progress) ->
-        server.send(
-            peer,
-            new Message.Heartbeat(
-                server.epoch(),
-                Math.min(progress.match(), server.log.commitIndex()),
-                leader.reads.round(),
-                ticksSinceContact)));
+    // A leader that cannot write cannot commit anything. Its missed heartbeats make the other
+    // voters elect one that can.
+    boolean waitsForDisk = server.writes.isStalled() || server.isStoringHardState();
+    leader.peers.forEach((peer, progress) -> {
+      var heartbeat =
+          new Message.Heartbeat(
+              server.epoch(),
+              Math.min(progress.match(), server.log.commitIndex()),
+              leader.reads.round(),
+              ticksSinceContact);
+      if (waitsForDisk) {
+        server.send(peer, heartbeat);
+      } else {
+        server.out.sendAtOnce(peer, heartbeat);
+      }
+    });
   }
 
   /** Sends a peer as many pending entries as flow control allows. */

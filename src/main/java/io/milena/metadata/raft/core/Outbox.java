@@ -62,7 +62,16 @@ final class Outbox {
   }
 
   void send(int to, Message message) {
-    messages.add(new Envelope(to, message));
+    messages.add(new Envelope(to, message, true));
+  }
+
+  /** Sends a message that depends on no state that is still being written. */
+  void sendAtOnce(int to, Message message) {
+    messages.add(new Envelope(to, message, false));
+  }
+
+  boolean hasHardState() {
+    return hardState.isPresent();
   }
 
   void outcome(ProposalOutcome outcome) {

@@ -16,7 +16,6 @@ import io.milena.metadata.raft.ProposalOutcome;
 import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.metadata.raft.ReadOutcome;
-import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -41,13 +40,6 @@ public final class RaftCore {
   private final Elections elections;
   private final Rejoining rejoining;
   private final boolean isNew;
-
-  /**
-   * A {@link Persist} that is not yet acknowledged, and the end of the log that it makes durable.
-   */
-  private record Unacknowledged(long sequence, int epoch, long lastIndex) {}
-
-  private final ArrayDeque<Unacknowledged> unacknowledged = new ArrayDeque<>();
 
   /**
    * Creates a server from its recovered state.
@@ -159,6 +151,11 @@ public final class RaftCore {
     return server.role() instanceof Leader;
   }
 
+  /** Returns whether this server knows no leader, and does not campaign itself. */
+  public boolean isWaitingForLeader() {
+    return server.role() instanceof Follower(int leaderId) && leaderId == NO_NODE;
+  }
+
   /** Returns the last index in this server's log, which may not be committed yet. */
   public long lastIndex() {
     return server.log.last().index();
@@ -189,6 +186,27 @@ public final class RaftCore {
   /** Returns whether {@link #ticksSinceQuorumContact} is below the minimum election timeout. */
   public boolean hasRecentQuorumContact() {
     return ticksSinceQuorumContact() < server.config.electionTicks();
+  }
+
+  /** Returns whether a write is pending on a disk that has not stalled. */
+  public boolean isWriting() {
+    return !server.writes.isEmpty() && !isDiskStalled();
+  }
+
+  /** Returns whether a write has held back this server's messages for a heartbeat interval. */
+  public boolean isWritingSlowly() {
+    return server.writes.waitedTicks() >= server.config.heartbeatTicks();
+  }
+
+  /** Returns whether a flush is so long overdue that a leader sends no more heartbeats. */
+  public boolean isDiskStalled() {
+    return server.writes.isStalled();
+  }
+
+  /** Returns whether this server's log is a prefix of the current leader's that has the index. */
+  public boolean hasReceived(long index) {
+    return index <= commitIndex()
+        || (index <= lastIndex() && server.log.last().epoch() == server.epoch());
   }
 
   /**
@@ -283,6 +301,7 @@ public final class RaftCore {
       case Input.Tick _ -> tick();
       case Input.Receive received -> receive(received);
       case Input.Persisted(long sequence) -> persisted(sequence);
+      case Input.Flushed _ -> server.writes.flushed();
       case Input.Propose(long proposalId, byte[] data) ->
           server.out.outcome(
               server.role() instanceof Leader leader
@@ -314,8 +333,13 @@ public final class RaftCore {
     rejoining.noteProgress();
     Effects effects = server.out.take(server.log.takeCommitted(), rejoining::takeMarker);
     if (!effects.persist().isEmpty()) {
-      unacknowledged.addLast(
-          new Unacknowledged(effects.persist().sequence(), server.epoch(), server.log.lastIndex()));
+      Persist persist = effects.persist();
+      server.writes.add(
+          new PendingWrites.Write(
+              persist.sequence(),
+              server.epoch(),
+              server.log.lastIndex(),
+              persist.hardState().isPresent()));
     }
     return effects;
   }
@@ -334,8 +358,7 @@ public final class RaftCore {
   }
 
   private void persisted(long sequence) {
-    while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().sequence() <= sequence) {
-      Unacknowledged durable = unacknowledged.removeFirst();
+    for (PendingWrites.Write durable : server.writes.persisted(sequence)) {
       // Entries written in an earlier epoch may have been replaced since.
       if (server.role() instanceof Leader leader && durable.epoch() == server.epoch()) {
         leaderRules.durable(leader, durable.lastIndex());
@@ -431,6 +454,11 @@ public final class RaftCore {
           leaderRules.onHeartbeatResponse(leader, from, response);
         }
       }
+      case Message.StillWriting response -> {
+        if (server.role() instanceof Leader leader) {
+          leaderRules.onStillWriting(leader, from, response);
+        }
+      }
       case Message.SnapshotResponse response -> {
         if (server.role() instanceof Leader leader) {
           leaderRules.onSnapshotResponse(leader, from, response);
@@ -485,6 +513,7 @@ public final class RaftCore {
           Message.AppendResponse _,
           Message.AppendRejected _,
           Message.HeartbeatResponse _,
+          Message.StillWriting _,
           Message.SnapshotResponse _,
           Message.TimeoutNow _,
           Message.ReadIndexRequest _,

@@ -19,12 +19,18 @@ import java.util.SplittableRandom;
  * hardState.epoch() >= log.last().epoch()}.
  */
 final class Server {
+  /**
+   * The number of flushes by which a slow disk lengthens the minimum election timeout after a vote:
+   * two for another server's vote, and two for the write that precedes it.
+   */
+  private static final int ELECTION_FLUSHES = 4;
+
   final RaftConfig config;
   final RaftLog log;
   final Outbox out = new Outbox();
   final FollowerReads reads;
   final SplittableRandom random;
-  private final ElectionBackoff backoff;
+  final PendingWrites writes;
   private HardState hardState;
   private Role role = new Follower(NO_NODE);
 
@@ -47,15 +53,16 @@ final class Server {
   /**
    * The election timer. On a leader, it counts the ticks since the last contact with a majority. On
    * other servers, it counts the ticks since the last message from a leader of this epoch that had
-   * a majority, the last granted vote or the start of a campaign.
+   * a majority, the last granted vote or the start of a campaign. It pauses while a vote is being
+   * stored.
    */
   int electionElapsedTicks;
 
-  /**
-   * The value of the election timer at which a follower campaigns and a leader resigns, unless the
-   * backoff lengthens it.
-   */
+  /** The value of the election timer at which a follower campaigns and a leader resigns. */
   private int electionTimeoutTicks;
+
+  /** Whether this server has voted since it last knew a leader. */
+  private boolean hasVotedSinceLeader;
 
   Server(RaftConfig config, DurableState durable, long seed) {
     this.config = config;
@@ -63,7 +70,7 @@ final class Server {
     log = new RaftLog(durable);
     hardState = durable.hardState();
     reads = new FollowerReads(random.nextLong());
-    backoff = new ElectionBackoff(config.electionTicks());
+    writes = new PendingWrites(config.diskStallTicks());
     drawElectionTimeout();
   }
 
@@ -115,16 +122,28 @@ final class Server {
 
   void tick() {
     nowTick++;
-    backoff.tick(leaderId() != NO_NODE, electionElapsedTicks);
+    writes.tick();
+  }
+
+  /** Returns whether the epoch or the vote is not durable yet. */
+  boolean isStoringHardState() {
+    return writes.hasHardState() || out.hasHardState();
   }
 
   boolean isElectionDue() {
     return ticksToElection() == 0;
   }
 
-  /** Returns the number of ticks until the election timeout expires. */
+  /**
+   * Returns the number of ticks until the election timeout expires. During an election, the timeout
+   * grows with the time of a flush, so that slow disks neither interrupt it nor split every vote
+   * (Raft, section 5.6).
+   */
   int ticksToElection() {
-    return Math.max(0, backoff.lengthen(electionTimeoutTicks) - electionElapsedTicks);
+    int flushTicks = hasVotedSinceLeader ? ELECTION_FLUSHES * writes.flushTicks() : 0;
+    long timeoutTicks =
+        electionTimeoutTicks + (long) electionTimeoutTicks * flushTicks / config.electionTicks();
+    return Math.clamp(timeoutTicks - electionElapsedTicks, 0, Integer.MAX_VALUE);
   }
 
   /** Returns whether a peer of this leader has responded within the last election timeout. */
@@ -161,6 +180,7 @@ final class Server {
     }
     rejectLeaderReads();
     role = new Follower(leaderId);
+    hasVotedSinceLeader &= leaderId == NO_NODE;
     drawElectionTimeout();
   }
 
@@ -180,13 +200,14 @@ final class Server {
   /** Enters a new epoch and votes for this server. */
   void becomeCandidate(Candidate candidate) {
     setHardState(new HardState(epoch() + 1, self(), hardState.historyId()));
-    onVote();
+    hasVotedSinceLeader = true;
     role = candidate;
     drawElectionTimeout();
   }
 
   void becomeLeader(Leader leader) {
     role = leader;
+    hasVotedSinceLeader = false;
     electionElapsedTicks = 0;
   }
 
@@ -199,7 +220,7 @@ final class Server {
     // response.
     if (votedFor() != candidate) {
       setHardState(new HardState(epoch(), candidate, hardState.historyId()));
-      onVote();
+      hasVotedSinceLeader = true;
     }
     if (role instanceof PreCandidate) {
       role = new Follower(NO_NODE);
@@ -215,10 +236,6 @@ final class Server {
   void append(Entry entry) {
     log.append(entry);
     out.append(entry);
-  }
-
-  private void onVote() {
-    backoff.onVote(epoch(), log.epochAt(log.commitIndex()));
   }
 
   private void setHardState(HardState newHardState) {
@@ -243,7 +260,7 @@ final class Server {
     check(epoch() >= log.last().epoch(), "the log has a newer epoch than the hard state");
     switch (role) {
       case Follower(int leaderId) -> check(leaderId != self(), "the follower is its own leader");
-      case PreCandidate(var granted) ->
+      case PreCandidate(var granted, _) ->
           check(granted.contains(self()), "the pre-candidate lacks its own pre-vote");
       case Candidate(var granted, _) ->
           check(

@@ -80,7 +80,7 @@ class ElectionTest {
 
     assertThat(effects.persist().hardState()).contains(new HardState(1, 1));
     assertThat(effects.messages())
-        .containsExactly(new Envelope(1, new Message.VoteResponse(1, true)));
+        .containsExactly(new Envelope(1, new Message.VoteResponse(1, true), true));
   }
 
   @Test
@@ -93,7 +93,7 @@ class ElectionTest {
 
     assertThat(effects.persist().isEmpty()).isTrue();
     assertThat(effects.messages())
-        .containsExactly(new Envelope(1, new Message.VoteResponse(1, true)));
+        .containsExactly(new Envelope(1, new Message.VoteResponse(1, true), true));
   }
 
   /** Section 5.2: a server votes once per epoch, even across a restart. */
@@ -111,7 +111,7 @@ class ElectionTest {
             group
                 .step(2, new Input.Receive(3, new Message.VoteRequest(1, LogPosition.START, false)))
                 .messages())
-        .containsExactly(new Envelope(3, new Message.VoteResponse(1, false)));
+        .containsExactly(new Envelope(3, new Message.VoteResponse(1, false), true));
   }
 
   /** Section 5.4.1. */
@@ -131,7 +131,7 @@ class ElectionTest {
               new RaftCore(RaftGroup.config(2), group.disk(2), 1)
                   .step(new Input.Receive(3, request))
                   .messages())
-          .containsExactly(new Envelope(3, new Message.VoteResponse(epoch + 1, false)));
+          .containsExactly(new Envelope(3, new Message.VoteResponse(epoch + 1, false), true));
     }
   }
 
@@ -150,7 +150,7 @@ class ElectionTest {
         group.step(2, new Input.Receive(3, new Message.VoteRequest(1, LogPosition.START, false)));
 
     assertThat(effects.messages())
-        .containsExactly(new Envelope(3, new Message.VoteResponse(1, true)));
+        .containsExactly(new Envelope(3, new Message.VoteResponse(1, true), true));
     assertThat(group.core(2).status().role()).isEqualTo(RaftStatus.RoleName.FOLLOWER);
   }
 
@@ -305,26 +305,9 @@ class ElectionTest {
   }
 
   @Test
-  void leaderResignsAfterLengthenedTimeout() {
+  void slowDisksDoNotDelayTheResignationOfALeaderWithoutMajority() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     int leader = electWithSlowDisks(group);
-    group.setWriteTicks(0);
-    group.run(20);
-
-    group.cutOff(leader);
-    group.run(20);
-    assertThat(group.leaders()).containsExactly(leader);
-
-    group.run(20);
-    assertThat(group.leaders()).isEmpty();
-  }
-
-  @Test
-  void timeoutReturnsToNormalWhenDisksAreFastAgain() {
-    var group = RaftGroup.ofVoters(1, 2, 3);
-    int leader = electWithSlowDisks(group);
-    group.setWriteTicks(0);
-    group.run(250);
 
     group.cutOff(leader);
     group.run(20);

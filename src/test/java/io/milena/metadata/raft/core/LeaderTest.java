@@ -162,7 +162,7 @@ class LeaderTest {
     var stale = new Message.AppendRequest(leader.epoch() - 1, LogPosition.START, List.of(), 0);
 
     assertThat(group.step(2, new Input.Receive(3, stale)).messages())
-        .containsExactly(new Envelope(3, new Message.HeartbeatResponse(leader.epoch(), 0)));
+        .containsExactly(new Envelope(3, new Message.HeartbeatResponse(leader.epoch(), 0), true));
   }
 
   private ProposalOutcome propose(int sizeBytes) {

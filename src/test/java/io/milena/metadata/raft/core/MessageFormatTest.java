@@ -105,6 +105,7 @@ class MessageFormatTest {
         new Message.AppendRejected(4, 9, POSITION),
         new Message.Heartbeat(4, 6, 12, 3),
         new Message.HeartbeatResponse(4, 12),
+        new Message.StillWriting(4, 0),
         new Message.SnapshotChunk(4, POSITION, MEMBERSHIP, 100, 16, new byte[] {5}),
         new Message.SnapshotResponse(4, 7, 17),
         new Message.TimeoutNow(4),

@@ -232,6 +232,7 @@ final class RaftGroup {
 
   private void carryOut(int nodeId, Effects effects) {
     cores.get(nodeId).checkInvariants();
+    send(nodeId, effects, false);
     ArrayDeque<Write> pending = writes.get(nodeId);
     pending.addLast(new Write(effects, effects.persist().isEmpty() ? 0 : writeTicks));
     while (!pending.isEmpty() && pending.getFirst().remainingTicks <= 0) {
@@ -239,13 +240,19 @@ final class RaftGroup {
     }
   }
 
+  private void send(int nodeId, Effects effects, boolean waitsForDisk) {
+    for (Envelope envelope : effects.messages()) {
+      if (envelope.waitsForDisk() == waitsForDisk) {
+        var sent = new Sent(nodeId, envelope.to(), envelope.message());
+        network.addLast(sent);
+        history.add(sent);
+      }
+    }
+  }
+
   private void complete(int nodeId, Effects effects) {
     disks.get(nodeId).replay(effects.persist());
-    for (Envelope envelope : effects.messages()) {
-      var sent = new Sent(nodeId, envelope.to(), envelope.message());
-      network.addLast(sent);
-      history.add(sent);
-    }
+    send(nodeId, effects, true);
     effects.install().ifPresent(snapshot -> installed.get(nodeId).add(snapshot));
     applied.get(nodeId).addAll(effects.apply());
     reads.get(nodeId).addAll(effects.reads());

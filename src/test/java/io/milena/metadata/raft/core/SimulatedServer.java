@@ -108,6 +108,7 @@ public final class SimulatedServer {
   private void carryOut(RaftCore running, Effects effects) {
     todo.addLast(effects);
     host.onStep(running, effects);
+    send(effects, false);
     proceed();
   }
 
@@ -124,7 +125,14 @@ public final class SimulatedServer {
 
   private void finish(Effects done) {
     host.onDurable(done);
-    for (Envelope envelope : done.messages()) {
+    send(done, true);
+  }
+
+  private void send(Effects effects, boolean waitsForDisk) {
+    for (Envelope envelope : effects.messages()) {
+      if (envelope.waitsForDisk() != waitsForDisk) {
+        continue;
+      }
       host.send(
           envelope.to(),
           new Input.Receive(config.nodeId(), core().orElseThrow().historyId(), envelope.message()));
