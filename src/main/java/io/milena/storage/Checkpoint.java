@@ -1,13 +1,13 @@
 package io.milena.storage;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PageCache;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ import org.apache.kafka.common.Uuid;
  * shortens recovery and exposes losses, but never causes a valid batch to be deleted.
  *
  * <pre>
- * header = crc32c:int32 version:int8 isClean:int8 bootId:byte[40]
+ * header = crc32c:int32 version:int8 isClean:int8 cacheId:byte[40]
  * body   = crc32c:int32 (topicId:int128 partition:int32 entry)...
  * </pre>
  *
@@ -39,24 +39,24 @@ public record Checkpoint(Run lastRun, Map<Key, Entry> logs, boolean isCorrupt) {
   public static final String NAME = "checkpoint";
 
   private static final byte VERSION = 1;
-  private static final int BOOT_ID_BYTES = 40;
-  private static final int HEADER_BYTES = 6 + BOOT_ID_BYTES;
+  private static final int CACHE_ID_BYTES = 40;
+  private static final int HEADER_BYTES = 6 + CACHE_ID_BYTES;
   private static final int ENTRY_BYTES = 48;
 
   /**
    * The run of a node that last wrote to the logs.
    *
-   * @param bootId the boot ID of its machine, or an empty string if that is unknown
+   * @param cacheId the {@link PageCache#id} of the directory, or an empty string if that is unknown
    * @param isClean whether it has closed all logs
    */
-  public record Run(String bootId, boolean isClean) {
+  public record Run(String cacheId, boolean isClean) {
 
     /** A run that must be assumed to have ended in a machine crash. */
     static final Run UNKNOWN = new Run("", false);
 
-    /** Returns whether unflushed writes may be lost, given the machine's current boot ID. */
-    boolean mayHaveLostUnflushed(Optional<String> currentBootId) {
-      return !isClean && !currentBootId.equals(Optional.of(bootId));
+    /** Returns whether unflushed writes may be lost, given the current {@link PageCache#id}. */
+    boolean mayHaveLostUnflushed(Optional<String> currentCacheId) {
+      return !isClean && !currentCacheId.equals(Optional.of(cacheId));
     }
   }
 
@@ -137,7 +137,7 @@ public record Checkpoint(Run lastRun, Map<Key, Entry> logs, boolean isCorrupt) {
             .putInt(0)
             .put(VERSION)
             .put((byte) (run.isClean ? 1 : 0))
-            .put(Arrays.copyOf(run.bootId.getBytes(StandardCharsets.US_ASCII), BOOT_ID_BYTES));
+            .put(Arrays.copyOf(run.cacheId.getBytes(StandardCharsets.US_ASCII), CACHE_ID_BYTES));
     return header.putInt(0, crc(header)).flip();
   }
 
@@ -147,14 +147,14 @@ public record Checkpoint(Run lastRun, Map<Key, Entry> logs, boolean isCorrupt) {
     return (int) crc.getValue();
   }
 
-  /** Returns the state with which a tool opens a log on a machine, without the metadata. */
-  public OpenState openState(Key key, FileSystem machine) {
+  /** Returns the state with which a tool opens a log of a directory, without the metadata. */
+  public OpenState openState(Key key, Path directory) {
     Entry entry = logs.getOrDefault(key, Entry.NONE);
     return new OpenState(
         entry.recoveryPoint,
         entry.manifestNumber,
         lastRun.isClean && logs.containsKey(key),
-        lastRun.mayHaveLostUnflushed(BootId.current(machine)),
+        lastRun.mayHaveLostUnflushed(PageCache.id(directory)),
         -1);
   }
 }

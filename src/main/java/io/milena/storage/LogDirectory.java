@@ -3,6 +3,7 @@ package io.milena.storage;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PageCache;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.LogFailedException;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -58,17 +60,17 @@ public final class LogDirectory implements AutoCloseable {
 
   private final Path path;
   private final FileChannel lockFile;
-  private final Optional<String> bootId;
+  private final Optional<String> cacheId;
   private final DiskProgress progress = new DiskProgress();
   private final DiskReserve reserve;
 
   /** The header of the checkpoint, or null until it has been read. Guarded by this. */
   private Checkpoint.@Nullable Run run;
 
-  private LogDirectory(Path path, FileChannel lockFile, Optional<String> bootId) {
+  private LogDirectory(Path path, FileChannel lockFile, Optional<String> cacheId) {
     this.path = path;
     this.lockFile = lockFile;
-    this.bootId = bootId;
+    this.cacheId = cacheId;
     this.reserve = new DiskReserve(path);
   }
 
@@ -79,11 +81,11 @@ public final class LogDirectory implements AutoCloseable {
    *     another process holds the lock
    */
   public static LogDirectory open(Path path) {
-    return open(path, BootId.current(path.getFileSystem()));
+    return open(path, PageCache::id);
   }
 
-  /** Opens a directory with the given boot ID, which is empty if it is unknown. */
-  static LogDirectory open(Path path, Optional<String> bootId) {
+  /** Opens a directory with a replacement for {@link PageCache#id}. */
+  static LogDirectory open(Path path, Function<Path, Optional<String>> cacheIdOf) {
     try {
       Files.createDirectories(path);
       FileChannel channel =
@@ -92,7 +94,7 @@ public final class LogDirectory implements AutoCloseable {
         channel.close();
         throw new DirectoryInUseException(path.resolve(LOCK));
       }
-      return new LogDirectory(path, channel, bootId);
+      return new LogDirectory(path, channel, cacheIdOf.apply(path));
     } catch (IOException e) {
       throw LogFailedException.of(path, "opening the directory", e);
     }
@@ -448,10 +450,11 @@ public final class LogDirectory implements AutoCloseable {
 
   /**
    * Returns whether the logs may have lost unflushed writes, because they were not closed and the
-   * machine has rebooted since. Returns true if this cannot be determined.
+   * machine has rebooted or the file system was mounted again since. Returns true if this cannot be
+   * determined.
    */
   public boolean mayHaveLostRecords() {
-    return run().mayHaveLostUnflushed(bootId);
+    return run().mayHaveLostUnflushed(cacheId);
   }
 
   /** Returns whether no node has stored logs here yet, as on a disk that has been replaced. */
@@ -469,7 +472,7 @@ public final class LogDirectory implements AutoCloseable {
     return reserve;
   }
 
-  /** Records the current boot ID, and that logs are open. Must precede any write to a log. */
+  /** Records the ID of the page cache, and that logs are open. Must precede any write to a log. */
   public synchronized void markInUse() {
     try {
       if (!LogFailedException.unlessShortage(() -> writeRun(false))) {
@@ -493,7 +496,7 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   private void writeRun(boolean isClean) throws IOException {
-    run = new Checkpoint.Run(bootId.orElse(""), isClean);
+    run = new Checkpoint.Run(cacheId.orElse(""), isClean);
     Checkpoint.writeHeader(path, run);
   }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.common.Clock;
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PageCache;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.manifest.LogManifest;
@@ -122,6 +123,11 @@ final class LogLoader implements LogScan.Listener {
       quarantineDirectory(stored);
     }
     long synced = Math.max(0, state.manifestNumber());
+    if (status == ManifestStatus.VALID
+        && !state.cleanShutdown()
+        && requireNonNull(stored).number() > synced) {
+      PageCache.markDirty(directory.resolve(ManifestFile.NAME), 0);
+    }
     LogManifest empty =
         stored == null ? replayed.state() : new LogManifest(topicId, partition.partition());
     this.manifestFile =
@@ -192,9 +198,27 @@ final class LogLoader implements LogScan.Listener {
       // After a crash of the process, such a batch may still be in the page cache only.
       log.requireSync(log.recoveryPoint, log.logEndOffset);
     }
+    if (!state.cleanShutdown()) {
+      markUnflushedAsDirty(log);
+    }
     record(scan, log);
     log.publish();
     return log;
+  }
+
+  /**
+   * Makes the next flush write every batch that is not known to be flushed. A sync of the previous
+   * owner may have failed, and a failing disk is no place for a note about that.
+   */
+  private void markUnflushedAsDirty(LogState log) throws IOException {
+    long from = Math.max(state.recoveryPoint(), segments.firstKey());
+    if (from < log.logEndOffset) {
+      int position = log.positionBefore(from);
+      for (Segment segment : log.segmentsFrom(from)) {
+        PageCache.markDirty(segment.file(), position);
+        position = 0;
+      }
+    }
   }
 
   /** Gives the segments their final names, and deletes the files that belong to none of them. */

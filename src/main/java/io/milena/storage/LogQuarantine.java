@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.ResourceShortage;
-import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
@@ -45,7 +44,7 @@ final class LogQuarantine {
     }
     Path target;
     try {
-      target = save(log.directory, log.partition, segmentsFrom(log, from), positionOf(log, from));
+      target = save(log.directory, log.partition, log.segmentsFrom(from), log.positionBefore(from));
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "quarantining the records from offset " + from, e);
     }
@@ -70,8 +69,8 @@ final class LogQuarantine {
           saveAsPrecaution(
               log.directory,
               log.partition,
-              segmentsFrom(log, from),
-              positionOf(log, from),
+              log.segmentsFrom(from),
+              log.positionBefore(from),
               log.clock.wallClockMs());
       LOG.warn(
           "Discarding offsets {} to {} of {}, which its leader does not have; {}. See"
@@ -157,18 +156,6 @@ final class LogQuarantine {
   private static void sync(Path target) throws IOException {
     AtomicFileWriter.syncDirectory(target);
     AtomicFileWriter.syncDirectory(target.getParent());
-  }
-
-  private static List<Segment> segmentsFrom(LogState log, long offset) {
-    return List.of(log.segments.array()).subList(log.view.floor(offset), log.segments.count());
-  }
-
-  private static int positionOf(LogState log, long offset) throws IOException {
-    try {
-      return log.view.reader(log.view.floor(offset)).boundaryBefore(offset).position();
-    } catch (CorruptSegmentException corrupt) {
-      return 0;
-    }
   }
 
   /** A segment that is discarded whole is never written again, so a hard link can preserve it. */

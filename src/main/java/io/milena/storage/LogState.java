@@ -19,6 +19,7 @@ import io.milena.storage.producer.ProducerReplay;
 import io.milena.storage.producer.ProducerSnapshots;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
@@ -85,6 +86,9 @@ final class LogState {
 
   volatile PublishedView view;
 
+  /** The sync of a flush that has failed, or null. Guarded by this, which a flush holds. */
+  @Nullable ForceFailedException failedSync;
+
   final ManifestFile manifest;
 
   /**
@@ -118,6 +122,20 @@ final class LogState {
     return recoveryPoint >= syncRequiredTo
         ? logEndOffset
         : Math.min(logEndOffset, Math.max(syncRequiredFrom, recoveryPoint));
+  }
+
+  /** Returns the segment that has an offset, and all later ones. */
+  List<Segment> segmentsFrom(long offset) {
+    return List.of(segments.array()).subList(view.floor(offset), segments.count());
+  }
+
+  /** Returns a position in the segment of an offset from which on the file has that offset. */
+  int positionBefore(long offset) throws IOException {
+    try {
+      return view.reader(view.floor(offset)).boundaryBefore(offset).position();
+    } catch (CorruptSegmentException corrupt) {
+      return 0;
+    }
   }
 
   LeaderEpochHistory epochs() {

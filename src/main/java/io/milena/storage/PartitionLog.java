@@ -23,6 +23,7 @@ import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
+import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
@@ -490,6 +491,21 @@ public final class PartitionLog implements ReplicatedLog {
     public void run() {
       includeLaterAppends();
       try {
+        // The kernel reports an error only once. Closing the log must not succeed after a flush
+        // whose result nobody awaits any more has received it.
+        synchronized (log) {
+          syncUnlessFailed();
+        }
+      } catch (IOException e) {
+        throw LogFailedException.of(log.directory, "flushing", e);
+      }
+    }
+
+    private void syncUnlessFailed() throws IOException {
+      if (log.failedSync != null) {
+        throw log.failedSync;
+      }
+      try {
         log.manifest.sync();
         for (Segment segment : flushed) {
           segment.flush();
@@ -500,8 +516,9 @@ public final class PartitionLog implements ReplicatedLog {
         if (forceDirectory) {
           log.forceDirectory();
         }
-      } catch (IOException e) {
-        throw LogFailedException.of(log.directory, "flushing", e);
+      } catch (ForceFailedException e) {
+        log.failedSync = e;
+        throw e;
       }
     }
 

@@ -6,7 +6,6 @@ import io.milena.ClientAccess;
 import io.milena.NodeProcesses;
 import io.milena.SmallDisk;
 import io.milena.node.Await;
-import io.milena.storage.ForgedLogs;
 import io.milena.testing.process.FreePorts;
 import io.milena.testing.process.NodeProcess;
 import java.io.EOFException;
@@ -385,8 +384,6 @@ final class FaultCluster implements AutoCloseable {
   /** Mounts the disk of a node again, and heals the network. The node is not started. */
   void restorePower(int id) throws Exception {
     loopDisks.get(id).restorePower();
-    // A real power failure changes the kernel's boot ID, by which a node detects it.
-    ForgedLogs.changeBootId(node(id).data().resolve("partitions"));
     network.heal();
   }
 

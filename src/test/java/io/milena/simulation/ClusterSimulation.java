@@ -27,10 +27,11 @@ import org.jspecify.annotations.Nullable;
  * Simulates three or four nodes that replicate a topic. One seed determines everything.
  *
  * <p>A run has several rounds. In each, clients work while nodes restart alone or all together,
- * crash between any two system calls, lose power, pause, are fenced, and lose messages. The files
- * of one node are damaged. The faults then end, and the cluster must become fully replicated and
- * readable without an operator. {@link SafetyChecker} checks the other invariants all the time. The
- * run ends with an {@link Outage}.
+ * crash between any two system calls, lose power alone or all at once, have their file systems
+ * remounted, fail flushes, pause, are fenced, and lose messages. The files of one node are damaged.
+ * The faults then end, and the cluster must become fully replicated and readable without an
+ * operator. {@link SafetyChecker} checks the other invariants all the time. The run ends with an
+ * {@link Outage}.
  */
 final class ClusterSimulation {
 
@@ -296,6 +297,7 @@ final class ClusterSimulation {
     if (problem != null) {
       throw new AssertionError("the cluster does not recover: " + problem);
     }
+    checker.onRecovered();
   }
 
   private void configureAll(String name, String value) {

@@ -5,6 +5,7 @@ import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.NodeImage;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
@@ -78,7 +79,9 @@ final class Faults {
     time.after(
         2_000 + time.random.nextInt(6_000),
         () -> {
-          if (time.chance(800)) {
+          if (hasPowerFailures && time.chance(400)) {
+            cutAllPower();
+          } else if (time.chance(800)) {
             restartAll();
           }
         });
@@ -90,6 +93,9 @@ final class Faults {
     SimulatedBroker.Incarnation running = node.running();
     if (!isRestartingAll && time.chance(restartThousandths)) {
       stop(node, () -> startAfter(node, time.random.nextInt(4_000)));
+    }
+    if (hasPowerFailures && time.chance(restartThousandths / 2)) {
+      failFlush(node);
     }
     if (time.chance(40)) {
       backUp(node);
@@ -114,6 +120,31 @@ final class Faults {
           time.random.nextInt(addresses),
           time.random.nextInt(addresses),
           time.random.nextInt(3_000));
+    }
+  }
+
+  /** Fails a flush of a log, and then restarts the node, as its error message advises. */
+  private void failFlush(SimulatedBroker node) {
+    if (isRestartingAll || node.serving() == null || stopped.contains(node.id)) {
+      return;
+    }
+    time.trace("the next flush of a log fails on node {}", node.id);
+    cluster.checker.onFailedFlush(node.id);
+    String suffix = time.random.nextInt(4) == 0 ? ManifestFile.NAME : LogFiles.LOG;
+    node.disk.failNextFlush(path -> path.endsWith(suffix));
+    time.after(
+        time.random.nextInt(1_500),
+        () -> stop(node, () -> startAfter(node, time.random.nextInt(1_000))));
+  }
+
+  /** Cuts the power of all running nodes in the same instant. */
+  private void cutAllPower() {
+    time.trace("all nodes lose power");
+    for (SimulatedBroker node : cluster.nodes) {
+      if (node.running() != null) {
+        losingPower.add(node.id);
+        crash(node);
+      }
     }
   }
 
@@ -195,10 +226,16 @@ final class Faults {
       cluster.checker.onInterruptedWrite(node.id);
     }
     node.kill();
+    node.disk.failNextFlush(_ -> false);
     stopped.add(node.id);
     if (losingPower.remove(node.id)) {
-      time.trace("node {} loses power", node.id);
-      node.disk.losePower(time.random);
+      if (time.random.nextInt(3) == 0) {
+        time.trace("the file system of node {} shuts down, and is mounted again", node.id);
+        node.disk.remount(time.random);
+      } else {
+        time.trace("node {} loses power", node.id);
+        node.disk.losePower(time.random);
+      }
       cluster.checker.onPowerFailure(node.id);
     } else {
       time.trace("node {} has exited", node.id);

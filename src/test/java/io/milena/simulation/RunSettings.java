@@ -1,6 +1,7 @@
 package io.milena.simulation;
 
 import io.milena.common.files.memory.MemoryDisk;
+import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.replication.ReplicaConfig;
 import io.milena.simulation.clients.KafkaClients;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.internals.Topic;
 /**
  * The layout and the settings of one run, which its seed chooses.
  *
+ * @param isFsync whether the durability has its default, and is not {@code replicated}
  * @param segmentBytes so small that a log has several segments within seconds
  * @param hasLogDirs whether the logs are in two directories outside the data directory
  * @param hasRaft whether the nodes store the metadata themselves; see {@link SimulatedQuorum}
@@ -44,7 +46,7 @@ record RunSettings(
         random.nextInt(6) == 0 ? 2 : 3,
         1 + random.nextInt(3),
         random.nextInt(5) == 0 ? 1 : 2,
-        random.nextInt(4) == 0,
+        random.nextInt(4) != 0,
         random.nextInt(3) == 0,
         300 + random.nextInt(2_000),
         random.nextInt(3) == 0,
@@ -81,11 +83,10 @@ record RunSettings(
   }
 
   Map<String, String> nodeConfig() {
-    return Map.of(
-        "min.insync.replicas",
-        Integer.toString(minInSyncReplicas),
-        "log.durability",
-        isFsync ? "fsync" : "replicated");
+    String minIsr = Integer.toString(minInSyncReplicas);
+    return isFsync
+        ? Map.of("min.insync.replicas", minIsr)
+        : Map.of("min.insync.replicas", minIsr, "log.durability", "replicated");
   }
 
   /** Returns the settings that give the internal topics the same guarantees as the others. */
@@ -123,8 +124,8 @@ record RunSettings(
         LogConfig.of(
             Map.of(
                 LogConfig.DURABILITY_CONFIG,
-                overrides(image, topic)
-                    .getOrDefault(LogConfig.DURABILITY_CONFIG, isFsync ? "fsync" : "replicated"),
+                EffectiveConfigs.effectiveTopicValue(
+                    image, nodeConfig(), topic, LogConfig.DURABILITY_CONFIG),
                 TopicConfig.CLEANUP_POLICY_CONFIG,
                 Topic.isInternal(topic)
                     ? "compact"

@@ -104,6 +104,21 @@ final class SafetyChecker {
         committedAtCrash.put(new Copy(nodeId, partition), history.endOffset()));
   }
 
+  void onFailedFlush(int nodeId) {
+    everFaulty.add(nodeId);
+  }
+
+  /** Checks that no log relies on the page cache alone. Every replica must be online. */
+  void onRecovered() {
+    for (SimulatedBroker node : cluster.nodes) {
+      List<String> files = node.disk.filesWithUnwritablePages();
+      files.removeIf(file -> !file.matches(".*-\\d+/(manifest|\\d+\\.log)"));
+      if (!files.isEmpty()) {
+        time.violate("node %d trusts %s, whose flush has failed", node.id, files);
+      }
+    }
+  }
+
   void onPowerFailure(int nodeId) {
     everFaulty.add(nodeId);
     if (cluster.settings.isFsync()) {

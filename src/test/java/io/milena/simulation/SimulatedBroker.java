@@ -8,6 +8,7 @@ import io.milena.common.budget.TestMemory;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataReplay;
@@ -194,7 +195,7 @@ final class SimulatedBroker {
               Optional.empty(),
               List.of(directoryId),
               directories.mayHaveLostRecords(),
-              cluster.settings.isFsync(),
+              EffectiveConfigs.isFsyncByDefault(cluster.settings.nodeConfig()),
               ClusterFeatures.ofThisRelease(),
               0,
               cluster.tier == null ? Map.of() : Map.of(TierConfigs.URL, SimulatedTier.URL),

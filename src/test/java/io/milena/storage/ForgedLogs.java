@@ -1,5 +1,6 @@
 package io.milena.storage;
 
+import io.milena.common.files.PageCache;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestEvent;
@@ -131,9 +132,7 @@ public final class ForgedLogs {
     var logs = new HashMap<>(Checkpoint.read(logDirectory).logs());
     logs.replaceAll((_, entry) -> withRecoveryPoint(entry, 0));
     Checkpoint.write(
-        logDirectory,
-        new Checkpoint.Run(BootId.current(logDirectory.getFileSystem()).orElse(""), false),
-        logs);
+        logDirectory, new Checkpoint.Run(PageCache.id(logDirectory).orElse(""), false), logs);
   }
 
   /** Makes a log directory look as if its machine had rebooted since the last run. */

@@ -166,6 +166,26 @@ class UnflushedSegmentTest {
     assertThat(compacted.view().compaction().compactedOffset()).isZero();
   }
 
+  @Test
+  void aLogIsNotClosedCleanlyAfterAFailedFlush() {
+    MemoryDisk disk = new MemoryDisk();
+    PartitionLog failing =
+        PartitionLog.open(
+                disk.root().resolve("t-0"),
+                new TopicPartition("t", 0),
+                Uuid.ONE_UUID,
+                LogConfig.DEFAULTS,
+                Clock.system(),
+                OpenState.UNKNOWN)
+            .log();
+    failing.appendAsLeader(LogFixtures.batch(1, 2, 10), 0, AppendOrigin.CLIENT, 1).run();
+    disk.failNextFlush(path -> path.endsWith(".log"));
+    assertThatThrownBy(failing.prepareFlush(2)::run).hasMessageContaining("Input/output error");
+
+    assertThatThrownBy(failing::close).hasMessageContaining("Input/output error");
+    assertThat(failing.recoveryPoint()).isZero();
+  }
+
   /** With durability=fsync, a follower joins the ISR only when its recovery point has advanced. */
   @Test
   void flushAdvancesTheRecoveryPointOverSegmentsThatRetentionHasDeleted() {

@@ -62,7 +62,7 @@ public final class LogCheck implements LogScan.Listener {
     LogManifest found = stored == null ? empty : stored.manifest();
     Checkpoint checkpoint = Checkpoint.read(directory.resolve("..").normalize());
     this.checkpointed = checkpoint.logs().getOrDefault(keyOf(found), Checkpoint.Entry.NONE);
-    this.state = checkpoint.openState(keyOf(found), directory.getFileSystem());
+    this.state = checkpoint.openState(keyOf(found), directory);
     ManifestStatus status =
         RecoveryTable.classify(
             stored, found.topicId(), found.partition(), LogListing.isUsed(directory, names), state);

@@ -82,12 +82,7 @@ public final class LogRepair {
     Checkpoint.Key key = new Checkpoint.Key(manifest.topicId(), manifest.partition());
     // The whole log is scanned, as in the check, so that the truncation finds the corrupt batch.
     OpenState state =
-        new OpenState(
-            0,
-            0,
-            false,
-            checkpoint.openState(key, directory.getFileSystem()).mayHaveLostUnflushed(),
-            -1);
+        new OpenState(0, 0, false, checkpoint.openState(key, directory).mayHaveLostUnflushed(), -1);
     PartitionLog log =
         PartitionLog.open(
                 directory,

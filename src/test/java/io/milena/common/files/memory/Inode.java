@@ -75,11 +75,35 @@ abstract sealed class Inode {
     }
 
     /**
+     * Drops the unflushed writes, but leaves their bytes in the page cache, as Linux does after an
+     * I/O error. The size of the file is metadata, which still reaches the disk.
+     */
+    void failFlush() {
+      for (Change change : unflushed) {
+        int end = change.position + change.bytes.length;
+        if (change.bytes.length == 0) {
+          durable.apply(change);
+        } else if (end > durable.size) {
+          durable.apply(new Change(durable.size, new byte[end - durable.size]));
+        }
+      }
+      unflushed.clear();
+    }
+
+    /** Returns whether the page cache has bytes that no flush would write. */
+    boolean hasUnwritablePages() {
+      Content flushed = durable.copy();
+      unflushed.forEach(flushed::apply);
+      return !Arrays.equals(flushed.bytes, 0, flushed.size, cached.bytes, 0, cached.size);
+    }
+
+    /**
      * Keeps a random prefix of the unflushed changes. The next write can be torn, and can have
      * extended the file with zeros.
      */
     void losePower(RandomGenerator random) {
       if (unflushed.isEmpty()) {
+        cached = durable.copy();
         return;
       }
       int kept = random.nextInt(3) == 0 ? 0 : random.nextInt(unflushed.size() + 1);

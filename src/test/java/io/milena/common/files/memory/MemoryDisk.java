@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +35,6 @@ public final class MemoryDisk {
     }
   }
 
-  /** The file in which Linux provides {@link #bootId}. It does not appear in any listing. */
-  private static final List<String> BOOT_ID = List.of("proc", "sys", "kernel", "random", "boot_id");
-
   private final MemoryFileSystem fileSystem = new MemoryFileSystem(this);
   private final LongSupplier clockMs;
   private final Inode.Directory root;
@@ -49,10 +47,13 @@ public final class MemoryDisk {
   private long nextInode = 1;
   private int process;
   private int boot;
+  private int mount;
+  private String mountTable = "21 1 8:1 / / rw - ext4 /dev/sda1 rw";
   private long changesUntilCrash = Long.MAX_VALUE;
   private BooleanSupplier isFull = () -> false;
   private Runnable beforeEachChange = () -> {};
-  private boolean failsNextFlush;
+  private @Nullable Predicate<String> failsNextFlush;
+  private int failedFlushes;
   private long readBytes;
 
   /** Creates an empty disk whose clock reads 0. */
@@ -70,16 +71,16 @@ public final class MemoryDisk {
     return fileSystem.getPath("/");
   }
 
-  /** Returns an ID that changes with every power failure. */
-  public String bootId() {
-    return "boot-" + boot;
-  }
-
   /**
    * Makes a write that extends a file fail with ENOSPC, after half of its bytes, on a condition.
    */
   public void fillWhen(BooleanSupplier condition) {
     isFull = condition;
+  }
+
+  /** Replaces the text of {@code /proc/self/mountinfo}. This changes no other file. */
+  public void setMountTable(String text) {
+    mountTable = text;
   }
 
   /** Sets an action that precedes every change. If it does not return, the disk hangs. */
@@ -96,9 +97,36 @@ public final class MemoryDisk {
     readBytes += bytes;
   }
 
-  /** Makes the next flush fail with EIO. Later ones succeed, as they do on Linux. */
+  /** Makes the next flush fail; see {@link #failNextFlush(Predicate)}. */
   public void failNextFlush() {
-    failsNextFlush = true;
+    failNextFlush(_ -> true);
+  }
+
+  /**
+   * Makes the next flush of a matching path fail with EIO. As on Linux, the bytes remain readable,
+   * and later flushes succeed without writing them.
+   */
+  public void failNextFlush(Predicate<String> path) {
+    failsNextFlush = path;
+  }
+
+  /** Returns the number of flushes that have failed. */
+  public int failedFlushes() {
+    return failedFlushes;
+  }
+
+  /** Lists the files that have bytes which a failed flush has left in the page cache only. */
+  public List<String> filesWithUnwritablePages() {
+    List<String> paths = new ArrayList<>();
+    visit(
+        root,
+        "",
+        (path, inode) -> {
+          if (inode instanceof Inode.File file && file.hasUnwritablePages()) {
+            paths.add(path);
+          }
+        });
+    return paths;
   }
 
   /**
@@ -124,8 +152,17 @@ public final class MemoryDisk {
 
   /** Kills the process, and loses a random part of the unflushed changes. */
   public void losePower(RandomGenerator random) {
-    killProcess();
     boot++;
+    remount(random);
+    mount = 0;
+  }
+
+  /**
+   * Like {@link #losePower}, but only the file system is shut down, and the kernel keeps running.
+   */
+  public void remount(RandomGenerator random) {
+    killProcess();
+    mount++;
     for (int lost = random.nextInt(journal.size() + 1); lost > 0; lost--) {
       journal.removeLast().run();
     }
@@ -258,16 +295,33 @@ public final class MemoryDisk {
   }
 
   @Nullable Inode find(MemoryPath path) {
-    if (path.names().equals(BOOT_ID)) {
-      Inode.File file = new Inode.File(0, 0);
-      file.write(0, bootId().getBytes(StandardCharsets.US_ASCII));
-      return file;
+    Inode.File ofKernel = kernelFile(String.join("/", path.names()));
+    if (ofKernel != null) {
+      return ofKernel;
     }
     Inode inode = root;
     for (String name : path.names()) {
       inode = inode instanceof Inode.Directory directory ? directory.entries.get(name) : null;
     }
     return inode;
+  }
+
+  /** Returns a file that Linux provides, or null. These files do not appear in any listing. */
+  private Inode.@Nullable File kernelFile(String path) {
+    String text =
+        switch (path) {
+          case "proc/sys/kernel/random/boot_id" -> "boot-" + boot;
+          case "proc/self/mountinfo" -> mountTable;
+          case "sys/dev/block/8:1/uevent" -> "DEVNAME=sda1";
+          case "sys/fs/ext4/sda1" -> "";
+          default -> null;
+        };
+    if (text == null) {
+      return null;
+    }
+    Inode.File file = new Inode.File(mount, 0);
+    file.write(0, text.getBytes(StandardCharsets.US_ASCII));
+    return file;
   }
 
   Inode get(MemoryPath path) throws IOException {
@@ -343,8 +397,12 @@ public final class MemoryDisk {
 
   void flush(Inode inode) throws IOException {
     beforeChange();
-    if (failsNextFlush) {
-      failsNextFlush = false;
+    if (failsNextFlush != null && failsNextFlush.test(pathOf(inode))) {
+      failsNextFlush = null;
+      failedFlushes++;
+      if (inode instanceof Inode.File file) {
+        file.failFlush();
+      }
       throw new IOException("Input/output error");
     }
     if (inode instanceof Inode.File file) {
@@ -353,6 +411,12 @@ public final class MemoryDisk {
     while (!journal.isEmpty() && journalEnd - journal.size() < inode.journalPosition) {
       journal.removeFirst();
     }
+  }
+
+  private String pathOf(Inode inode) {
+    List<String> paths = new ArrayList<>(List.of(""));
+    visit(root, "", (path, each) -> paths.addAll(each == inode ? List.of(path) : List.of()));
+    return paths.getLast();
   }
 
   /** Sets or removes an entry, and returns the action that undoes this. */
