@@ -30,6 +30,15 @@ public final class SmallDisk implements AutoCloseable {
         : Optional.empty();
   }
 
+  /** Makes the file system visible at another directory too, until the result is closed. */
+  public SmallDisk bindTo(Path directory) throws Exception {
+    Files.createDirectories(directory);
+    if (run("mount", "--bind", root.toString(), directory.toString()) != 0) {
+      throw new IOException("cannot mount " + root + " at " + directory);
+    }
+    return new SmallDisk(directory);
+  }
+
   private static int run(String... command) throws Exception {
     try {
       return new ProcessBuilder(command)

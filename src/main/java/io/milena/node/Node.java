@@ -6,10 +6,12 @@ import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
 import io.milena.common.Clock;
 import io.milena.common.budget.NodeMemory;
+import io.milena.common.threads.Threads;
 import io.milena.feature.Feature;
 import io.milena.http.port.HttpPort;
 import io.milena.metadata.image.NodeImage;
 import io.milena.network.handler.ApiHandler;
+import io.milena.node.disks.AbsentDisks;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
 import io.milena.node.joining.ClusterSystem;
@@ -74,7 +76,7 @@ public final class Node {
       CompletionStage<String> disksFailed) {}
 
   private final NodeConfig config;
-  private final DataDirectory data;
+  private volatile DataDirectory data;
   private final List<Feature> features;
 
   /** Held while the node restarts or stops. */
@@ -110,16 +112,14 @@ public final class Node {
   }
 
   static Node start(NodeConfig config, List<Feature> features) {
+    AbsentDisks.await(config.dataDirectory(), config.logDirs(), Clock.system());
     DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
     SettingsCheck.check(config);
     HttpListener.checkDefaultTls(config);
     PortCheck.run(config);
     boolean hasServed = DataDirectory.hasServed(config.dataDirectory());
-    DataDirectory data = DataDirectory.open(config.dataDirectory(), config.logDirs());
+    DataDirectory data = openData(config);
     try {
-      if (config.isSecured()) {
-        data.restrictToOwner();
-      }
       Node node = new Node(config, data, features, NodeStarter.start(config, data, features));
       node.watchIncarnation();
       return node;
@@ -130,6 +130,14 @@ public final class Node {
       data.close();
       throw failure;
     }
+  }
+
+  private static DataDirectory openData(NodeConfig config) {
+    DataDirectory data = DataDirectory.open(config.dataDirectory(), config.logDirs());
+    if (config.isSecured()) {
+      data.restrictToOwner();
+    }
+    return data;
   }
 
   /**
@@ -283,35 +291,62 @@ public final class Node {
     var _ = parts.disksFailed().thenAccept(failed::complete);
     httpObserver.run();
     var _ = parts.http().failed().thenRun(() -> httpObserver.run());
+    Parts watched = parts;
     var _ =
-        parts
+        watched
             .unregistered()
-            .thenAccept(reason -> {
-              if (!stopped) {
-                // This non-daemon thread keeps the process alive while there is no actor system.
-                restartThread =
-                    Thread.ofPlatform()
-                        .daemon(false)
-                        .name("milena-restart")
-                        .start(() -> restart(reason));
-              }
-            });
+            .thenAccept(reason -> beginRestart(watched, reason, ShutdownStack.Reason.REMOVED));
+    if (data.lacksDisks()) {
+      Threads.virtual("milena-absent-disks").start(() -> restartForLateDisk(watched));
+    }
+  }
+
+  /** The logs of a late disk need a registration, which states what they may have lost. */
+  private void restartForLateDisk(Parts watched) {
+    while (!stopped && isCurrent(watched)) {
+      if (data.hasLateDisk()) {
+        beginRestart(
+            watched, "the disk of a log directory was mounted", ShutdownStack.Reason.REQUESTED);
+        return;
+      }
+      Clock.system().sleep(AbsentDisks.POLL_INTERVAL);
+    }
+  }
+
+  private boolean isCurrent(Parts incarnation) {
+    return incarnation.self().incarnation().equals(incarnation());
+  }
+
+  private void beginRestart(Parts ending, String cause, ShutdownStack.Reason reason) {
+    if (!stopped) {
+      // This non-daemon thread keeps the process alive while there is no actor system.
+      Thread.ofPlatform()
+          .daemon(false)
+          .name("milena-restart")
+          .start(() -> restart(ending, cause, reason));
+    }
   }
 
   /**
-   * Restarts the node after its registration was removed or replaced. The new incarnation uses the
-   * same directory and ports, and catches up before it serves requests.
+   * Restarts the node after its registration was removed or replaced, or to use a late disk. The
+   * new incarnation uses the same directory and ports, and catches up before it serves requests.
    */
-  private void restart(String reason) {
+  private void restart(Parts ending, String cause, ShutdownStack.Reason reason) {
     synchronized (lifecycleLock) {
-      if (stopped) {
+      restartThread = Thread.currentThread();
+      if (stopped || !isCurrent(ending)) {
         return;
       }
-      LOG.warn("Node {} is restarting: {}", parts.self().nodeId(), reason);
+      LOG.warn("Node {} is restarting: {}", parts.self().nodeId(), cause);
       isRunning = false;
-      parts.stack().stop(ShutdownStack.Reason.REMOVED);
+      parts.stack().stop(reason);
       while (!stopped) {
         try {
+          if (data.hasLateDisk()) {
+            DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
+            data.close();
+            data = openData(config);
+          }
           parts = NodeStarter.start(config, data, features);
           isRunning = true;
           LOG.info("Node {} has restarted and is serving requests", parts.self().nodeId());

@@ -2,8 +2,10 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.LogCapture;
+import io.milena.SmallDisk;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -42,6 +45,8 @@ import org.apache.kafka.common.internals.Topic;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests multiple {@code log.dirs} from a client's view. */
@@ -277,7 +282,45 @@ class SeveralLogDirsTest {
   }
 
   @Test
-  void onlyCopiesOnAnUnmountedDiskStayOfflineUntilItReturnsOrTheirLossIsAccepted()
+  @EnabledOnOs(OS.LINUX)
+  void aDiskThatIsNotMountedIsWaitedForAndItsMountPointStaysEmpty() throws Exception {
+    Optional<SmallDisk> mounted = SmallDisk.mount(root.resolve("device"), "64m");
+    assumeTrue(mounted.isPresent(), "mounting a file system is not allowed here");
+    try (SmallDisk disk = mounted.get()) {
+      List<Integer> late;
+      try (SmallDisk _ = disk.bindTo(two);
+          TestNode node = start();
+          Admin admin = node.admin()) {
+        create(admin, "t");
+        write(node, "t", 400);
+        admin
+            .alterReplicaLogDirs(Map.of(new TopicPartitionReplica("t", 0, NODE), two.toString()))
+            .all()
+            .get();
+        Await.until(() -> partitionsIn(admin, "t", two).contains(0), "the log has moved");
+        late = partitionsIn(admin, "t", two);
+      }
+      try (TestNode node = start();
+          Admin admin = node.admin()) {
+        assertThat(leaderless(node, "t")).isEqualTo(late);
+        create(admin, "new");
+        write(node, "new", 40);
+        assertThat(two).isEmptyDirectory();
+
+        try (SmallDisk _ = disk.bindTo(two)) {
+          Await.until(() -> leaderless(node, "t").isEmpty(), "the node uses the disk");
+          for (int partition = 0; partition < PARTITIONS; partition++) {
+            assertThat(read(node, new TopicPartition("t", partition)))
+                .isEqualTo(expected(partition, 400));
+          }
+          node.close();
+        }
+      }
+    }
+  }
+
+  @Test
+  void onlyCopiesInAnEmptiedDirectoryStayOfflineUntilTheyReturnOrTheirLossIsAccepted()
       throws Exception {
     List<Integer> lost;
     try (TestNode node = start();

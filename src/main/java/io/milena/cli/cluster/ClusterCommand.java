@@ -205,7 +205,7 @@ public final class ClusterCommand implements Callable<Integer> {
         .ifPresent(placed -> placed.forEach(set -> output.line(ClusterLoads.reason(set))));
     for (ClusterDiagnosis.Directory offline : diagnosis.offlineDirectories()) {
       output.line(
-          "log directory %s of node %d cannot be used: its replicas are offline there until the disk is repaired and the node restarted"
+          "log directory %s of node %d cannot be used: its replicas are offline there until the disk is mounted, or repaired and the node restarted"
               .formatted(offline.path(), offline.node()));
     }
   }

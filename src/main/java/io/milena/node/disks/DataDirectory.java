@@ -58,7 +58,7 @@ public final class DataDirectory implements AutoCloseable {
   private static final String SECRET_CHECKSUM = "secret.checksum";
 
   /** Precedes each log directory of the last start. The value is its ID, or empty if unknown. */
-  private static final String LOG_DIR = "log.dir.";
+  static final String LOG_DIR = "log.dir.";
 
   /** Precedes each replaced or removed log directory whose logs may still be missing. */
   private static final String LOST_DIR = "lost.log.dir.";
@@ -72,12 +72,20 @@ public final class DataDirectory implements AutoCloseable {
 
   private final List<LogDirectory> logs;
 
+  /** The log directories whose disks were not mounted when this instance was opened. */
+  private final List<Path> absent;
+
   /** The {@code meta.properties} of each usable log directory. */
   private final Map<Path, StateFile> metaFiles = new HashMap<>();
 
   private DataDirectory(
-      Path root, LogDirectory partitions, List<Path> logPaths, List<LogDirectory> logs) {
+      Path root,
+      LogDirectory partitions,
+      List<Path> logPaths,
+      List<LogDirectory> logs,
+      List<Path> absent) {
     this.root = root;
+    this.absent = absent;
     try {
       this.node = new StateFile(root, DirectoryOwnership.NODE_FILE);
     } catch (IOException failure) {
@@ -90,8 +98,9 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Opens and locks the data directory and any separate log directories, creating them if
-   * necessary. The caller must have checked them with {@link
-   * io.milena.node.settings.DataLocation#checkOwnership}, because they are marked as Milena's.
+   * necessary. Those whose disks are {@linkplain AbsentDisks not mounted} stay untouched. The
+   * caller must have checked them with {@link io.milena.node.settings.DataLocation#checkOwnership},
+   * because they are marked as Milena's.
    *
    * @param logDirs the value of {@code log.dirs}; empty to store the logs in the data directory
    * @throws StartupException if another node uses one of the directories, or if the data directory
@@ -99,14 +108,15 @@ public final class DataDirectory implements AutoCloseable {
    */
   public static DataDirectory open(Path root, List<Path> logDirs) {
     LogDirectory partitions = openHome(root);
-    List<Path> paths =
-        logDirs.isEmpty()
-            ? List.of(partitions.path())
-            : logDirs.stream().map(path -> path.toAbsolutePath().normalize()).distinct().toList();
+    List<Path> paths = logDirs.isEmpty() ? List.of(partitions.path()) : normalized(logDirs);
+    List<Path> absent = AbsentDisks.find(root, paths);
     List<LogDirectory> logs = new ArrayList<>();
     try {
       for (Path path : paths) {
-        openLogs(root, path, partitions).ifPresent(logs::add);
+        (absent.contains(path)
+                ? offline(path, AbsentDisks.reason())
+                : openLogs(root, path, partitions))
+            .ifPresent(logs::add);
       }
       if (logs.isEmpty()) {
         throw new StartupException(
@@ -120,7 +130,7 @@ public final class DataDirectory implements AutoCloseable {
                 + partitions.path()
                 + ", which contains logs: list it first, followed by the other directories");
       }
-      return new DataDirectory(root, partitions, paths, logs);
+      return new DataDirectory(root, partitions, paths, logs, absent);
     } catch (RuntimeException failure) {
       logs.forEach(LogDirectory::close);
       if (!logs.contains(partitions)) {
@@ -128,6 +138,20 @@ public final class DataDirectory implements AutoCloseable {
       }
       throw failure;
     }
+  }
+
+  static List<Path> normalized(List<Path> logDirs) {
+    return logDirs.stream().map(path -> path.toAbsolutePath().normalize()).distinct().toList();
+  }
+
+  /** Returns whether the disk of a log directory was not mounted when this instance was opened. */
+  public boolean lacksDisks() {
+    return !absent.isEmpty();
+  }
+
+  /** Returns whether such a disk has been mounted since. This method is thread-safe. */
+  public boolean hasLateDisk() {
+    return !AbsentDisks.find(root, absent).equals(absent);
   }
 
   private static LogDirectory openHome(Path root) {
@@ -434,8 +458,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Returns the directories that are empty although they were in use, or whose disk is not the one
-   * that the node last used. The latter includes a disk that is mounted again after a start without
-   * it, because it hides the logs that were created in its mount point.
+   * that the node last used. The latter includes a disk that is mounted over a directory with logs.
    */
   private static List<Path> replacedDirectories(
       List<LogDirectory> opened, Set<Path> known, Predicate<Path> isIdMissing) {
@@ -496,6 +519,7 @@ public final class DataDirectory implements AutoCloseable {
     Map<Path, String> ids = node.paths(LOG_DIR);
     metaFiles.forEach((path, meta) -> ids.put(path, idOf(meta)));
     node.setPaths(LOG_DIR, logPaths, path -> ids.getOrDefault(path, ""));
+    AbsentDisks.remember(node, logPaths, List.copyOf(metaFiles.keySet()));
     if (!hasLostLogs) {
       node.setPaths(LOST_DIR, List.of(), _ -> "");
     }
