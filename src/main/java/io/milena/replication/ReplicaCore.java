@@ -314,7 +314,7 @@ public final class ReplicaCore {
 
   /**
    * Sets the latest leader epoch whose election could not rule out a loss, or -1. As a follower,
-   * this replica keeps a copy of the records of earlier epochs that it truncates.
+   * this replica quarantines the records of earlier epochs that it truncates.
    */
   public void onUnconfirmedElection(int epoch) {
     unconfirmedEpoch = epoch;
@@ -795,7 +795,7 @@ public final class ReplicaCore {
 
   private LogStep<FollowerAppendResult> rebuild(LeaderResponse response, long end, long nowMs) {
     if (predatesPossibleLoss() && !isPartialCopy()) {
-      saveFrom(response.logStartOffset()); // Compaction can hide a divergence.
+      log.quarantineFrom(response.logStartOffset()); // Compaction can hide a divergence.
     }
     // If the follower had nothing from the leader's log start on, the records still fit.
     return restart(response, nowMs)
@@ -819,7 +819,7 @@ public final class ReplicaCore {
    */
   private LogStep<Void> restart(LeaderResponse response, long nowMs) {
     if (!mayDelete(response, nowMs)) {
-      saveFrom(response.deletedOffset());
+      log.quarantineFrom(response.deletedOffset());
     }
     return LogStep.withFinally(
         () ->
@@ -867,11 +867,9 @@ public final class ReplicaCore {
           new FollowerAppendResult.Disputed(
               leaderEpoch, target, before, response.highWatermark() > target));
     }
-    if (losesCommitted || endsInUnexpectedEpoch()) {
+    // The high watermark of a follower lags, so later records may have been committed too.
+    if (losesCommitted || endsInUnexpectedEpoch() || predatesPossibleLoss()) {
       log.quarantineFrom(target);
-    } else if (predatesPossibleLoss()) {
-      // The high watermark of a follower lags, so later records may have been committed too.
-      saveFrom(target);
     }
     LogStep<?> truncation;
     if ((isLeadersEmpty && mayDelete(response, nowMs)) || log.logStartOffset() == end) {
@@ -890,18 +888,6 @@ public final class ReplicaCore {
         // The truncated records had superseded others, which compaction has removed.
         .then(() -> isPartialCopy() ? restart(response, nowMs) : done())
         .thenReturn(() -> new FollowerAppendResult.Truncated(end, log.logEndOffset(), before));
-  }
-
-  /**
-   * Saves records that are not known to be lost. They wait for the operator only if a later leader
-   * was allowed to lack committed records, because healthy nodes discard such records too.
-   */
-  private void saveFrom(long offset) {
-    if (lossAcceptedEpoch > log.view().latestLeaderEpoch()) {
-      log.quarantineFrom(offset);
-    } else {
-      log.saveAsPrecautionFrom(offset);
-    }
   }
 
   /**

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * topic-0.<id>-delete/               a log that was deleted or moved elsewhere
  * topic-0.<id>-future/               a log that is being moved here
  * topic-0.<id>-stray/                a quarantined log, left to the operator
- * topic-0.<id>-expiring/             discarded records that are kept as a precaution
+ * topic-0.<id>-expiring/             the same, from release 0.5.0
  * </pre>
  *
  * <p>This class is not thread-safe, except for the methods that use the checkpoint.
@@ -278,33 +278,11 @@ public final class LogDirectory implements AutoCloseable {
   /** Lists the directories of the quarantined logs. */
   public List<Path> quarantined() {
     try {
-      return directories(LogFiles.STRAY_DIRECTORY);
+      List<Path> found = directories(LogFiles.STRAY_DIRECTORY);
+      found.addAll(directories(LogFiles.EXPIRING_DIRECTORY));
+      return found;
     } catch (IOException e) {
       throw LogFailedException.of(path, "listing its quarantined logs", e);
-    }
-  }
-
-  /**
-   * Deletes the copies that were kept as a precaution and are a week old, or all of them if the
-   * disk is full. Quarantined logs are never deleted. This method is thread-safe.
-   *
-   * @param expiryMs see {@link io.milena.common.Clock#expiryTimeMs}
-   */
-  public void deleteExpiredCopies(long expiryMs) {
-    try {
-      for (Path copy : directories(LogFiles.EXPIRING_DIRECTORY)) {
-        long ageMs = expiryMs - Files.getLastModifiedTime(copy).toMillis();
-        boolean hasExpired = ageMs >= LogQuarantine.PRECAUTION_RETENTION.toMillis();
-        if (hasExpired || reserve.isFull()) {
-          LogFiles.deleteRecursively(copy);
-          LOG.info(
-              "Deleted {}, which was kept as a precaution, because {}",
-              copy,
-              hasExpired ? "it has expired" : "the disk is full");
-        }
-      }
-    } catch (IOException e) {
-      throw LogFailedException.of(path, "deleting expired copies of records", e);
     }
   }
 

@@ -370,7 +370,7 @@ final class LogLoader implements LogScan.Listener {
         producers, logStartOffset, baseOffset, expiryMs, config.producerExpirationMs());
     try {
       ProducerReplay.replay(
-          segments.headMap(baseOffset).values(), producers, true, this::expireProducers);
+          segments.headMap(baseOffset).values(), producers, this::expireProducers);
       return SegmentSummary.empty(baseOffset);
     } catch (CorruptSegmentException e) {
       return loadProducers(e.baseOffset());
@@ -454,7 +454,7 @@ final class LogLoader implements LogScan.Listener {
         }
       }
       case QUARANTINE -> {
-        quarantine(finding, segments.subMap(base, base + 1), 0, false);
+        quarantine(finding, segments.subMap(base, base + 1), 0);
         delete(segments.subMap(base, true, base, true));
       }
       case TRUNCATE -> {
@@ -462,8 +462,7 @@ final class LogLoader implements LogScan.Listener {
         truncateAfter(base);
       }
       case TRUNCATE_WITH_COPY -> {
-        quarantine(
-            finding, segments.tailMap(base), requireNonNull(segments.get(base)).sizeBytes(), true);
+        quarantine(finding, segments.tailMap(base), requireNonNull(segments.get(base)).sizeBytes());
         truncateAfter(base);
       }
       case DELETE, REPAIR, RESTART, STAY_OFFLINE ->
@@ -479,20 +478,13 @@ final class LogLoader implements LogScan.Listener {
     last.trimFile();
   }
 
-  private void quarantine(
-      LogScan.Finding finding, Map<Long, Segment> removed, int fromPosition, boolean expires)
+  private void quarantine(LogScan.Finding finding, Map<Long, Segment> removed, int fromPosition)
       throws IOException {
     List<Segment> saved = List.copyOf(removed.values());
     boolean isEmpty = saved.size() == 1 && Files.size(saved.getFirst().file()) == 0;
     String fault = finding.description();
     if (isEmpty) {
       report.faults.add(fault);
-    } else if (expires) {
-      // These batches were not flushed, so the machine crash could as well have removed them.
-      report.faults.add(
-          fault
-              + "; "
-              + LogQuarantine.saveAsPrecaution(directory, partition, saved, fromPosition, nowMs));
     } else {
       Path target = LogQuarantine.save(directory, partition, saved, fromPosition);
       report.faults.add(fault + "; the records were quarantined in " + target);

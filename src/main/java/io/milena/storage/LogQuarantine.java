@@ -3,7 +3,6 @@ package io.milena.storage;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
-import io.milena.common.files.ResourceShortage;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
@@ -12,10 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
@@ -24,13 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Saves the records that a truncation is about to discard although they may have been committed.
- * They are stored as segment files in a quarantined directory, which {@code log dump} reads. A copy
- * that is only a precaution has another suffix, by which it is found when it has expired.
+ * They are stored as segment files in a quarantined directory, which {@code log dump} reads.
  */
 final class LogQuarantine {
-
-  /** How long a copy is kept if it is only a precaution. */
-  static final Duration PRECAUTION_RETENTION = Duration.ofDays(7);
 
   private static final Logger LOG = LoggerFactory.getLogger(LogQuarantine.class);
 
@@ -56,66 +48,6 @@ final class LogQuarantine {
         log.partition,
         target);
     return Optional.of(target);
-  }
-
-  /** See {@link PartitionLog#saveAsPrecautionFrom}. */
-  static void saveAsPrecaution(LogState log, long offset) {
-    long from = Math.max(offset, log.logStartOffset);
-    if (from >= log.logEndOffset) {
-      return;
-    }
-    try {
-      String outcome =
-          saveAsPrecaution(
-              log.directory,
-              log.partition,
-              log.segmentsFrom(from),
-              log.positionBefore(from),
-              log.clock.wallClockMs());
-      LOG.warn(
-          "Discarding offsets {} to {} of {}, which its leader does not have; {}. See"
-              + " docs/operations/recovery.md",
-          from,
-          log.logEndOffset - 1,
-          log.partition,
-          outcome);
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "saving the records from offset " + from, e);
-    }
-  }
-
-  /**
-   * Saves segments in a directory that expires, unless the disk has no space for them.
-   *
-   * @return a clause that describes the outcome
-   */
-  static String saveAsPrecaution(
-      Path directory,
-      TopicPartition partition,
-      List<Segment> segments,
-      int fromPosition,
-      long nowMs)
-      throws IOException {
-    Path target =
-        directory.resolveSibling(LogFiles.uniqueName(partition, LogFiles.EXPIRING_DIRECTORY));
-    Path saved = null;
-    try {
-      saved = save(directory, partition, segments, fromPosition);
-      // The copy gets its name last, so that it cannot be deleted while it is being written.
-      Files.setLastModifiedTime(saved, FileTime.fromMillis(nowMs));
-      Files.move(saved, target, StandardCopyOption.ATOMIC_MOVE);
-    } catch (IOException e) {
-      if (saved != null) {
-        LogFiles.deleteRecursively(saved);
-      }
-      if (ResourceShortage.of(e) != ResourceShortage.SPACE) {
-        throw e;
-      }
-      return "the disk has no space for a copy of the records";
-    }
-    AtomicFileWriter.syncDirectory(target.getParent());
-    return "as a precaution, the records are kept for up to %d days in %s"
-        .formatted(PRECAUTION_RETENTION.toDays(), target);
   }
 
   /**

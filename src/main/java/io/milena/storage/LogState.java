@@ -349,7 +349,6 @@ final class LogState {
     ProducerReplay.replay(
         List.of(segments.array()),
         producers,
-        false,
         timestampMs ->
             producers.removeExpiredIfGrown(timestampMs, nowMs, config.producerExpirationMs()));
   }

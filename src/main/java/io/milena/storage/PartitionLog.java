@@ -709,16 +709,6 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Like {@link #quarantineFrom}, for records of which nothing indicates that they are still
-   * needed. The copy {@linkplain LogDirectory#deleteExpiredCopies expires}, and is not made if the
-   * disk has no space for it.
-   */
-  @Override
-  public void saveAsPrecautionFrom(long offset) {
-    LogQuarantine.saveAsPrecaution(log, offset);
-  }
-
-  /**
    * Quarantines and removes the records at and after an offset, including damaged ones before the
    * log start offset if no record remains.
    *

@@ -49,9 +49,6 @@ public interface ReplicatedLog {
   /** See {@link PartitionLog#quarantineFrom}. */
   void quarantineFrom(long offset);
 
-  /** See {@link PartitionLog#saveAsPrecautionFrom}. */
-  void saveAsPrecautionFrom(long offset);
-
   /** See {@link PartitionLog#truncateTo}. */
   LogStep<Long> truncateTo(long offset);
 

@@ -277,9 +277,7 @@ final class DamageRound {
     for (int id : cluster.others(DAMAGED)) {
       for (Path path : Damage.listing(cluster.node(id).data())) {
         String name = String.valueOf(path.getFileName());
-        if (name.endsWith(LogFiles.STRAY_DIRECTORY)
-            || name.endsWith(LogFiles.EXPIRING_DIRECTORY)
-            || name.startsWith("corrupt-")) {
+        if (name.endsWith(LogFiles.STRAY_DIRECTORY) || name.startsWith("corrupt-")) {
           problems.add("node " + id + " has quarantined " + name);
         }
       }

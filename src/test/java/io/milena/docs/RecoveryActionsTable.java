@@ -37,7 +37,9 @@ final class RecoveryActionsTable {
   private static String describe(Verdict verdict) {
     return switch (verdict) {
       case TORN -> "The unflushed end is torn.";
-      case UNRECORDED -> "After a machine crash, the unflushed end has an unknown leader epoch.";
+      case UNRECORDED ->
+          "After a machine crash, the unflushed end is whole, but corrupt or of an unknown leader"
+              + " epoch.";
       case CORRUPT -> "A range is invalid.";
       case MISSING -> "Records are missing.";
       case REPLACED -> "A file was replaced.";
@@ -54,9 +56,7 @@ final class RecoveryActionsTable {
   private static String describe(Action action) {
     return switch (action) {
       case TRUNCATE -> "Truncate it";
-      case TRUNCATE_WITH_COPY ->
-          "Truncate it, and keep a [copy that"
-              + " expires](../operations/recovery.md#copies-that-expire)";
+      case TRUNCATE_WITH_COPY -> "Quarantine and truncate it";
       case QUARANTINE -> "Quarantine it";
       case DELETE -> "Delete it";
       case REPAIR -> "Go offline, and repair the log";

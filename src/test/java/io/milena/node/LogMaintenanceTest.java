@@ -168,8 +168,8 @@ class LogMaintenanceTest {
     copyWithTopicId("kept-0", "nameless-0");
     Files.delete(directory("nameless-0").resolve(ManifestFile.NAME));
     Path foreign = Files.createDirectory(directory("lost+found"));
-    Path expired = Files.createDirectory(directory("kept-0." + "0".repeat(32) + "-expiring"));
-    Files.setLastModifiedTime(expired, FileTime.fromMillis(0));
+    Path oldCopy = Files.createDirectory(directory("kept-0." + "0".repeat(32) + "-expiring"));
+    Files.setLastModifiedTime(oldCopy, FileTime.fromMillis(0));
     try (TestNode node = start()) {
       assertThat(directory("gone-0")).doesNotExist();
       assertThat(foreign).exists();
@@ -185,7 +185,7 @@ class LogMaintenanceTest {
             }
           },
           "the leftover files are deleted");
-      Await.until(() -> Files.notExists(expired), "the expired copy is deleted");
+      assertThat(oldCopy).exists();
       try (Stream<Path> entries = Files.list(data.resolve("partitions"))) {
         assertThat(
                 entries.map(entry -> entry.getFileName().toString().replaceFirst("\\w{32}", "ID")))

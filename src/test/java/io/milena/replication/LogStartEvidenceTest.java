@@ -144,9 +144,8 @@ class LogStartEvidenceTest {
     void assertLog(long startOffset, int copies) {
       assertThat(log.logStartOffset()).isEqualTo(startOffset);
       assertThat(disk.list())
-          .filteredOn(path -> path.toString().matches("/" + id + "/.*-expiring"))
+          .filteredOn(path -> path.toString().matches("/" + id + "/.*-stray"))
           .hasSize(copies);
-      assertThat(disk.list()).noneMatch(path -> path.toString().endsWith("-stray"));
     }
   }
 
@@ -182,7 +181,7 @@ class LogStartEvidenceTest {
   }
 
   @Test
-  void logThatCannotBeContinuedIsKeptAsAPrecautionUnlessItHasExpired() throws IOException {
+  void logThatCannotBeContinuedIsQuarantinedUnlessItHasExpired() throws IOException {
     new Node(ONE_WEEK, 5, 5).expireOnDay(9);
     for (int records : List.of(2, 3)) {
       Node early = new Node(ONE_WEEK, records, 2);

@@ -32,9 +32,6 @@ final class ModelLog implements ReplicatedLog, LogView {
   /** The argument of the last call of {@link #quarantineFrom}, or -1. */
   long quarantinedFrom = -1;
 
-  /** The argument of the last call of {@link #saveAsPrecautionFrom}, or -1. */
-  long precautionFrom = -1;
-
   /** One batch as it is stored. */
   record Batch(long baseOffset, long lastOffset, int epoch, byte[] bytes) {
     static Batch of(MutableRecordBatch batch) {
@@ -338,10 +335,5 @@ final class ModelLog implements ReplicatedLog, LogView {
   @Override
   public void quarantineFrom(long offset) {
     quarantinedFrom = offset;
-  }
-
-  @Override
-  public void saveAsPrecautionFrom(long offset) {
-    precautionFrom = offset;
   }
 }

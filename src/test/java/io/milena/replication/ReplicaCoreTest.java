@@ -272,9 +272,9 @@ class ReplicaCoreTest {
 
   /** Offsets 2 and 3 may have been committed without the follower learning of it. */
   @ParameterizedTest
-  @CsvSource({"-1, -1, -1, -1", "1, -1, -1, -1", "4, -1, 2, -1", "4, 4, -1, 2", "-1, 4, -1, 2"})
+  @CsvSource({"-1, -1, -1", "1, -1, -1", "4, -1, 2", "4, 4, 2", "-1, 4, 2"})
   void followerSavesWhatALaterUnconfirmedLeaderLacks(
-      int epoch, int lossEpoch, long precautionFrom, long quarantinedFrom) {
+      int epoch, int lossEpoch, long quarantinedFrom) {
     append(log, 1, 4);
     append(leaderLog, 1, 2);
     append(leaderLog, 4, 1);
@@ -285,7 +285,6 @@ class ReplicaCoreTest {
 
     assertThat(core.onLeaderResponse(response(4, 3), 0).run())
         .isEqualTo(new FollowerAppendResult.Truncated(4, 2, 2));
-    assertThat(log.precautionFrom).isEqualTo(precautionFrom);
     assertThat(log.quarantinedFrom).isEqualTo(quarantinedFrom);
   }
 

@@ -338,7 +338,7 @@ final class SafetyChecker {
   }
 
   private boolean isQuarantined(Copy copy, long offset) {
-    String segment = ".*/" + copy.partition() + "\\..*-(stray|expiring)/.*";
+    String segment = ".*/" + copy.partition() + "\\..*-stray/.*";
     try (Stream<Path> files = Files.walk(cluster.node(copy.nodeId()).disk.root())) {
       for (Path file : files.filter(path -> path.toString().matches(segment)).toList()) {
         for (RecordBatch batch :

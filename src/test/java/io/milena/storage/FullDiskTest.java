@@ -5,19 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
-import io.milena.common.Clock;
 import io.milena.network.ManualClock;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests logs on a real file system of 8 MiB. The tests are skipped if mounting is not allowed.
@@ -198,27 +192,17 @@ class FullDiskTest {
     assertThat(directory.freeBytes()).isGreaterThan(4 << 20);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void onlyAPrecautionIsDeletedAfterAWeekOrOnAFullDisk(boolean isFull) throws Exception {
+  @Test
+  void recordsThatCannotBeQuarantinedStayInTheLog() throws Exception {
     PartitionLog log = open(0, Map.of());
     append(log, 10);
-    log.quarantineFrom(0);
-    log.saveAsPrecautionFrom(0);
-    Files.setLastModifiedTime(directory.quarantined().getFirst(), FileTime.fromMillis(0));
-    long weekMs = Duration.ofDays(7).toMillis();
+    long end = log.logEndOffset();
+    disk.fill();
 
-    directory.deleteExpiredCopies(weekMs - 1);
-    assertThat(LogFiles.names(disk.root())).anyMatch(name -> name.endsWith("-expiring"));
-    if (isFull) {
-      disk.fill();
-      log.saveAsPrecautionFrom(0);
-      assertThatThrownBy(() -> log.quarantineFrom(0)).isInstanceOf(LogFailedException.class);
-    }
-    directory.deleteExpiredCopies(isFull ? Clock.NO_EXPIRY : weekMs);
+    assertThatThrownBy(() -> log.quarantineAndTruncate(0)).isInstanceOf(LogFailedException.class);
 
-    assertThat(LogFiles.names(disk.root())).noneMatch(name -> name.endsWith("-expiring"));
-    assertThat(directory.quarantined()).hasSize(1);
+    assertThat(log.logEndOffset()).isEqualTo(end);
+    assertThat(directory.quarantined()).isEmpty();
   }
 
   @Test

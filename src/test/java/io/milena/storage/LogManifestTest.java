@@ -97,12 +97,6 @@ class LogManifestTest {
     return disk.list().stream().filter(path -> path.toString().matches(".*-stray/.*log")).toList();
   }
 
-  private List<Path> expiringSegments() {
-    return disk.list().stream()
-        .filter(path -> path.toString().matches(".*-expiring/.*log"))
-        .toList();
-  }
-
   private static void assertCorruptAt(RecoveryReport report, long firstOffset, long nextOffset) {
     assertThat(report.corruptRanges())
         .singleElement()
@@ -365,7 +359,7 @@ class LogManifestTest {
         } else {
           assertThat(log.logEndOffset()).isEqualTo(6);
           assertThat(log.view().latestLeaderEpoch()).isEqualTo(2);
-          assertThat(expiringSegments()).hasSize(1);
+          assertThat(quarantinedSegments()).hasSize(1);
         }
       }
     }
@@ -385,22 +379,41 @@ class LogManifestTest {
       assertThat(report.corruptRanges()).hasSize(ranges);
       assertThat(log.logEndOffset()).isEqualTo(endOffset);
       assertThat(log.view().latestLeaderEpoch()).isEqualTo(Math.max(3, maxEpoch));
-      assertThat(expiringSegments()).hasSize(endOffset == 8 ? 1 : 0);
+      assertThat(quarantinedSegments()).hasSize(endOffset == 8 ? 1 : 0);
     }
   }
 
   @Test
-  void logOpensAfterAPowerFailureWithoutSpaceForItsUnrecordedBatches() throws IOException {
+  void unrecordedBatchesStayUntilThereIsSpaceToQuarantineThem() throws IOException {
     byte[] outdated = Files.readAllBytes(manifest());
     append(4);
     Files.write(manifest(), outdated);
+    OpenState crashed = new OpenState(0, 0, false, true, -1);
     disk.fillWhen(() -> true);
-
-    RecoveryReport report = open(new OpenState(0, 0, false, true, -1));
-
-    assertThat(report.faults()).singleElement().asString().contains("no space for a copy");
-    assertThat(log.logEndOffset()).isEqualTo(8);
+    assertThatThrownBy(() -> open(crashed)).hasMessageContaining("no space is left");
     assertThat(disk.list()).allMatch(path -> path.startsWith(directory));
+
+    disk.fillWhen(() -> false);
+    open(crashed);
+
+    assertThat(log.logEndOffset()).isEqualTo(8);
+    assertThat(quarantinedSegments()).hasSize(1);
+  }
+
+  /** The checkpoint lags, so the batch may have been flushed and acknowledged. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFlippedBitInTheLastBatchIsNotTakenForATornWrite(boolean hasLostPower) throws IOException {
+    flip(segment(6), BatchLayout.HEADER_BYTES + 1, 1);
+
+    RecoveryReport report = open(new OpenState(0, 0, false, hasLostPower, 3));
+
+    if (hasLostPower) {
+      assertThat(log.logEndOffset()).isEqualTo(6);
+      assertThat(quarantinedSegments()).hasSize(1);
+    } else {
+      assertCorruptAt(report, 6, 8);
+    }
   }
 
   @Test

@@ -184,21 +184,6 @@ final class ReplicaMaintenance {
     }
   }
 
-  /** Deletes the expired copies of records, and counts the quarantined logs. Blocks on I/O. */
-  void reviewQuarantine(long expiryMs) {
-    for (LogDirectory directory : directories.usable()) {
-      String task = "Deleting expired copies of records in " + directory.path();
-      try {
-        directory.deleteExpiredCopies(expiryMs);
-        tasks.recovered(task);
-      } catch (LogFailedException failure) {
-        LOG.warn("{}", failure.getMessage());
-        tasks.failedOnce(task, failure);
-      }
-    }
-    countQuarantined();
-  }
-
   /** Updates {@link #quarantinedCount}. This method blocks on I/O. */
   void countQuarantined() {
     quarantinedCount = directories.quarantined().size();

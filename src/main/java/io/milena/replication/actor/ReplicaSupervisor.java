@@ -94,8 +94,7 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
     switch (task) {
       case MAINTAIN -> {
         maintenance.maintain();
-        runUnlessPending(
-            task, () -> maintenance.reviewQuarantine(environment.clock().expiryTimeMs()));
+        runUnlessPending(task, maintenance::countQuarantined);
       }
       case CHECKPOINT_HIGH_WATERMARKS ->
           runUnlessPending(task, maintenance::checkpointHighWatermarks);

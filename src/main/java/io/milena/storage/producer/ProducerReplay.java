@@ -22,49 +22,36 @@ public final class ProducerReplay {
   /**
    * Replays the given segments from the state's end offset on.
    *
-   * @param verify whether to verify the checksums, instead of reading only the batch headers
    * @param onTimestamp receives the timestamp of each batch that has been applied
    */
   public static void replay(
-      Collection<Segment> segments,
-      ProducerStates producers,
-      boolean verify,
-      LongConsumer onTimestamp)
+      Collection<Segment> segments, ProducerStates producers, LongConsumer onTimestamp)
       throws IOException {
     for (Segment segment : segments) {
       if (segment.sizeBytes() > 0 && segment.nextOffset() > producers.endOffset()) {
-        replay(segment, producers, verify, onTimestamp);
+        replay(segment, producers, onTimestamp);
       }
     }
   }
 
-  private static void replay(
-      Segment segment, ProducerStates producers, boolean verify, LongConsumer onTimestamp)
+  private static void replay(Segment segment, ProducerStates producers, LongConsumer onTimestamp)
       throws IOException {
     SegmentIndex offsets = segment.verifiedIndex(SegmentIndex.Kind.OFFSET);
     int from = segment.indexedPosition(offsets, segment.sizeBytes(), producers.endOffset(), 0);
     for (DamagedRange range : segment.damage()) {
       if (range.position() >= from) {
-        replay(segment, from, range.position(), producers, verify, onTimestamp);
+        replay(segment, from, range.position(), producers, onTimestamp);
         producers.skipTo(range.nextOffset());
         from = range.endPosition();
       }
     }
-    replay(segment, from, segment.sizeBytes(), producers, verify, onTimestamp);
+    replay(segment, from, segment.sizeBytes(), producers, onTimestamp);
   }
 
   private static void replay(
-      Segment segment,
-      int from,
-      int to,
-      ProducerStates producers,
-      boolean verify,
-      LongConsumer onTimestamp)
+      Segment segment, int from, int to, ProducerStates producers, LongConsumer onTimestamp)
       throws IOException {
-    BatchScanner scanner =
-        verify
-            ? BatchScanner.sharingBuffer(segment.channel(), from, to)
-            : BatchScanner.headers(segment.channel(), from, to);
+    BatchScanner scanner = BatchScanner.sharingBuffer(segment.channel(), from, to);
     for (BatchHeader batch = scanner.next(); batch != null; batch = scanner.next()) {
       if (batch.lastOffset() >= producers.endOffset()) {
         applyBatch(producers, null, scanner.producerBytes(), 0);

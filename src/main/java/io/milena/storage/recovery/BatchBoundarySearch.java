@@ -18,6 +18,8 @@ import java.util.zip.CRC32C;
  */
 final class BatchBoundarySearch {
 
+  private static final int SECTOR_BYTES = 512;
+
   private final ByteBuffer file;
   private final int from;
   private final long firstOffset;
@@ -33,6 +35,19 @@ final class BatchBoundarySearch {
     this.file = file;
     this.from = from;
     this.firstOffset = firstOffset;
+  }
+
+  /**
+   * Returns whether the bytes up to a position are one batch that was written completely, so that
+   * it may have been acknowledged. A crash leaves a write short, or ends it with a sector of zeros.
+   */
+  boolean isWhole(int end) {
+    int lastSector = Math.max(from, (end - 1) / SECTOR_BYTES * SECTOR_BYTES);
+    return hasValidChecksum(end)
+        || (end - from >= BatchLayout.HEADER_BYTES
+            && BatchLayout.sizeBytes(file, from) == end - from
+            && !file.slice(lastSector, end - lastSector)
+                .equals(ByteBuffer.allocate(end - lastSector)));
   }
 
   /** Returns whether the bytes up to a position are one batch whose records are intact. */

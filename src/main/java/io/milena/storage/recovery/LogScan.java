@@ -359,7 +359,7 @@ public final class LogScan {
         do {
           BatchBoundarySearch search = new BatchBoundarySearch(file, end, nextOffset);
           end = search.end();
-          remainder = search.hasValidChecksum(end) ? Remainder.UNRECORDED_BATCHES : remainder;
+          remainder = search.isWhole(end) ? Remainder.UNRECORDED_BATCHES : remainder;
           endOffset += search.offsetCount(end);
         } while (end < sizeBytes
             && (end <= lastSuspect || !mayResumeAt(BatchHeader.read(file, end))));

@@ -32,7 +32,7 @@ public final class RecoveryTable {
     /** The log ends in an incomplete write. */
     TORN,
 
-    /** The log ends in batches that a machine crash has left unrecorded. */
+    /** After a machine crash, the log ends in whole batches that are unrecorded or invalid. */
     UNRECORDED,
 
     /** Bytes are invalid. */
@@ -71,7 +71,7 @@ public final class RecoveryTable {
     /** Removes the end of the log. */
     TRUNCATE,
 
-    /** Like {@link #TRUNCATE}, but keeps a copy of the batches that expires. */
+    /** Like {@link #TRUNCATE}, but quarantines the batches. */
     TRUNCATE_WITH_COPY,
 
     /** Moves files to a directory in which they wait for the operator. */
@@ -95,9 +95,9 @@ public final class RecoveryTable {
 
   /** The content of a log from a disagreement on, in increasing order of value. */
   enum Remainder {
-    /** No batch has a valid checksum. */
+    /** No batch is whole. */
     NOTHING,
-    /** Some batches have valid checksums, but none of them agrees with the manifest. */
+    /** Some batches are whole, but each is invalid or disagrees with the manifest. */
     UNRECORDED_BATCHES,
     /** A later batch agrees with the manifest. */
     VALID_BATCHES

@@ -47,7 +47,7 @@ public final class LogFiles {
   /** The suffix of a directory that was quarantined and is left to the operator. */
   public static final String STRAY_DIRECTORY = "-stray";
 
-  /** The suffix of a directory with records that are kept as a precaution, for a limited time. */
+  /** The suffix that release 0.5.0 gave to some quarantined directories. */
   public static final String EXPIRING_DIRECTORY = "-expiring";
 
   private static final int OFFSET_DIGITS = 20;
