@@ -218,10 +218,11 @@ final class SegmentRepair {
     return isPostponed ? RepairOutcome.POSTPONED : RepairOutcome.UNREPAIRABLE;
   }
 
-  /** Returns null if the other replica is unavailable. */
+  /** Returns null if the other replica is unavailable, or its response was corrupted. */
   private @Nullable VerifiedBatches request(Source source, long offset, boolean withBytes) {
     try {
-      return sources.read(source.nodeId(), offset, withBytes);
+      VerifiedBatches batches = sources.read(source.nodeId(), offset, withBytes);
+      return batches.isAltered() ? null : batches;
     } catch (IOException unavailable) {
       return null;
     }

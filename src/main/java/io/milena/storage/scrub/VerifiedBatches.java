@@ -6,6 +6,7 @@ import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param nextOffset the exclusive end of the verified offsets
  * @param corrupt whether the replica is corrupt at {@code nextOffset}
  * @param bytes the verified batches; empty if they were not requested
+ * @param checksum the CRC-32C of {@code bytes}, because that of a batch omits its offset and leader
+ *     epoch; null if the source has not computed it
  */
 public record VerifiedBatches(
-    long compactedOffset, long logEndOffset, long nextOffset, boolean corrupt, ByteBuffer bytes) {
+    long compactedOffset,
+    long logEndOffset,
+    long nextOffset,
+    boolean corrupt,
+    ByteBuffer bytes,
+    @Nullable Integer checksum) {
 
   /** The most that is returned at once, apart from a larger first batch. */
   private static final int RETURNED_BYTES_MAX = 1 << 20;
@@ -28,6 +36,23 @@ public record VerifiedBatches(
 
   /** The most that is verified at once if no bytes are returned. */
   private static final int VERIFIED_BYTES_MAX = 32 << 20;
+
+  /** Creates an instance with the checksum of its bytes. */
+  public VerifiedBatches(
+      long compactedOffset, long logEndOffset, long nextOffset, boolean corrupt, ByteBuffer bytes) {
+    this(compactedOffset, logEndOffset, nextOffset, corrupt, bytes, checksumOf(bytes));
+  }
+
+  private static int checksumOf(ByteBuffer bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.duplicate());
+    return (int) crc.getValue();
+  }
+
+  /** Returns whether the bytes have changed on their way from the source. */
+  boolean isAltered() {
+    return checksum != null && checksum != checksumOf(bytes);
+  }
 
   /**
    * Verifies batches of one segment, starting with the batch that contains an offset.

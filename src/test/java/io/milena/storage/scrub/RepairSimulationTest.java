@@ -161,12 +161,11 @@ class RepairSimulationTest {
         MemoryRecords batch = isTail ? plainBatch(i, valueSeed, 'a') : randomBatch(i, valueSeed);
         for (int r = 0; r < replicas.size(); r++) {
           // The diverged batches have the same offsets and sizes, and only their epoch differs.
-          // It differs in several bits, because no checksum covers the epoch in a response.
           boolean diverges = isTail && r == 2;
           ScrubbedReplica replica = replicas.get(r);
           replica.append(
               diverges ? plainBatch(i, valueSeed, 'b') : batch,
-              isTail && !diverges ? epoch + 3 : epoch);
+              isTail && !diverges ? epoch + 1 : epoch);
           if (isCompacted && random.nextInt(30) == 0) {
             replica.compact(i);
           }
@@ -373,6 +372,9 @@ class RepairSimulationTest {
           if (hasFaults && bytes.hasRemaining() && random.nextInt(4) == 0) {
             int at = random.nextInt(Math.min(bytes.limit(), 300));
             bytes.put(at, (byte) (bytes.get(at) ^ (1 << random.nextInt(8))));
+          } else if (hasFaults && bytes.hasRemaining() && random.nextInt(4) == 0) {
+            // This can disguise a diverged batch, whose own checksum does not cover its epoch.
+            bytes.putInt(BatchLayout.LEADER_EPOCH, bytes.getInt(BatchLayout.LEADER_EPOCH) + 1);
           }
           return batches;
         }
