@@ -171,7 +171,12 @@ public final class RemotePeers implements Peers {
     return message instanceof MetadataQuorum.Forward forward
             && forward.from().path().address().hasLocalScope()
         ? new MetadataQuorum.Forward(
-            via.relay(), forward.requestId(), forward.command(), forward.hops(), forward.origin())
+            via.relay(),
+            forward.requestId(),
+            forward.command(),
+            forward.hops(),
+            forward.origin(),
+            forward.boundEpoch())
         : message;
   }
 

@@ -11,20 +11,29 @@ import io.milena.metadata.actor.MetadataQuorum.TooLarge;
 import io.milena.metadata.actor.MetadataQuorum.Unavailable;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.image.MetadataRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the commands that this node has forwarded to another node, and holds each response until
- * the local image reflects it. Only {@link MetadataQuorum} may use this class.
+ * the local image reflects it.
+ *
+ * <p>An idempotent command is simply repeated at a new leader. Any other is <em>bound</em> to the
+ * epoch of the leader that it is sent to, which marks the command's entry with the request ID. Once
+ * this node has applied an entry of a later epoch, it knows whether the command was applied, and
+ * retries it only if it was not.
+ *
+ * <p>Only {@link MetadataQuorum} may use this class.
  */
 final class Forwarding {
 
@@ -40,6 +49,13 @@ final class Forwarding {
   /** A placeholder epoch for a command sent to an arbitrary node, which may know the leader. */
   static final int ANY_EPOCH = -1;
 
+  /** The bound epoch of a command that any leader may decide. */
+  static final int UNBOUND = 0;
+
+  private static final String RESPONSE_LOST =
+      "The metadata quorum leader failed after it had applied the command, and its response is"
+          + " lost";
+
   private static final String LOST =
       "The metadata quorum leader changed before it responded; the outcome of the command is"
           + " unknown";
@@ -53,21 +69,47 @@ final class Forwarding {
    */
   private static final long NEXT_NODE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /**
-   * A forwarded command that is awaiting its response.
-   *
-   * @param triedNanos the time of the latest attempt
-   */
-  private record Sent(Request request, int epoch, long sentNanos, long triedNanos) {}
+  /** What the applied entries show about a bound command. */
+  private enum Evidence {
+    NOT_APPLIED,
+    APPLIED,
+    /** A snapshot has replaced entries, which may have contained the command. */
+    UNKNOWN
+  }
+
+  /** A forwarded command that is awaiting its response. */
+  private static final class Sent {
+    final Request request;
+    final int epoch;
+    final boolean isBound;
+    final long sentNanos;
+
+    /** The time of the latest attempt. */
+    long triedNanos;
+
+    Evidence evidence = Evidence.NOT_APPLIED;
+
+    /** The outcome that holds if the command is applied. */
+    @Nullable Outcome tentative;
+
+    Sent(Request request, int epoch, boolean isBound, long sentNanos) {
+      this.request = request;
+      this.epoch = epoch;
+      this.isBound = isBound;
+      this.sentNanos = sentNanos;
+      triedNanos = sentNanos;
+    }
+  }
 
   private record HeldResponse(long imageIndex, ReplyTarget replyTarget, Outcome outcome) {}
 
   private final ActorRef<Command> self;
   private final long timeoutNanos;
-  private final Map<Long, Sent> sent = new HashMap<>();
+  private final Map<Long, Sent> sent = new LinkedHashMap<>();
   private final PriorityQueue<HeldResponse> waiting =
       new PriorityQueue<>(Comparator.comparingLong(HeldResponse::imageIndex));
   private long nextRequestId;
+  private int appliedEpoch;
 
   /**
    * Creates a tracker without outstanding commands.
@@ -94,16 +136,22 @@ final class Forwarding {
    * Returns the message that forwards a command.
    *
    * @param epoch the epoch of the destination leader, or {@link #ANY_EPOCH}
+   * @param canBind whether that leader can mark its entries with request IDs
    */
-  Forward forward(Request request, int epoch, long nowNanos) {
+  Forward forward(Request request, int epoch, boolean canBind, long nowNanos) {
     return switch (request.replyTarget()) {
       // The originating node tracks the request and receives the response directly.
-      case ReplyTarget.Forwarded(ActorRef<Command> member, long requestId, _) ->
+      case ReplyTarget.Forwarded(ActorRef<Command> member, long requestId, _, _) ->
           new Forward(member, requestId, request.command(), request.hops() - 1);
       case ReplyTarget.Local _, ReplyTarget.NoReply _ -> {
         long requestId = nextRequestId++;
-        sent.put(requestId, new Sent(request, epoch, nowNanos, nowNanos));
-        yield new Forward(self, requestId, request.command(), request.hops() - 1);
+        MetadataCommand<?> command = request.command();
+        // The entry of a voter change has no room for the request ID.
+        boolean isBound =
+            canBind && !isRepeatable(command) && !(command instanceof MetadataCommand.ChangeVoter);
+        sent.put(requestId, new Sent(request, epoch, isBound, nowNanos));
+        yield new Forward(
+            self, requestId, command, request.hops() - 1, null, isBound ? epoch : UNBOUND);
       }
     };
   }
@@ -121,25 +169,29 @@ final class Forwarding {
    */
   List<Forward> dueRetries(long nowNanos) {
     List<Forward> again = new ArrayList<>();
-    sent.replaceAll((requestId, each) -> {
-      if (each.epoch() != ANY_EPOCH
-          || nowNanos - each.triedNanos() < NEXT_NODE_NANOS
-          || !isRepeatable(each.request().command())) {
-        return each;
+    sent.forEach((requestId, each) -> {
+      if (each.epoch == ANY_EPOCH
+          && nowNanos - each.triedNanos >= NEXT_NODE_NANOS
+          && isRepeatable(each.request.command())) {
+        again.add(new Forward(self, requestId, each.request.command(), each.request.hops() - 1));
+        each.triedNanos = nowNanos;
       }
-      again.add(new Forward(self, requestId, each.request().command(), each.request().hops() - 1));
-      return new Sent(each.request(), each.epoch(), each.sentNanos(), nowNanos);
     });
     return again;
   }
 
   /** Delivers a response, or holds it until the local image reflects it. */
   void onResponse(ForwardResponse response, long imageIndex) {
-    Sent request = sent.remove(response.requestId());
+    Sent request = sent.get(response.requestId());
     if (request == null) {
       return;
     }
-    ReplyTarget replyTo = request.request().replyTarget();
+    if (response.isTentative() && request.evidence != Evidence.APPLIED) {
+      request.tentative = response.outcome();
+      return;
+    }
+    sent.remove(response.requestId());
+    ReplyTarget replyTo = request.request.replyTarget();
     if (!changesImage(response.outcome()) || response.imageIndex() <= imageIndex) {
       replyTo.reply(response.outcome(), imageIndex);
     } else {
@@ -159,6 +211,47 @@ final class Forwarding {
     };
   }
 
+  /**
+   * Settles the bound commands that an applied entry contains, or whose epoch it ends.
+   *
+   * @return the commands that will never be applied, which should be retried
+   */
+  List<Request> onEntryApplied(int epoch, List<MetadataRecord> records, long imageIndex) {
+    for (MetadataRecord record : records) {
+      if (record instanceof MetadataRecord.RequestApplied(long requestId)
+          && sent.get(requestId) instanceof Sent each) {
+        each.evidence = Evidence.APPLIED;
+        if (each.tentative != null) {
+          onResponse(new ForwardResponse(requestId, each.tentative, imageIndex), imageIndex);
+        }
+      }
+    }
+    if (epoch == appliedEpoch) {
+      return List.of();
+    }
+    appliedEpoch = epoch;
+    List<Request> again = new ArrayList<>();
+    for (Iterator<Sent> all = sent.values().iterator(); all.hasNext(); ) {
+      Sent each = all.next();
+      if (each.isBound && each.epoch < epoch) {
+        all.remove();
+        switch (each.evidence) {
+          case NOT_APPLIED -> again.add(each.request);
+          case APPLIED -> each.request.replyTarget().abandon(RESPONSE_LOST);
+          case UNKNOWN -> each.request.replyTarget().abandon(LOST);
+        }
+      }
+    }
+    return again;
+  }
+
+  /** Records that a snapshot has replaced entries that this node has not seen. */
+  void onEntriesSkipped() {
+    sent.values().stream()
+        .filter(each -> each.evidence == Evidence.NOT_APPLIED)
+        .forEach(each -> each.evidence = Evidence.UNKNOWN);
+  }
+
   /** Delivers the responses that the image at this index reflects. */
   void onImageApplied(long imageIndex) {
     while (!waiting.isEmpty() && waiting.peek().imageIndex() <= imageIndex) {
@@ -174,9 +267,9 @@ final class Forwarding {
   void expire(long nowNanos) {
     sent.values()
         .removeIf(each -> {
-          boolean isExpired = nowNanos - each.sentNanos() > timeoutNanos;
+          boolean isExpired = nowNanos - each.sentNanos > timeoutNanos;
           if (isExpired) {
-            each.request().replyTarget().reply(new Unavailable(NO_RESPONSE), 0);
+            each.request.replyTarget().reply(new Unavailable(NO_RESPONSE), 0);
           }
           return isExpired;
         });
@@ -186,22 +279,23 @@ final class Forwarding {
    * Handles the start of an epoch. Leaders of earlier epochs no longer respond, except to a voter
    * removal.
    *
-   * @return the idempotent commands, which should be retried; all others are failed
+   * @return the idempotent commands, which should be retried; the others fail unless they are bound
    */
   List<Request> onNewEpoch(int epoch) {
     List<Request> again = new ArrayList<>();
     for (Iterator<Sent> all = sent.values().iterator(); all.hasNext(); ) {
       Sent each = all.next();
-      if (each.epoch() == ANY_EPOCH
-          || each.epoch() >= epoch
-          || respondsAfterTransfer(each.request().command())) {
+      if (each.isBound
+          || (each.epoch == ANY_EPOCH && !isRepeatable(each.request.command()))
+          || each.epoch >= epoch
+          || respondsAfterTransfer(each.request.command())) {
         continue;
       }
       all.remove();
-      if (isRepeatable(each.request().command())) {
-        again.add(each.request());
+      if (isRepeatable(each.request.command())) {
+        again.add(each.request);
       } else {
-        each.request().replyTarget().reply(new Unavailable(LOST), 0);
+        each.request.replyTarget().reply(new Unavailable(LOST), 0);
       }
     }
     return again;
@@ -210,7 +304,7 @@ final class Forwarding {
   /** Fails all outstanding commands, because responses can no longer be received. */
   void failAll(String reason) {
     Unavailable rejection = new Unavailable(reason);
-    sent.values().forEach(each -> each.request().replyTarget().reply(rejection, 0));
+    sent.values().forEach(each -> each.request.replyTarget().reply(rejection, 0));
     sent.clear();
     waiting.forEach(each -> each.replyTarget().reply(rejection, 0));
     waiting.clear();
@@ -225,7 +319,7 @@ final class Forwarding {
   }
 
   /** Returns whether the command is safe to decide twice. */
-  private static boolean isRepeatable(MetadataCommand<?> command) {
+  static boolean isRepeatable(MetadataCommand<?> command) {
     return command instanceof MetadataCommand.RegisterNode
         || command instanceof MetadataCommand.UnfenceNode
         || command instanceof MetadataCommand.FenceNode

@@ -40,7 +40,8 @@ final class GuardedPeers implements Peers {
                 forward.requestId(),
                 forward.command(),
                 forward.hops(),
-                new MetadataQuorum.Origin(core.get().historyId(), core.get().committed()))
+                new MetadataQuorum.Origin(core.get().historyId(), core.get().committed()),
+                forward.boundEpoch())
             : message);
   }
 

@@ -2,14 +2,15 @@ package io.milena.metadata.actor;
 
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.raft.DurableState;
 import io.milena.metadata.raft.Entry;
 import io.milena.metadata.raft.EntryPayload;
-import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Snapshot;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -83,12 +84,13 @@ final class MetadataApplication {
         union(MetadataReplay.everything(before), MetadataReplay.everything(image)), image);
   }
 
-  /** Applies a committed entry and publishes the image; returns the entry's position. */
-  LogPosition apply(Entry entry) {
+  /** Applies a committed entry and publishes the image; returns the entry's records. */
+  List<MetadataRecord> apply(Entry entry) {
+    List<MetadataRecord> records = List.of();
     switch (entry.payload()) {
       case EntryPayload.Command command -> {
-        MetadataReplay.Applied applied =
-            MetadataReplay.apply(image, entry.index(), MetadataRecordCodec.decode(command.data()));
+        records = MetadataRecordCodec.decode(command.data());
+        MetadataReplay.Applied applied = MetadataReplay.apply(image, entry.index(), records);
         image = applied.image();
         bytesSinceSnapshot += command.sizeBytes();
         publisher.publish(applied.delta(), image);
@@ -96,7 +98,7 @@ final class MetadataApplication {
       case EntryPayload.EpochStart _, EntryPayload.MembershipChanged _ -> {}
     }
     appliedIndex = entry.index();
-    return new LogPosition(entry.index(), entry.epoch());
+    return records;
   }
 
   /** Returns a snapshot of the image if enough bytes have been applied since the previous one. */

@@ -21,7 +21,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +57,7 @@ final class MetadataLeadership {
   private final DecisionContext context;
   private final Postponement postponement;
   private final BiConsumer<MetadataImage, List<Handover>> deferral;
+  private final Consumer<Request> retry;
   private MetadataImage newest = MetadataImage.EMPTY;
   private int epoch = -1;
   private LogPosition lastAppended = LogPosition.START;
@@ -70,11 +73,14 @@ final class MetadataLeadership {
 
   /**
    * @param deferral see {@link Handovers#defer}
+   * @param retry receives the commands that a lost leadership has certainly left unapplied
    */
   MetadataLeadership(
       DecisionContext context,
       Postponement postponement,
-      BiConsumer<MetadataImage, List<Handover>> deferral) {
+      BiConsumer<MetadataImage, List<Handover>> deferral,
+      Consumer<Request> retry) {
+    this.retry = retry;
     this.postponement = postponement;
     this.deferral = deferral;
     this.context = context;
@@ -113,7 +119,7 @@ final class MetadataLeadership {
 
   /** Fails all requests whose entry has not been applied. */
   void rejectPending(String reason) {
-    waiting.forEach(lost -> reject(lost.responses(), reason));
+    waiting.forEach(lost -> abandon(lost.responses(), reason));
     waiting.clear();
   }
 
@@ -129,6 +135,10 @@ final class MetadataLeadership {
         && records.size() < BATCH_RECORDS_MAX
         && !(commands.getFirst().command() instanceof MetadataCommand.ChangeVoter)) {
       Request request = commands.removeFirst();
+      ReplyTarget.Forwarded bound = bound(request);
+      if (bound != null && bound.boundEpoch() != epoch) {
+        continue;
+      }
       Decision<? extends MetadataReply> decision;
       try {
         decision = MetadataCore.decide(image, request.command(), context.with(request.handovers()));
@@ -153,12 +163,21 @@ final class MetadataLeadership {
       }
       responses.add(new Response(request, decision.reply()));
       records.addAll(decision.records());
+      if (bound != null && !decision.records().isEmpty()) {
+        records.add(new MetadataRecord.RequestApplied(bound.requestId()));
+      }
       image = decision.image();
       if (!deferred.isEmpty()) {
         deferral.accept(image, deferred);
       }
     }
     return new Batch(responses, records, image);
+  }
+
+  private static ReplyTarget.@Nullable Forwarded bound(Request request) {
+    return request.replyTarget() instanceof ReplyTarget.Forwarded target && target.isBound()
+        ? target
+        : null;
   }
 
   /** A decision has no side effects, so its failure need not affect any other command. */
@@ -194,6 +213,12 @@ final class MetadataLeadership {
     newest = batch.image();
     lastAppended = position;
     waiting.addLast(new PendingResponses(position, batch.responses()));
+    for (Response response : batch.responses()) {
+      ReplyTarget.Forwarded bound = bound(response.request());
+      if (bound != null) {
+        bound.replyTentatively(new Decided(response.reply()));
+      }
+    }
   }
 
   /**
@@ -212,20 +237,33 @@ final class MetadataLeadership {
   }
 
   /**
-   * Sends the replies that were waiting for an applied entry, and fails those whose entry was
-   * overwritten.
+   * Sends the replies that were waiting for an applied entry, and retries the commands whose entry
+   * a later leader has discarded.
    *
    * @param imageIndex the index of the image that reflects the entry
    */
   void applied(LogPosition position, long imageIndex) {
-    while (!waiting.isEmpty() && waiting.getFirst().position().index() <= position.index()) {
-      PendingResponses done = waiting.removeFirst();
-      if (done.position().equals(position)) {
-        respond(done.responses(), imageIndex);
+    while (!waiting.isEmpty()) {
+      LogPosition awaited = waiting.getFirst().position();
+      if (awaited.equals(position)) {
+        respond(waiting.removeFirst().responses(), imageIndex);
+      } else if (awaited.index() < position.index()) {
+        abandon(waiting.removeFirst().responses(), LOST); // A snapshot has replaced the entry.
+      } else if (awaited.index() == position.index() || awaited.epoch() < position.epoch()) {
+        retry(waiting.removeFirst().responses());
       } else {
-        reject(done.responses(), LOST);
+        return;
       }
     }
+  }
+
+  /** Passes on commands that were decided, but certainly not applied. */
+  void retry(List<Response> responses) {
+    responses.forEach(response -> retry.accept(response.request()));
+  }
+
+  static void abandon(List<Response> responses, String reason) {
+    responses.forEach(response -> response.request().replyTarget().abandon(reason));
   }
 
   static void respond(List<Response> responses, long imageIndex) {

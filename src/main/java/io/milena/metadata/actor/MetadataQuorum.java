@@ -19,6 +19,7 @@ import io.milena.metadata.DecisionContext;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.journal.JournalFailed;
 import io.milena.metadata.placement.Handover;
@@ -109,16 +110,19 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * @param requestId the ID to return in the response
    * @param hops how many more times the command may be forwarded toward the leader
    * @param origin the state of the originating member; null until the command is sent
+   * @param boundEpoch the only epoch in which the command may be decided, because the originating
+   *     member retries it after that epoch unless it was applied; or {@link Forwarding#UNBOUND}
    */
   public record Forward(
       ActorRef<Command> from,
       long requestId,
       MetadataCommand<?> command,
       int hops,
-      @Nullable Origin origin)
+      @Nullable Origin origin,
+      int boundEpoch)
       implements Remote {
     public Forward(ActorRef<Command> from, long requestId, MetadataCommand<?> command, int hops) {
-      this(from, requestId, command, hops, null);
+      this(from, requestId, command, hops, null, Forwarding.UNBOUND);
     }
   }
 
@@ -129,9 +133,14 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * The response to a {@link Forward}.
    *
    * @param imageIndex the index of an image that reflects the outcome
+   * @param isTentative whether the outcome holds only if the command's entry is committed
    */
-  public record ForwardResponse(long requestId, Outcome outcome, long imageIndex)
-      implements Remote {}
+  public record ForwardResponse(
+      long requestId, Outcome outcome, long imageIndex, boolean isTentative) implements Remote {
+    public ForwardResponse(long requestId, Outcome outcome, long imageIndex) {
+      this(requestId, outcome, imageIndex, false);
+    }
+  }
 
   /** Reports that the process registered with this node epoch is known to have exited. */
   public record PeerExited(int nodeId, long nodeEpoch) implements Command {}
@@ -334,13 +343,16 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     this.peers = new GuardedPeers(peers, this::core);
     this.commands =
         new CommandQueue(
-            this.peers, new Forwarding(context.getSelf(), seed, settings.submitTimeout()));
+            this.peers,
+            new Forwarding(context.getSelf(), seed, settings.submitTimeout()),
+            settings.submitTimeout());
     this.handovers = new Handovers(settings.drainer(), commands, context.getSelf(), timers);
     this.leadership =
         new MetadataLeadership(
             new DecisionContext(settings.nodeConfig(), Uuid::randomUuid, settings.loadBySet()),
             handovers::await,
-            handovers::defer);
+            handovers::defer,
+            request -> commands.retry(request, clock.monotonicNanos()));
     this.application = new MetadataApplication(publisher, settings.snapshotBytes());
     this.proposals = new Proposals(leadership, application, settings.votersTarget(), this::step);
     this.maintenance = new MetadataMaintenance(settings);
@@ -430,15 +442,17 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     }
   }
 
-  private static Request request(Submit submit) {
+  private Request request(Submit submit) {
     return new Request(
-        submit.command(), new ReplyTarget.Local(submit.replyTo()), Forwarding.HOPS_MAX);
+        submit.command(),
+        new ReplyTarget.Local(submit.replyTo(), clock.monotonicNanos()),
+        Forwarding.HOPS_MAX);
   }
 
   private Request request(Forward forward) {
     return new Request(
         forward.command(),
-        new ReplyTarget.Forwarded(forward.from(), forward.requestId(), peers),
+        new ReplyTarget.Forwarded(forward.from(), forward.requestId(), forward.boundEpoch(), peers),
         forward.hops());
   }
 
@@ -527,9 +541,12 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   private void perform(Effects effects) {
     writeQueue.carryOut(effects);
     effects.install().ifPresent(application::install);
+    effects.install().ifPresent(_ -> commands.onEntriesSkipped());
     for (Entry entry : effects.apply()) {
-      LogPosition position = application.apply(entry);
-      leadership.applied(position, application.image().appliedIndex());
+      List<MetadataRecord> records = application.apply(entry);
+      long imageIndex = application.image().appliedIndex();
+      leadership.applied(new LogPosition(entry.index(), entry.epoch()), imageIndex);
+      commands.onEntryApplied(entry.epoch(), records, imageIndex, clock.monotonicNanos());
     }
     commands.onImageApplied(application.image().appliedIndex());
     effects.reads().forEach(proposals::onRead);
@@ -664,7 +681,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
 
   /** Routes the queued commands to the leader, or starts their timeout if it is unknown. */
   private void routeCommands() {
-    switch (commands.route(core(), clock.monotonicNanos())) {
+    switch (commands.route(core(), application.image(), clock.monotonicNanos())) {
       case NONE -> {}
       case DECIDE -> sendDecide();
       case WAIT -> {

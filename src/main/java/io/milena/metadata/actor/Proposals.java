@@ -8,6 +8,7 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.membership.MembershipPlan;
 import io.milena.metadata.raft.Effects;
+import io.milena.metadata.raft.HardState;
 import io.milena.metadata.raft.Input;
 import io.milena.metadata.raft.LogPosition;
 import io.milena.metadata.raft.Membership;
@@ -158,7 +159,7 @@ final class Proposals {
   /** Fails all pending proposals and reads, whose outcome this member will never learn. */
   void failAll(String reason) {
     leadership.rejectPending(reason);
-    reads.values().forEach(responses -> MetadataLeadership.reject(responses, reason));
+    reads.values().forEach(responses -> MetadataLeadership.abandon(responses, reason));
     reads.clear();
   }
 
@@ -171,6 +172,8 @@ final class Proposals {
     switch (outcome) {
       case ReadOutcome.Ready _ ->
           MetadataLeadership.respond(responses, application.image().appliedIndex());
+      case ReadOutcome.Rejected(_, int leaderId) when leaderId == HardState.NO_NODE ->
+          leadership.retry(responses);
       case ReadOutcome.Rejected _ ->
           MetadataLeadership.reject(
               responses,

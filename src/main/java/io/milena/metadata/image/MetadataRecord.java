@@ -102,6 +102,15 @@ public sealed interface MetadataRecord {
    */
   record ProducerIdsAllocated(long nextProducerId) implements MetadataRecord {}
 
+  /**
+   * Marks the entry that contains the records of a forwarded command, so that the node that
+   * forwarded it learns whether a failed leader has applied it. It does not change the image.
+   */
+  record RequestApplied(long requestId) implements MetadataRecord {
+    /** The level of {@link ClusterFeatures#FORMATS} that this record requires. */
+    public static final short FORMATS_LEVEL = 11;
+  }
+
   /** Changes a cluster link or one of its topics. */
   record LinkChanged(LinkRecord change) implements MetadataRecord {}
 

@@ -52,6 +52,7 @@ public final class MetadataRecordCodec {
   private static final int TOPIC_DELETED = 8;
   private static final int CONFIGS_CHANGED = 9;
   private static final int PRODUCER_IDS_ALLOCATED = 10;
+  private static final int REQUEST_APPLIED = 24;
   private static final int PARTITIONS_MOVED = 11;
   private static final int NODE_UNREGISTERED = 12;
   private static final int FEATURE_CHANGED = 13;
@@ -272,6 +273,10 @@ public final class MetadataRecordCodec {
               out.optional(value);
             });
       }
+      case MetadataRecord.RequestApplied(long requestId) -> {
+        out.u8(REQUEST_APPLIED);
+        out.number(requestId);
+      }
       case MetadataRecord.ProducerIdsAllocated(long nextProducerId) -> {
         out.u8(PRODUCER_IDS_ALLOCATED);
         out.number(nextProducerId);
@@ -310,6 +315,7 @@ public final class MetadataRecordCodec {
           new MetadataRecord.TierPointerChanged(in.uuid(), in.int32(), TierPointer.read(in));
       case TOPIC_DELETED -> new MetadataRecord.TopicDeleted(in.uuid());
       case CONFIGS_CHANGED -> readConfigs(in);
+      case REQUEST_APPLIED -> new MetadataRecord.RequestApplied(in.number());
       case PRODUCER_IDS_ALLOCATED -> new MetadataRecord.ProducerIdsAllocated(in.number());
       case LINK_CHANGED -> new MetadataRecord.LinkChanged(LinkRecordCodec.read(in));
       case SECURITY_CHANGED -> new MetadataRecord.SecurityChanged(SecurityRecordCodec.read(in));

@@ -57,6 +57,7 @@ public final class MetadataReplay {
             MetadataRecord.TierStateChanged _,
             MetadataRecord.TierPointerChanged _,
             MetadataRecord.ProducerIdsAllocated _,
+            MetadataRecord.RequestApplied _,
             MetadataRecord.FeatureChanged _,
             MetadataRecord.SecurityChanged _,
             MetadataRecord.BalanceChanged _ -> {}
@@ -155,6 +156,7 @@ public final class MetadataReplay {
             .withConfigs(image.configs().minus(topicResource(topic.name())));
       }
       case MetadataRecord.ConfigsChanged changed -> changeConfigs(image, changed);
+      case MetadataRecord.RequestApplied _ -> image;
       case MetadataRecord.ProducerIdsAllocated(long producerId) -> {
         Next next = image.next();
         yield image.withNext(new Next(producerId, next.replicaSetId(), next.nodeEpoch()));

@@ -28,11 +28,11 @@ class ForwardingTest {
   private final Forwarding forwarding = new Forwarding(self.getRef(), 1, TIMEOUT);
   private final Request leaving =
       new Request(
-          new MetadataCommand.LeaveInSync(1, 7), new ReplyTarget.Local(requester.getRef()), 3);
+          new MetadataCommand.LeaveInSync(1, 7), new ReplyTarget.Local(requester.getRef(), 0), 3);
 
   @Test
   void retriesCommandAfterLeaderIsLost() {
-    forwarding.forward(leaving, 4, 0);
+    forwarding.forward(leaving, 4, true, 0);
 
     assertThat(forwarding.onNewEpoch(5)).containsExactly(leaving);
   }
@@ -42,8 +42,8 @@ class ForwardingTest {
   void removalOfLeadingVoterIsNotTreatedAsLost() {
     MetadataCommand.ChangeVoter removal =
         new MetadataCommand.ChangeVoter(1, Uuid.randomUuid(), false);
-    Request request = new Request(removal, new ReplyTarget.Local(requester.getRef()), 3);
-    long requestId = forwarding.forward(request, 4, 0).requestId();
+    Request request = new Request(removal, new ReplyTarget.Local(requester.getRef(), 0), 3);
+    long requestId = forwarding.forward(request, 4, true, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 
     assertThat(forwarding.onNewEpoch(5)).isEmpty();
@@ -58,7 +58,7 @@ class ForwardingTest {
    */
   @Test
   void commandWithLostResponseIsNotRetriedLongAfterTimeout() {
-    forwarding.forward(leaving, 4, 0);
+    forwarding.forward(leaving, 4, true, 0);
     forwarding.expire(TIMEOUT.toNanos());
     assertThat(requester.hasMessages()).isFalse();
 
@@ -74,7 +74,7 @@ class ForwardingTest {
    */
   @Test
   void requestThatAnyNodeCanServeFailsOverQuickly() {
-    long requestId = forwarding.forward(leaving, Forwarding.ANY_EPOCH, 0).requestId();
+    long requestId = forwarding.forward(leaving, Forwarding.ANY_EPOCH, true, 0).requestId();
     long second = TimeUnit.SECONDS.toNanos(1);
     assertThat(forwarding.dueRetries(second - 1)).isEmpty();
 
@@ -83,15 +83,30 @@ class ForwardingTest {
 
     assertThat(forwarding.dueRetries(2 * second - 1)).isEmpty();
     assertThat(forwarding.dueRetries(2 * second)).hasSize(1);
-    forwarding.forward(leaving, 4, 0);
+    forwarding.forward(leaving, 4, true, 0);
     assertThat(forwarding.dueRetries(3 * second))
         .as("a request to the leader is sent only once")
         .hasSize(1);
   }
 
   @Test
+  void commandThatASnapshotMayContainIsNotRetried() {
+    var request =
+        new Request(
+            new MetadataCommand.CreateTopics(List.of(), false),
+            new ReplyTarget.Local(requester.getRef(), 0),
+            3);
+    forwarding.forward(request, 4, true, 0);
+
+    forwarding.onEntriesSkipped();
+
+    assertThat(forwarding.onEntryApplied(5, List.of(), 9)).isEmpty();
+    assertThat(requester.receiveMessage()).asString().contains("unknown");
+  }
+
+  @Test
   void responseWaitsForImageThatContainsChange() {
-    long requestId = forwarding.forward(leaving, 4, 0).requestId();
+    long requestId = forwarding.forward(leaving, 4, true, 0).requestId();
     Decided decided = new Decided(new MetadataReply.Done(Errors.NONE, ""));
 
     forwarding.onResponse(new ForwardResponse(requestId, decided, 9), 8);

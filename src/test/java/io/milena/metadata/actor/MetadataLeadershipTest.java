@@ -29,13 +29,18 @@ class MetadataLeadershipTest {
     TestInbox<MetadataQuorum.Outcome> caller = TestInbox.create();
     var fence =
         new Request(
-            new MetadataCommand.FenceNode(1, nodeEpoch), new ReplyTarget.Local(caller.getRef()), 0);
+            new MetadataCommand.FenceNode(1, nodeEpoch),
+            new ReplyTarget.Local(caller.getRef(), 0),
+            0);
     var other =
         new Request(
             new MetadataCommand.AllocateProducerIds(1, nodeEpoch), ReplyTarget.NoReply.INSTANCE, 0);
     var leadership =
         new MetadataLeadership(
-            new DecisionContext(Map.of(), Uuid::randomUuid), (_, _, _) -> {}, (_, _) -> {});
+            new DecisionContext(Map.of(), Uuid::randomUuid),
+            (_, _, _) -> {},
+            (_, _) -> {},
+            _ -> {});
     leadership.begin(1, image);
 
     MetadataLeadership.Batch batch =

@@ -43,10 +43,12 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -56,6 +58,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MetadataQuorumTest {
 
@@ -484,6 +488,128 @@ class MetadataQuorumTest {
     }
   }
 
+  /** What the leader still sends and receives while it fails. */
+  private enum Failure {
+    BEFORE_THE_COMMAND(_ -> false),
+    AFTER_ITS_OWN_APPEND(message -> !(message instanceof MetadataQuorum.Receive)),
+    /** The followers store the entry, but the leader does not learn of that. */
+    AFTER_REPLICATION(message ->
+        !(message instanceof MetadataQuorum.Receive(_, _, Message sent))
+            || sent instanceof Message.AppendRequest);
+
+    @SuppressWarnings("ImmutableEnumChecker") // The predicates have no state.
+    final Predicate<MetadataQuorum.Remote> passes;
+
+    Failure(Predicate<MetadataQuorum.Remote> passes) {
+      this.passes = passes;
+    }
+  }
+
+  /** Three voters, of which one can be cut off from the others. */
+  private final class FailingLeader {
+    final Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
+    final List<MetadataQuorum.Remote> delayed = new CopyOnWriteArrayList<>();
+    final Node leader;
+    final Node follower;
+    volatile int failedId = HardState.NO_NODE;
+    volatile boolean blocksElections;
+
+    FailingLeader(Failure failure) throws Exception {
+      List<Node> nodes = List.of(new Node(0), new Node(1), new Node(2));
+      for (Node node : nodes) {
+        node.start(of(node.id, 0, 1, 2), links(node.id, failure));
+        members.put(node.id, node.group);
+      }
+      leader = nodes.get(awaitLeader(nodes.getFirst()));
+      follower = nodes.get((leader.id + 1) % 3);
+      for (Node node : nodes) {
+        node.registerAndUnfence();
+      }
+      failedId = leader.id;
+    }
+
+    private Peers links(int self, Failure failure) {
+      Peers all = peers(self, members);
+      return new Peers() {
+        @Override
+        public void send(int to, MetadataQuorum.Remote message) {
+          if (blocksElections
+              && message instanceof MetadataQuorum.Receive(_, _, Message.PreVoteRequest _)) {
+            return;
+          }
+          if ((self != failedId && to != failedId) || failure.passes.test(message)) {
+            all.send(to, message);
+          } else if (message instanceof MetadataQuorum.Forward) {
+            delayed.add(message);
+          }
+        }
+
+        @Override
+        public List<Integer> contacts() {
+          return failedId == HardState.NO_NODE ? all.contacts() : List.of(failedId);
+        }
+      };
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void commandThatIsForwardedToAFailingLeaderIsAppliedOnce(Failure failure) throws Exception {
+    var cluster = new FailingLeader(failure);
+
+    MetadataReply.TopicCreated created = cluster.follower.create("orders", 1);
+
+    assertThat(created.error()).isEqualTo(Errors.NONE);
+    assertThat(created.topicId()).contains(cluster.follower.metadata.image().topic("orders").id());
+  }
+
+  @Test
+  @Tag("slow")
+  void commandThatReachesAFormerLeaderAfterItsRetryIsNotAppliedAgain() throws Exception {
+    var cluster = new FailingLeader(Failure.BEFORE_THE_COMMAND);
+    Uuid topicId = cluster.follower.create("orders", 1).topicId().orElseThrow();
+    cluster.follower.submit(
+        new MetadataCommand.DeleteTopics(
+            List.of(new MetadataCommand.TopicReference(Optional.empty(), Optional.of(topicId)))));
+    cluster.failedId = HardState.NO_NODE;
+    cluster.leader.create("earlier", 1);
+
+    assertThat(cluster.delayed).isNotEmpty();
+    cluster.delayed.forEach(message -> cluster.leader.group.tell(message));
+    cluster.leader.create("later", 1);
+
+    assertThat(cluster.leader.metadata.image().topicsByName()).containsOnlyKeys("earlier", "later");
+  }
+
+  @Test
+  @Tag("slow")
+  void commandDuringALongElectionWaitsForTheNewLeader() throws Exception {
+    var cluster = new FailingLeader(Failure.BEFORE_THE_COMMAND);
+    cluster.blocksElections = true;
+    Await.until(
+        () -> cluster.follower.status().leaderId() == HardState.NO_NODE, "it has no leader");
+    var _ = cluster.follower.metadata.submit(new MetadataCommand.FenceNode(9, 9));
+    Await.until(() -> !cluster.delayed.isEmpty(), "the follower tries an arbitrary node");
+
+    var reply = cluster.follower.metadata.submit(creation("orders", 1)).toCompletableFuture();
+    cluster.blocksElections = false;
+
+    assertThat(reply.get(20, TimeUnit.SECONDS).topics().getFirst().error()).isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  @Tag("slow")
+  void commandOfALeaderThatIsReplacedIsRetriedAtItsSuccessor() throws Exception {
+    var cluster = new FailingLeader(Failure.BEFORE_THE_COMMAND);
+    var reply = cluster.leader.metadata.submit(creation("orders", 1)).toCompletableFuture();
+    cluster.follower.create("other", 1);
+
+    cluster.failedId = HardState.NO_NODE;
+
+    assertThat(reply.get(20, TimeUnit.SECONDS).topics().getFirst().error()).isEqualTo(Errors.NONE);
+  }
+
   private static Peers withoutContacts(Peers peers) {
     return new Peers() {
       @Override
@@ -555,8 +681,8 @@ class MetadataQuorumTest {
         .hasMessageContaining("majority of the voters [0, 1]");
   }
 
-  /** Each node forwards the command to the other one, in case that one knows a leader. */
   @Test
+  @Tag("slow")
   void minorityReportsTheMissingMajority() {
     Map<Integer, ActorRef<MetadataQuorum.Command>> members = new ConcurrentHashMap<>();
     List<Node> nodes = List.of(new Node(0), new Node(1));
