@@ -102,9 +102,21 @@ final class FaultCluster implements AutoCloseable {
    * @param machines the highest number of nodes at any time
    * @param hasHttp whether nodes have an HTTP port
    * @param isSecured whether the cluster is secured as by {@code bin/milena start --secure}
+   * @param hasDefaults whether the nodes have only the settings that form the cluster
    */
   record Kind(
-      int size, int machines, Disks disks, boolean hasHttp, boolean isSecured, int heapMegabytes) {}
+      int size,
+      int machines,
+      Disks disks,
+      boolean hasHttp,
+      boolean isSecured,
+      int heapMegabytes,
+      boolean hasDefaults) {
+
+    Kind(int size, int machines, Disks disks, boolean hasHttp, boolean isSecured, int heap) {
+      this(size, machines, disks, hasHttp, isSecured, heap, false);
+    }
+  }
 
   private FaultCluster(Path directory, Path outputs, ClusterNetwork network, Kind kind)
       throws Exception {
@@ -196,6 +208,13 @@ final class FaultCluster implements AutoCloseable {
   private List<String> settings(int id, int size) {
     List<String> settings = new ArrayList<>();
     settings.add("node.id=" + id);
+    if (id > 1) {
+      settings.add("milena.cluster.join=" + node(ids().getFirst()).bootstrap());
+    }
+    if (kind.hasDefaults()) {
+      settings.add("auto.replica.rebalance.enable=true"); // NodeProcess would turn this off.
+      return settings;
+    }
     settings.add("default.replication.factor=" + Math.min(size, 3));
     settings.add("min.insync.replicas=" + Math.min(size, 2));
     settings.add("offsets.topic.num.partitions=4");
@@ -208,9 +227,6 @@ final class FaultCluster implements AutoCloseable {
     if (kind.isSecured()) {
       settings.add("milena.secure=true");
       settings.add("sasl.enabled.mechanisms=SCRAM-SHA-512,PLAIN"); // The latter for copier.py.
-    }
-    if (id > 1) {
-      settings.add("milena.cluster.join=" + node(ids().getFirst()).bootstrap());
     }
     return settings;
   }

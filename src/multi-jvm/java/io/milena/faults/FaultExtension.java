@@ -75,6 +75,12 @@ final class FaultExtension implements BeforeEachCallback, AfterEachCallback, Aft
             NodeProcess.HEAP_MEGABYTES));
   }
 
+  /** Returns an extension whose nodes can lose power, and have the default settings. */
+  static FaultExtension withDefaults(int size) {
+    return new FaultExtension(
+        new Kind(size, size, Disks.LOOP, false, false, NodeProcess.HEAP_MEGABYTES, true));
+  }
+
   /** Returns an extension whose nodes have a larger heap. */
   static FaultExtension large(int size, int heapMegabytes) {
     return new FaultExtension(

@@ -27,14 +27,20 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** All nodes lose power while a group consumes a topic with {@code durability=fsync}. */
+/**
+ * All nodes lose power while a group consumes a topic with {@code durability=fsync}, and the other
+ * topics have {@code replicated}.
+ */
 @Tag(WHOLE_LIST)
 @Timeout(600)
 @Isolated
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class GroupPowerLossIT {
 
-  @RegisterExtension static final FaultExtension CLUSTER = new FaultExtension(3, Disks.LOOP);
+  @RegisterExtension
+  static final FaultExtension CLUSTER =
+      new FaultExtension(3, Disks.LOOP)
+          .preparing(node -> node.setting("log.durability=replicated"));
 
   private static final Map<String, String> FSYNC = Map.of("durability", "fsync");
 

@@ -37,8 +37,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * All nodes lose power while transactions are written to a topic with {@code durability=fsync}.
- * Each transaction writes its number to every partition and commits it as a group's offset.
+ * All nodes lose power while transactions are written to a topic with {@code durability=fsync}, and
+ * all other topics have {@code replicated}. Each transaction writes its number to every partition
+ * and commits it as a group's offset.
  */
 @Timeout(600)
 @Isolated
@@ -51,8 +52,7 @@ class PowerLossIT {
 
   @Nested
   class OneNode {
-    @RegisterExtension
-    static final FaultExtension CLUSTER = new FaultExtension(1, Disks.LOOP, true);
+    @RegisterExtension static final FaultExtension CLUSTER = unflushedByDefault(1);
 
     @Test
     void acknowledgedTransactionsAndSchemasSurvive() throws Exception {
@@ -90,14 +90,18 @@ class PowerLossIT {
   @Nested
   @Tag(WHOLE_LIST)
   class ThreeNodes {
-    @RegisterExtension
-    static final FaultExtension CLUSTER = new FaultExtension(3, Disks.LOOP, true);
+    @RegisterExtension static final FaultExtension CLUSTER = unflushedByDefault(3);
 
     @RepeatedTest(3)
     void acknowledgedTransactionsAndSchemasSurvive(RepetitionInfo round) throws Exception {
       CLUSTER.assumePowerCuts();
       losePowerAndVerify(CLUSTER.cluster(), "orders" + round.getCurrentRepetition());
     }
+  }
+
+  private static FaultExtension unflushedByDefault(int size) {
+    return new FaultExtension(size, Disks.LOOP, true)
+        .preparing(node -> node.setting("log.durability=replicated"));
   }
 
   private static void losePowerAndVerify(FaultCluster cluster, String topic) throws Exception {
