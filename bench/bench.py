@@ -65,6 +65,7 @@ def arguments():
     parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
     parser.add_argument('--rtt', type=numbers, metavar='MS,...', help='run the zones workloads with these round-trip times between the nodes; requires root, and --nodes 3 or --only link')
     parser.add_argument('--secure', action='store_true', help='run both systems with TLS, SCRAM and an authorizer; adds some workloads')
+    parser.add_argument('--unflushed', action='store_true', help='run Milena with log.durability=replicated, so that it flushes as little as Kafka')
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads; default 1, with --quick %s' % QUICK_SCALE)
@@ -183,6 +184,8 @@ class Bench:
         for side in self.sides:
             if options.http and isinstance(side, Milena):
                 side.serve_http(options.port + 1)
+            if options.unflushed and isinstance(side, Milena):
+                side.common_settings = ['log.durability=replicated']
         self.path = options.out or os.path.join(self.directory, time.strftime('results-%Y%m%d-%H%M%S.jsonl'))
         self.failures = 0
         self.topics = {}  # (side, workload) -> topic that a later workload reads

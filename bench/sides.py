@@ -192,6 +192,7 @@ class Milena(Side):
         self._command = os.path.join(HOME, 'bin', 'milena')
         self._start_processes = []
         self.http = None
+        self.common_settings = []  # for every node and start
 
     def serve_http(self, port):
         """Enables the HTTP port from the next start on."""
@@ -225,13 +226,14 @@ class Milena(Side):
         return output
 
     def _start_options(self, nodes):
+        common = [word for setting in self.common_settings for word in ('-o', setting)]
         if len(nodes) < len(self.nodes):
-            return ['--data', self._node_directory(nodes[0])]  # the node has saved its addresses
+            return ['--data', self._node_directory(nodes[0]), *common]  # the node has saved its addresses
         options = ['--data', self.directory, '--kafka', str(self.endpoint_of(1))]
         options += ['--nodes', str(len(nodes))] if self.is_cluster else []
         options += ['--http', '%s:%d' % self.http] if self.http else []
         options += [word for setting in self.settings for word in ('-o', setting)]
-        return options + (['--secure'] if self.secure else [])
+        return options + common + (['--secure'] if self.secure else [])
 
     def _start_commands(self, nodes):
         start = [self._command, 'start', '--daemon']
@@ -240,7 +242,7 @@ class Milena(Side):
         return [[*self.network.enter(node), *start, '--data', self._node_directory(node), '--http', 'off', *self._node_options(node)] for node in nodes]
 
     def _node_options(self, node):
-        options, settings = [], ['node.id=%d' % node, *(REPLICATION if self.is_cluster else [])]
+        options, settings = [], ['node.id=%d' % node, *self.common_settings, *(REPLICATION if self.is_cluster else [])]
         settings += ['log.dirs=' + self.log_directory(node)] if self.has_log_disks else []
         if self.controllers:
             role, listener = ('controller', 'CONTROLLER') if node in self.controllers else ('broker', 'PLAINTEXT')
