@@ -3,6 +3,7 @@ package io.milena.metadata.actor;
 import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PageCache;
 import io.milena.metadata.raft.Marker;
 import io.milena.metadata.raft.RaftCodec;
 import java.io.IOException;
@@ -56,7 +57,8 @@ final class MarkerFile {
 
   /**
    * Returns the newest valid slot, or empty if there is none or the file does not exist. The result
-   * is durable, even if the process that wrote it was killed before its flush.
+   * is durable, even if the process that wrote it was killed before its flush, or if that flush has
+   * failed.
    */
   Optional<Content> read() throws IOException {
     byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
@@ -75,6 +77,10 @@ final class MarkerFile {
     }
     isIntact = valid == SLOTS;
     if (newest.isPresent()) {
+      if (!isRestored()) { // No node has written a restored file, and a write would hide its
+                           // origin.
+        PageCache.markDirty(file, 0);
+      }
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         channel.force(false);
       }

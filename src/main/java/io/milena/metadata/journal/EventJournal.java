@@ -1,6 +1,7 @@
 package io.milena.metadata.journal;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PageCache;
 import io.milena.common.files.ResourceShortage;
 import io.milena.common.threads.Threads;
 import java.io.Closeable;
@@ -12,6 +13,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -545,7 +547,17 @@ final class EventJournal implements Closeable {
       boolean isLast = number == numbers.getLast();
       JournalSegment segment = JournalSegment.open(directory, number);
       sealed.add(segment);
-      long intactBytes = segment.scan(0, index::add);
+      var lastGroup = new ArrayDeque<Long>();
+      long intactBytes =
+          segment.scan(
+              0,
+              (frame, location) -> {
+                index.add(frame, location);
+                lastGroup.addLast(location.positionBytes());
+                if (lastGroup.size() > GROUP_MAX) {
+                  lastGroup.removeFirst();
+                }
+              });
       if (isLast) {
         checkComplete(
             acknowledged, segment.file() + " is corrupt at byte " + intactBytes + " or ends there");
@@ -565,6 +577,8 @@ final class EventJournal implements Closeable {
       }
       if (isLast) {
         // A killed process may have left its last write, or this segment, in the page cache only.
+        // If the flush of that write has failed, another flush alone would not write it.
+        PageCache.markDirty(segment.file(), lastGroup.isEmpty() ? 0 : lastGroup.getFirst());
         disk.force(segment.channel());
         flushDirectories();
         return sealed.removeLast();

@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
@@ -45,6 +47,9 @@ final class SnapshotFiles {
 
   private final Path directory;
 
+  /** A directory that exists is not durable if an earlier attempt has failed to sync its parent. */
+  private final Set<Path> syncedDirectories = ConcurrentHashMap.newKeySet();
+
   SnapshotFiles(Path directory) {
     this.directory = directory;
   }
@@ -73,10 +78,11 @@ final class SnapshotFiles {
    */
   void save(Name name, byte[] data) throws IOException {
     Path actorDirectory = directoryOf(name.persistenceId());
-    if (!Files.isDirectory(actorDirectory)) {
+    if (!syncedDirectories.contains(actorDirectory) || !Files.isDirectory(actorDirectory)) {
       Files.createDirectories(actorDirectory);
       AtomicFileWriter.syncDirectory(directory);
       AtomicFileWriter.syncDirectory(directory.getParent());
+      syncedDirectories.add(actorDirectory);
     }
     try (var leftovers =
         Files.newDirectoryStream(actorDirectory, "*" + AtomicFileWriter.TEMPORARY_SUFFIX)) {

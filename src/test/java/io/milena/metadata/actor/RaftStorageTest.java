@@ -17,6 +17,7 @@ import io.milena.metadata.raft.Persist;
 import io.milena.metadata.raft.RaftConfig;
 import io.milena.metadata.raft.core.RaftCore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -114,6 +116,48 @@ class RaftStorageTest {
       assertThat(kept.hardState()).as("seed %d", seed).isEqualTo(read.hardState());
       assertThat(kept.marker()).as("seed %d", seed).isEqualTo(read.marker());
     }
+  }
+
+  /** The process dies at once, so nothing on the disk tells of the failure. */
+  @Test
+  void stateThatAStartHasReadAfterAFailedFlushSurvivesAPowerFailure() {
+    int failures = 0;
+    for (int failing = 0; failing == failures; failing++) {
+      MemoryDisk disk = bootstrap(Membership.ofVoters(1));
+      var failed = new SimulatedStorage(disk.root(), WITH_OTHERS);
+      var flushesBefore = new AtomicInteger(failing);
+      disk.failNextFlush(_ -> flushesBefore.getAndDecrement() == 0);
+      try {
+        for (int epoch = 2; epoch < 4 * SimulatedStorage.EVENTS_PER_SNAPSHOT; epoch++) {
+          failed.persist(voteIn(epoch));
+        }
+        disk.failNextFlush(_ -> false);
+      } catch (UncheckedIOException | CompletionException _) {
+        failures++;
+      }
+      disk.killProcess();
+
+      var restarted = new SimulatedStorage(disk.root(), WITH_OTHERS);
+
+      assertThat(disk.filesWithUnwritablePages()).as("flush %d", failing).isEmpty();
+      restarted.persist(voteIn(100));
+      disk.losePower(new SplittableRandom(failing));
+      assertThat(new SimulatedStorage(disk.root(), WITH_OTHERS).startingState().hardState())
+          .as("flush %d", failing)
+          .isEqualTo(new HardState(100, 1));
+    }
+    assertThat(failures).isGreaterThan(100);
+  }
+
+  private static Persist voteIn(int epoch) {
+    var vote = new HardState(epoch, 1);
+    return new Persist(
+        epoch,
+        Optional.of(vote),
+        OptionalLong.empty(),
+        Optional.empty(),
+        List.of(),
+        Optional.of(new Marker(vote, LogPosition.START, true, false, false, 0, Map.of())));
   }
 
   /** A backup of a running node, or of one that stopped during a write, has such a marker. */
