@@ -67,7 +67,8 @@ final class DetachedSets {
             replicas,
             adding,
             removing,
-            canLead(draft.image()));
+            // A leader that is shutting down is replaced only after a drain.
+            canLead(draft.image()).or(node -> node == from.leader()));
     draft.add(new MetadataRecord.ReplicaSetChanged(detached));
     move(draft, partitions, detached.id());
     if (from.detached() && ReplicaSets.isEmpty(draft.image(), from.id())) {

@@ -128,6 +128,22 @@ public final class Leadership {
         .build();
   }
 
+  /**
+   * Keeps the replicas that lack records of a stopping leader from being elected in its absence. In
+   * the new leader epoch, they rejoin the ISR only with the whole log.
+   */
+  static ReplicaSetImage withLaggingReplicas(ReplicaSetImage set, List<Integer> lagging) {
+    return set.next()
+        .states(it -> {
+          if (it.nodeId() == set.leader() || !lagging.contains(it.nodeId())) {
+            return it.state();
+          }
+          return it.state().isComplete() ? ReplicaState.LAGGING : it.state().afterLoss();
+        })
+        .leaderEpoch(set.leaderEpoch() + 1)
+        .build();
+  }
+
   /** Allows the next election of a set without a leader to lose committed records. */
   static ReplicaSetImage withLossAccepted(ReplicaSetImage set) {
     return set.awaitsUncleanElection()

@@ -11,13 +11,16 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.metadata.placement.LeaderPlacement;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.Uuid;
@@ -29,6 +32,9 @@ final class NodeRules {
 
   /** The number of producer IDs allocated to a node at a time, as in Kafka. */
   static final int PRODUCER_ID_BLOCK_SIZE = 1000;
+
+  /** The level of the formats that can store the state of a lagging replica. */
+  private static final int LAGGING_FORMATS_LEVEL = 11;
 
   private NodeRules() {}
 
@@ -242,7 +248,10 @@ final class NodeRules {
         Map<Integer, Integer> minIsr = ReplicaSets.minIsrBySet(draft.image(), context.nodeConfig());
         IntPredicate canLead = canLead(draft.image());
         for (ReplicaSetImage set : setsOf(draft.image(), node.id())) {
-          draft.change(set, Leadership.elect(set, minIsr.getOrDefault(set.id(), 1), canLead));
+          // A leader that is shutting down is replaced only after a drain.
+          if (set.leader() == ReplicaSetImage.NO_LEADER) {
+            draft.change(set, Leadership.elect(set, minIsr.getOrDefault(set.id(), 1), canLead));
+          }
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
@@ -272,16 +281,28 @@ final class NodeRules {
       NodeImage node = registered(image, command.nodeId(), command.nodeEpoch());
       if (!node.controlledShutdown()) {
         draft.add(new MetadataRecord.NodeChanged(node.id(), node.fenced(), true));
-        Map<Integer, Integer> minIsr = ReplicaSets.minIsrBySet(draft.image(), context.nodeConfig());
-        IntPredicate canLead = canLead(draft.image());
-        for (ReplicaSetImage set : setsOf(draft.image(), node.id())) {
-          if (LeaderPlacement.successor(set, node.id(), canLead).isPresent()) {
-            ReplicaSetImage next =
-                Leadership.withoutNode(set, node.id(), minIsr.getOrDefault(set.id(), 1), canLead);
-            // The shutdown waits for the drain, but proceeds even if that fails.
-            var _ = context.handovers().allows(image, set, next.leader(), List.of());
-            draft.change(set, next);
-          }
+      }
+      List<MetadataCommand.LaggingReplica> lagging =
+          Objects.requireNonNullElse(command.lagging(), List.of());
+      if (!lagging.isEmpty() && ClusterFeatures.formats(image) < LAGGING_FORMATS_LEVEL) {
+        throw new Rejection(
+            Errors.UNSUPPORTED_VERSION,
+            "Lagging replicas can be recorded only after 'bin/milena features --upgrade %s'"
+                .formatted(ClusterFeatures.FORMATS));
+      }
+      Map<Integer, List<Integer>> laggingBySet = new HashMap<>();
+      for (MetadataCommand.LaggingReplica replica : lagging) {
+        LeadershipRules.checkLeaderEpoch(
+            LeadershipRules.existing(image, replica.setId()), replica.leaderEpoch());
+        laggingBySet.computeIfAbsent(replica.setId(), _ -> new ArrayList<>()).add(replica.nodeId());
+      }
+      Map<Integer, Integer> minIsr = ReplicaSets.minIsrBySet(image, context.nodeConfig());
+      for (ReplicaSetImage set : setsOf(image, node.id())) {
+        List<Integer> late = laggingBySet.get(set.id());
+        if (late != null && set.leader() == node.id()) {
+          draft.change(set, Leadership.withLaggingReplicas(set, late));
+        } else {
+          leaveIsr(draft, set, node.id(), minIsr.getOrDefault(set.id(), 1), context);
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
@@ -296,22 +317,36 @@ final class NodeRules {
     try {
       NodeImage node = registered(image, command.nodeId(), command.nodeEpoch());
       Map<Integer, Integer> minIsr = ReplicaSets.minIsrBySet(image, context.nodeConfig());
-      IntPredicate canLead = other -> other != node.id() && image.canLead(other);
       for (ReplicaSetImage set : setsOf(image, node.id())) {
         int minimum = minIsr.getOrDefault(set.id(), 1);
-        if (set.isr().contains(node.id())
-            && set.isr().size() > minimum
-            && LeaderPlacement.successor(set, node.id(), canLead).isPresent()) {
-          ReplicaSetImage next = Leadership.withoutNode(set, node.id(), minimum, canLead);
-          // As in a shutdown, the node leaves even if the drain fails.
-          var _ = context.handovers().allows(image, set, next.leader(), List.of());
-          draft.change(set, next);
+        if (set.isr().size() > minimum) {
+          leaveIsr(draft, set, node.id(), minimum, context);
         }
       }
       return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
     } catch (Rejection e) {
       return new Draft(image).decided(new MetadataReply.Done(e.error(), e.reason()));
     }
+  }
+
+  /** Removes a running node from an ISR if another member can lead, and has all of its records. */
+  private static void leaveIsr(
+      Draft draft, ReplicaSetImage set, int nodeId, int minIsr, DecisionContext context) {
+    MetadataImage image = draft.image();
+    List<Integer> others =
+        set.leaderOrder().stream()
+            .filter(node -> node != nodeId && set.isr().contains(node) && image.canLead(node))
+            .filter(node -> !set.offline().contains(node))
+            .toList();
+    if (others.isEmpty()) {
+      return;
+    }
+    OptionalInt leader =
+        set.leader() == nodeId
+            ? context.handovers().firstAllowed(image, set, others)
+            : OptionalInt.of(others.getFirst());
+    leader.ifPresent(next ->
+        draft.change(set, Leadership.withoutNode(set, nodeId, minIsr, node -> node == next)));
   }
 
   private static void fence(Draft draft, NodeImage node, DecisionContext context) {

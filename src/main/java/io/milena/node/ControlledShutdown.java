@@ -6,7 +6,9 @@ import io.milena.cluster.ShutdownIsrCheck;
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.placement.LeaderPlacement;
 import io.milena.node.joining.ClusterSystem;
+import io.milena.replication.actor.SuccessorWait;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * crash, and because this node can still redirect clients in the meantime.
  *
  * <p>These steps only benefit the nodes that keep running. If all other nodes are down or stopping,
- * nothing is handed over. If that becomes true during the shutdown, it stops waiting.
+ * nothing is handed over. If that becomes true during the shutdown, it stops waiting. Only the
+ * {@link SuccessorWait} always runs, because it protects acknowledged records.
  */
 final class ControlledShutdown {
 
@@ -31,8 +34,8 @@ final class ControlledShutdown {
   private static final Clock CLOCK = Clock.system();
 
   /**
-   * The timeout for all steps together. The other nodes recover from anything unfinished as they
-   * would from a crash.
+   * The timeout for all steps together, except the wait for successors. The other nodes recover
+   * from anything unfinished as they would from a crash.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
@@ -59,7 +62,7 @@ final class ControlledShutdown {
   private final Services services;
   private final ClusterSystem cluster;
   private final ShutdownIsrCheck isrCheck;
-  private final long deadlineNanos = CLOCK.monotonicNanos() + TIMEOUT.toNanos();
+  private long deadlineNanos = CLOCK.monotonicNanos() + TIMEOUT.toNanos();
   private final CompletableFuture<?> noOtherNodes;
 
   /** Starts the timeout of the shutdown. */
@@ -82,18 +85,16 @@ final class ControlledShutdown {
     if (!noOtherNodes.isDone() && metadata.isDisconnectedFor(NO_LEADER_TIMEOUT)) {
       LOG.warn(
           "The metadata quorum has no leader, so this node stops without a controlled shutdown");
+      awaitSuccessors();
       return;
     }
     step("Waiting for other replicas to be in sync", ISR_TIMEOUT, isrCheck::whenReady);
     boolean isLeading = isLeading(metadata.service().image());
-    step(
-        "Handing over partition leadership",
-        () ->
-            metadata
-                .service()
-                .submit(
-                    new MetadataCommand.BeginShutdown(
-                        nodeId, services.registration().nodeEpoch())));
+    handOverPartitions();
+    awaitSuccessors();
+    if (hasSuccessor(metadata.service().image())) {
+      handOverPartitions();
+    }
     if (isLeading) {
       step(
           "Waiting for clients to switch to the new leaders",
@@ -102,6 +103,39 @@ final class ControlledShutdown {
     step("Handing over the metadata leadership", metadata::resign);
     step("Handing over replica sets", () -> cluster.handOver(TIMEOUT));
     step("Leaving the cluster", cluster::leave);
+  }
+
+  private void handOverPartitions() {
+    var command = new MetadataCommand.BeginShutdown(nodeId, services.registration().nodeEpoch());
+    step("Handing over partition leadership", () -> services.member().service().submit(command));
+  }
+
+  private void awaitSuccessors() {
+    LOG.debug("Waiting for successors to catch up");
+    long startNanos = CLOCK.monotonicNanos();
+    SuccessorWait wait =
+        new SuccessorWait(
+            nodeId,
+            services.registration().nodeEpoch(),
+            services.replicas().drains(),
+            services.member().service(),
+            noOtherNodes::isDone,
+            CLOCK);
+    try {
+      wait.start().toCompletableFuture().get();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException failure) {
+      LOG.warn("Waiting for successors to catch up failed", failure.getCause());
+    }
+    deadlineNanos += CLOCK.monotonicNanos() - startNanos;
+  }
+
+  private boolean hasSuccessor(MetadataImage image) {
+    return image.replicaSets().values().stream()
+        .anyMatch(set ->
+            set.leader() == nodeId
+                && LeaderPlacement.successor(image, set.id(), nodeId).isPresent());
   }
 
   private boolean isLeading(MetadataImage image) {

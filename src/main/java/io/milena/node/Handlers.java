@@ -141,7 +141,7 @@ final class Handlers {
     apis.add(new TaskFailuresApi(services.failures()));
     apis.add(new ReplicaBatchesApi(services.replicas(), io));
     apis.add(new LogSummariesApi(services.replicas()));
-    apis.add(new DrainLeadersApi(services.replicas(), clock));
+    apis.add(new DrainLeadersApi(services.replicas()));
     apis.add(new ElectionPreviewApi(services.replicas()));
     Registration registration = services.registration();
     apis.add(

@@ -1,7 +1,7 @@
 package io.milena.replication;
 
+import io.milena.common.Durations;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -15,8 +15,11 @@ public final class Drain {
   /** The time that the successor has to catch up. */
   public static final int TIMEOUT_MS = 1_000;
 
-  /** A leader that has not been replaced by then resumes, because the quorum may have failed. */
-  static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+  /**
+   * A leader that has not been replaced by then resumes, because the quorum may have failed. Until
+   * its next leader epoch, it must then acknowledge only committed records.
+   */
+  public static final int PAUSE_MS_MAX = 5_000;
 
   final int leaderEpoch;
   final int successor;
@@ -34,7 +37,7 @@ public final class Drain {
   public Drain(int leaderEpoch, int successor, int partitions, long nowNanos) {
     this.leaderEpoch = leaderEpoch;
     this.successor = successor;
-    this.untilNanos = nowNanos + PAUSE_NANOS_MAX;
+    this.untilNanos = nowNanos + Durations.toNanos(PAUSE_MS_MAX);
     this.pending = new AtomicInteger(partitions);
     if (partitions == 0) {
       result.complete(true);

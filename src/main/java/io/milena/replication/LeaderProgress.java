@@ -294,9 +294,9 @@ public final class LeaderProgress {
   /** Returns whether a follower is known to have stored the records below an offset. */
   boolean hasCopied(int node, long endOffset) {
     Follower follower = find(node);
-    return follower != null
-        && (follower.durableEndOffset >= endOffset
-            || (follower.inSync && highWatermark >= endOffset));
+    // A replica can be elected only if it has all committed records.
+    return highWatermark >= endOffset
+        || (follower != null && follower.durableEndOffset >= endOffset);
   }
 
   /** Returns the offset up to which a member of the ISR must have the records. */

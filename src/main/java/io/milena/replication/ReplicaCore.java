@@ -46,9 +46,6 @@ public final class ReplicaCore {
   private static final class Draining {
     final Drain drain;
 
-    /** The end of the records that the successor must copy, or -1 until this replica leads. */
-    long endOffset = -1;
-
     boolean isReported;
 
     Draining(Drain drain) {
@@ -71,6 +68,13 @@ public final class ReplicaCore {
   private final PendingDeletions deletions = new PendingDeletions();
 
   private List<Draining> drains = List.of();
+
+  /**
+   * The end of the records that a successor must have: those that this leader has acknowledged
+   * before their commit, and those of earlier epochs, whose leaders may have done so.
+   */
+  private long handoverOffset;
+
   private ReplicaConfig config;
   private ReplicaRole role = ReplicaRole.IDLE;
   private int leaderEpoch = -1;
@@ -241,6 +245,7 @@ public final class ReplicaCore {
           rejectedStartOffset = 0;
           leaderEpoch = epoch;
           leaderId = nodeId;
+          handoverOffset = log.logEndOffset();
           return awaitsConfirmation() ? log.confirmEpoch(epoch) : done();
         })
         .thenRun(() ->
@@ -412,6 +417,13 @@ public final class ReplicaCore {
         : null;
   }
 
+  /**
+   * Records that the records before an offset are acknowledged without waiting for their commit.
+   */
+  public void onEarlyAcknowledgement(long endOffset) {
+    handoverOffset = Math.max(handoverOffset, endOffset);
+  }
+
   /** Joins a drain, which lasts until another node leads, it is cancelled, or it expires. */
   public void beginDrain(Drain drain, long nowNanos) {
     drains =
@@ -454,11 +466,10 @@ public final class ReplicaCore {
         continue;
       }
       remaining.add(draining);
-      if (current != null && leaderEpoch >= draining.drain.leaderEpoch) {
-        draining.endOffset = draining.endOffset < 0 ? log.logEndOffset() : draining.endOffset;
-        if (current.hasCopied(draining.drain.successor, draining.endOffset)) {
-          draining.report();
-        }
+      if (current != null
+          && leaderEpoch >= draining.drain.leaderEpoch
+          && current.hasCopied(draining.drain.successor, handoverOffset)) {
+        draining.report();
       }
     }
     drains = remaining;

@@ -380,6 +380,31 @@ class NodeRulesTest {
   }
 
   @Test
+  void replicaThatLacksRecordsOfAStoppingLeaderIsNotElected() {
+    MetadataFixture group = MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
+    group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2))));
+    long nodeEpoch = group.image().nodes().get(0).nodeEpoch();
+    group.fence(2);
+    group.fence(1);
+    group.submit(new MetadataCommand.BeginShutdown(0, nodeEpoch));
+    group.unfence(1);
+    ReplicaSetImage set = group.setOf("t", 0);
+    assertThat(set.elr()).containsExactly(1);
+    assertThat(set.leader()).as("the returning node has not been drained").isZero();
+
+    var stale = new MetadataCommand.LaggingReplica(set.id(), set.leaderEpoch() - 1, 1);
+    assertThat(
+            group.submit(new MetadataCommand.BeginShutdown(0, nodeEpoch, List.of(stale))).error())
+        .isEqualTo(Errors.FENCED_LEADER_EPOCH);
+    var lagging = new MetadataCommand.LaggingReplica(set.id(), set.leaderEpoch(), 1);
+    group.submit(new MetadataCommand.BeginShutdown(0, nodeEpoch, List.of(lagging)));
+    group.fence(0);
+
+    assertThat(group.setOf("t", 0).leader()).isEqualTo(ReplicaSetImage.NO_LEADER);
+    assertThat(group.setOf("t", 0).lastKnownElr()).containsExactly(1);
+  }
+
+  @Test
   void nodeWithFullDiskLeavesIsrIfEnoughReplicasRemain() {
     MetadataFixture group = MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
     group.create(MetadataFixture.topic("t", Map.of(0, List.of(0, 1, 2), 1, List.of(1, 0, 2))));

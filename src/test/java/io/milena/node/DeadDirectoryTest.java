@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -200,7 +201,11 @@ class DeadDirectoryTest {
           () -> first.get("/health/safe-to-stop").body().contains("at risk: 4 partition(s)"),
           "node 1 is the only in-sync replica");
       assertThat(first.get("/health/safe-to-stop?wait=1").statusCode()).isEqualTo(503);
+      assertThat(first.get("/health/safe-to-stop?hold=6").body()).startsWith("\nnot safe to stop");
+      var held = new FutureTask<>(() -> first.get("/health/safe-to-stop?hold=1800").body());
+      Thread.ofPlatform().start(held);
       start(2);
+      assertThat(held.get().strip()).startsWith("safe to stop");
       try (HttpClients second = new HttpClients(nodes.get(2).http())) {
         Await.until(() -> second.get("/health/ready").statusCode() == 200, "node 2 is ready");
       }

@@ -13,10 +13,13 @@ import io.milena.storage.segment.LogView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Checks that planned leader changes lose no record that was acknowledged with {@code acks=1}, even
@@ -33,10 +36,34 @@ class HandoverSimulationTest {
   @Test
   @Seeded
   void plannedLeaderChangesLoseNoAcknowledgedRecord() {
-    for (long seed : Seeds.range(4)) {
+    simulate(4, Scenario::run);
+  }
+
+  /** The followers return in time, after the node has given up, or after they were fenced. */
+  @ParameterizedTest
+  @CsvSource({"3000, false", "28000, false", "3000, true"})
+  @Seeded
+  void stopWithoutACaughtUpSuccessorLosesNoAcknowledgedRecord(int lagMs, boolean areFenced) {
+    simulate(3, scenario -> scenario.stopWhileFollowersLag(lagMs, areFenced));
+  }
+
+  @Test
+  @Seeded
+  void changeThatIsDecidedAfterThePauseLosesNoAcknowledgedRecord() {
+    simulate(3, Scenario::decideLate);
+  }
+
+  @Test
+  @Seeded
+  void leaderDoesNotWaitForFollowersAfterAnAbandonedChange() {
+    simulate(3, Scenario::abandonChange);
+  }
+
+  private static void simulate(int seeds, Consumer<Scenario> scenario) {
+    for (long seed : Seeds.range(seeds)) {
       ClusterSimulation cluster =
           new ClusterSimulation(seed, PlantedBug.NONE, it -> it.withDefaultTimeouts(2));
-      assertThatCode(() -> cluster.run(new Scenario(cluster)::run))
+      assertThatCode(() -> cluster.run(() -> scenario.accept(new Scenario(cluster))))
           .as("Replay with -Dmilena.seed=%d", seed)
           .doesNotThrowAnyException();
     }
@@ -81,6 +108,110 @@ class HandoverSimulationTest {
 
       assertThat(leaderChanges).isGreaterThan(2);
       assertThat(acknowledged.size()).isGreaterThan(100);
+      assertNoneIsLost();
+    }
+
+    void stopWhileFollowersLag(int lagMs, boolean areFenced) {
+      TopicPartition partition = settledPartition();
+      SimulatedBroker leader = cluster.node(set(partition).leader());
+      List<SimulatedBroker> followers = pauseFollowers(partition, lagMs);
+      if (areFenced) {
+        followers.forEach(node ->
+            cluster.quorum.decide(
+                new MetadataCommand.FenceNode(node.id, node.serving().nodeEpoch)));
+      }
+      produceFor(leader, partition, 500);
+      assertThat(acknowledged).isNotEmpty();
+      long nodeEpoch = leader.serving().nodeEpoch;
+      leader
+          .serving()
+          .process
+          .after(
+              0,
+              () ->
+                  leader
+                      .serving()
+                      .shutDown(() -> {
+                        leader.kill();
+                        cluster.quorum.decide(new MetadataCommand.FenceNode(leader.id, nodeEpoch));
+                      }));
+      time.run(40_000);
+
+      assertThat(leader.running()).as("the stop has a deadline").isNull();
+      assertThat(set(partition).leader() == ReplicaSetImage.NO_LEADER)
+          .as("the partition waits only if no successor has caught up")
+          .isEqualTo(areFenced || lagMs > 20_000);
+      leader.start();
+      time.run(20_000);
+      assertNoneIsLost();
+    }
+
+    void decideLate() {
+      TopicPartition partition = settledPartition();
+      SimulatedBroker leader = cluster.node(set(partition).leader());
+      cluster.quorum.decisionDelayMs = 6_500;
+      produceFor(leader, partition, 200);
+      resign(set(partition));
+      cluster.quorum.isDown = true; // Nothing else is decided meanwhile.
+      time.run(2_000);
+      var _ = pauseFollowers(partition, 6_000);
+      produceFor(leader, partition, 5_000);
+      cluster.quorum.isDown = false;
+      time.run(10_000);
+
+      assertThat(set(partition).leader()).isNotEqualTo(leader.id);
+      assertNoneIsLost();
+    }
+
+    void abandonChange() {
+      TopicPartition partition = settledPartition();
+      SimulatedBroker leader = cluster.node(set(partition).leader());
+      cluster.quorum.decisionDelayMs = 60_000;
+      resign(set(partition));
+      time.run(12_000);
+      var _ = pauseFollowers(partition, 3_000);
+      produceFor(leader, partition, 1_000);
+
+      assertThat(acknowledged).isNotEmpty();
+      time.run(60_000);
+      assertNoneIsLost();
+    }
+
+    private TopicPartition settledPartition() {
+      time.run(5_000);
+      TopicPartition partition = anyPartition();
+      assertThat(set(partition).isr()).hasSize(3);
+      return partition;
+    }
+
+    private List<SimulatedBroker> pauseFollowers(TopicPartition partition, int millis) {
+      ReplicaSetImage set = set(partition);
+      List<SimulatedBroker> followers =
+          set.replicas().stream().filter(id -> id != set.leader()).map(cluster::node).toList();
+      for (SimulatedBroker node : followers) {
+        node.serving().process.pause(millis);
+        cluster.network.partition(set.leader(), node.id, millis);
+      }
+      return followers;
+    }
+
+    private void produceFor(SimulatedBroker node, TopicPartition partition, int millis) {
+      for (int elapsed = 0; elapsed < millis; elapsed += 100) {
+        produce(node, partition);
+        time.run(100);
+      }
+    }
+
+    private void resign(ReplicaSetImage set) {
+      cluster.quorum.decide(
+          new MetadataCommand.ResignLeadership(
+              set.id(),
+              set.leader(),
+              cluster.node(set.leader()).serving().nodeEpoch,
+              set.leaderEpoch()));
+    }
+
+    private void assertNoneIsLost() {
       assertThat(
               acknowledged.stream()
                   .filter(this::isLost)
@@ -147,13 +278,7 @@ class HandoverSimulationTest {
         case 2, 3 ->
             cluster.quorum.decide(
                 new MetadataCommand.ElectLeaders(false, Optional.of(List.of(partition))));
-        case 4 ->
-            cluster.quorum.decide(
-                new MetadataCommand.ResignLeadership(
-                    set.id(),
-                    set.leader(),
-                    cluster.node(set.leader()).serving().nodeEpoch,
-                    set.leaderEpoch()));
+        case 4 -> resign(set);
         default -> cluster.clients.claimLeadership(node, partition);
       }
     }

@@ -22,6 +22,7 @@ import io.milena.replication.actor.CleanerSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
+import io.milena.replication.actor.SuccessorWait;
 import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
 import io.milena.replication.actor.scrub.ScrubSettings;
@@ -42,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -126,6 +128,8 @@ final class SimulatedBroker {
     private boolean isServing;
     private boolean isStopping;
 
+    private final Clock clock;
+
     private Incarnation(SimulatedProcess process) {
       this.process = process;
       data = DataDirectory.open(disk.root().resolve("data"), cluster.settings.logDirs(disk));
@@ -135,7 +139,7 @@ final class SimulatedBroker {
       }
       directories = data.logDirectories();
       metadata = cluster.quorum.new Member(id, process, data.root(), starts == 1);
-      Clock clock = cluster.clocks.start(id, process);
+      clock = cluster.clocks.start(id, process);
       replicas =
           new LocalReplicas(
               id,
@@ -279,12 +283,21 @@ final class SimulatedBroker {
       isStopping = true;
       then(
           metadata.submit(new MetadataCommand.BeginShutdown(id, nodeEpoch)),
-          () -> {
-            isServing = false;
-            replicas.close((_, _) -> {});
-            data.close();
-            onStopped.run();
-          });
+          () ->
+              then(
+                  awaitSuccessors(),
+                  () -> {
+                    isServing = false;
+                    replicas.close((_, _) -> {});
+                    data.close();
+                    onStopped.run();
+                  }));
+    }
+
+    private CompletionStage<Void> awaitSuccessors() {
+      BooleanSupplier isAlone =
+          () -> cluster.nodes.stream().allMatch(it -> it.id == id || it.running() == null);
+      return new SuccessorWait(id, nodeEpoch, replicas.drains(), metadata, isAlone, clock).start();
     }
 
     /** Returns the local replica of a partition, or null. */

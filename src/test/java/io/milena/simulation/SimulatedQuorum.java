@@ -56,6 +56,9 @@ final class SimulatedQuorum {
   /** Whether a restarted voter waits for all others, which makes any old copy harmless. */
   boolean awaitsAllVoters = true;
 
+  /** The time from the end of a drain to its decision, as when the quorum's disks are slow. */
+  int decisionDelayMs;
+
   SimulatedQuorum(ClusterSimulation cluster) {
     this.cluster = cluster;
     this.time = cluster.time;
@@ -132,7 +135,7 @@ final class SimulatedQuorum {
         ended.thenRun(() -> {
           time.trace("drained {} of {}", drained.size(), handovers);
           gate.onDrained(atStart, handovers, drained);
-          time.after(0, then);
+          time.after(decisionDelayMs, then);
         });
   }
 
@@ -142,8 +145,7 @@ final class SimulatedQuorum {
       leader.process.after(
           0,
           () -> {
-            CompletableFuture<Boolean> result = leader.replicas.drain(handover);
-            leader.process.after(Drain.TIMEOUT_MS, () -> result.complete(false));
+            CompletableFuture<Boolean> result = leader.replicas.drains().drain(handover);
             var _ =
                 result.thenAccept(isDrained -> {
                   if (isDrained) {
@@ -154,7 +156,7 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Voters decide without drains, as those of release 0.4.0 do. */
+  /** Only the dedicated controller simulates drains. */
   private Decision<?> decision(MetadataCommand<?> command, MetadataImage on) {
     Decision<?> decision = MetadataCore.decide(on, command, context);
     if (!decision.records().isEmpty()) {

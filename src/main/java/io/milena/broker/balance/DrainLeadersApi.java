@@ -15,7 +15,6 @@ import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.replication.Drain;
 import io.milena.replication.actor.LocalReplicas;
-import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -54,12 +53,10 @@ public final class DrainLeadersApi
   record Response(List<Boolean> drained) {}
 
   private final LocalReplicas replicas;
-  private final Clock clock;
 
-  public DrainLeadersApi(LocalReplicas replicas, Clock clock) {
+  public DrainLeadersApi(LocalReplicas replicas) {
     super(RPC);
     this.replicas = replicas;
-    this.clock = clock;
   }
 
   @Override
@@ -69,17 +66,11 @@ public final class DrainLeadersApi
 
   @Override
   protected CompletionStage<Response> respond(ConnectionContext context, Request request) {
-    return drain(replicas, request, clock);
+    return drain(replicas, request);
   }
 
-  private static CompletionStage<Response> drain(
-      LocalReplicas replicas, Request request, Clock clock) {
-    return Stages.all(
-            request.handovers().stream()
-                .map(it ->
-                    clock.completeOnTimeout(
-                        replicas.drain(it), false, Durations.ofMillis(Drain.TIMEOUT_MS)))
-                .toList())
+  private static CompletionStage<Response> drain(LocalReplicas replicas, Request request) {
+    return Stages.all(request.handovers().stream().map(replicas.drains()::drain).toList())
         .thenApply(Response::new);
   }
 
@@ -102,7 +93,7 @@ public final class DrainLeadersApi
                       .thenComposeAsync(
                           request ->
                               ofLeader.getFirst().leader() == nodeId
-                                  ? local.thenCompose(replicas -> drain(replicas, request, clock))
+                                  ? local.thenCompose(replicas -> drain(replicas, request))
                                   : CompletableFuture.completedStage(call(nodes, image, request)),
                           THREADS)
                       .thenApply(response -> drained(ofLeader, response)))
@@ -126,16 +117,11 @@ public final class DrainLeadersApi
     try {
       return RPC.call(nodes, image, leader, request, CALL_TIMEOUT_MS);
     } catch (IOException failure) {
-      // A node of release 0.4.0 closes the connection. Its leaderships must still be able to move.
-      boolean isUnsupported = failure.getCause() instanceof EOFException;
       LOG.warn(
-          "The leaders on node {} cannot be drained, so {} can lose records that were acknowledged"
-              + " with acks=1{}: {}",
+          "The leaders on node {} cannot be drained, so their planned changes are cancelled: {}",
           leader,
-          isUnsupported ? "their handover" : "its shutdown",
-          isUnsupported ? "" : ", and other leader changes are cancelled",
           failure.getMessage());
-      return new Response(request.handovers().stream().map(_ -> isUnsupported).toList());
+      return new Response(request.handovers().stream().map(_ -> false).toList());
     }
   }
 }

@@ -1,6 +1,11 @@
 package io.milena.http.port;
 
+import akka.NotUsed;
+import akka.http.javadsl.model.ContentTypes;
+import akka.http.javadsl.model.HttpEntities;
 import akka.http.javadsl.model.HttpResponse;
+import akka.stream.javadsl.Source;
+import akka.util.ByteString;
 import io.milena.broker.monitor.health.NodeHealth;
 import io.milena.broker.monitor.health.NodeHealth.StopImpact;
 import io.milena.broker.monitor.health.ReadinessCheck;
@@ -13,7 +18,6 @@ import io.milena.http.Exchange;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.http.console.ConsoleEndpoints;
-import io.milena.metadata.raft.RaftStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +44,14 @@ final class HealthEndpoints {
 
   /** Further requests get an immediate response instead of waiting. */
   private static final int WAITERS_MAX = 16;
+
+  /**
+   * Kubernetes reads at most 10 KiB of a hook's response, which the blank lines must not exceed.
+   */
+  private static final long HOLD_SECONDS_MAX = 43_200;
+
+  private static final Duration HOLD_POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final int POLLS_PER_BLANK_LINE = 5;
 
   private static final long POLL_MS = 500;
 
@@ -128,12 +140,39 @@ final class HealthEndpoints {
             !node.isAuthenticationRequired()
                 && exchange.client().allows(AclOperation.DESCRIBE, ResourceType.TOPIC, topic);
     long nowNanos = node.clock().monotonicNanos();
+    long holdSeconds = exchange.queryLong("hold", 0, 0, HOLD_SECONDS_MAX);
+    if (holdSeconds > 0) {
+      return Responses.now(hold(nowNanos + Durations.ofSeconds(holdSeconds).toNanos(), isShown));
+    }
     if (waitSeconds == 0 || !waiters.tryAcquire()) {
       return awaitSafety(nowNanos, isShown).thenApply(HealthEndpoints::describe);
     }
     return awaitSafety(nowNanos + Durations.ofSeconds(waitSeconds).toNanos(), isShown)
         .whenComplete((_, _) -> waiters.release())
         .thenApply(HealthEndpoints::describe);
+  }
+
+  /**
+   * Returns a response whose body ends when the wait does, for a client that cannot repeat its
+   * request, such as a preStop hook. Blank lines keep the connection from becoming idle.
+   */
+  private HttpResponse hold(long deadlineNanos, Predicate<String> isShown) {
+    Source<ByteString, ?> body =
+        Source.tick(Duration.ZERO, HOLD_POLL_INTERVAL, NotUsed.getInstance())
+            .mapAsync(1, _ -> awaitSafety(node.clock().monotonicNanos(), isShown))
+            .map(impact -> endsWait(impact, deadlineNanos) ? text(impact) + "\n" : "")
+            .takeWhile(String::isEmpty, /* inclusive= */ true)
+            .grouped(POLLS_PER_BLANK_LINE)
+            .map(
+                polls -> ByteString.fromString(polls.getLast().isEmpty() ? "\n" : polls.getLast()));
+    return HttpResponse.create()
+        .withEntity(HttpEntities.createChunked(ContentTypes.TEXT_PLAIN_UTF8, body));
+  }
+
+  private boolean endsWait(StopImpact impact, long deadlineNanos) {
+    return impact.isSafe()
+        || node.reporter().lacksQuorum()
+        || node.clock().monotonicNanos() - deadlineNanos >= 0;
   }
 
   /**
@@ -154,14 +193,12 @@ final class HealthEndpoints {
             .get()
             .handle((quorum, _) -> quorum)
             .thenCompose(quorum ->
-                unreachableVoters(quorum)
+                unreachableVoters()
                     .thenApply(unreachable -> health().stopImpact(quorum, unreachable, isShown)))
             .whenComplete((impact, failure) -> {
               if (failure != null) {
                 result.completeExceptionally(failure);
-              } else if (impact.isSafe()
-                  || node.reporter().lacksQuorum()
-                  || node.clock().monotonicNanos() - deadlineNanos >= 0) {
+              } else if (endsWait(impact, deadlineNanos)) {
                 result.complete(impact);
               } else {
                 node.clock().delayed(POLL_MS).execute(() -> poll(deadlineNanos, isShown, result));
@@ -170,15 +207,11 @@ final class HealthEndpoints {
   }
 
   /**
-   * Queries the nodes for the voters that they cannot reach, if they would have to elect a
-   * successor of this node. Requests share a recent query, because anyone may send them. A node
-   * that does not respond prevents no stop, because it may run 0.4.0.
+   * Queries the nodes for the voters that they cannot reach, which also shows which nodes respond.
+   * Requests share a recent query, because anyone may send them.
    */
-  private synchronized CompletionStage<Map<Integer, List<Integer>>> unreachableVoters(
-      @Nullable RaftStatus quorum) {
-    if (quorum == null
-        || quorum.leaderId() != node.identity().nodeId()
-        || quorum.membership().voters().size() == 1) {
+  private synchronized CompletionStage<Map<Integer, List<Integer>>> unreachableVoters() {
+    if (node.metadata().image().members().size() <= 1) {
       return CompletableFuture.completedStage(Map.of());
     }
     long nowNanos = node.clock().monotonicNanos();
@@ -196,10 +229,14 @@ final class HealthEndpoints {
   }
 
   private static HttpResponse describe(StopImpact impact) {
+    return Responses.text(impact.isSafe() ? 200 : 503, text(impact));
+  }
+
+  private static String text(StopImpact impact) {
     List<String> lines = new ArrayList<>();
     lines.add(impact.isSafe() ? "safe to stop" : "not safe to stop");
     impact.risks().forEach(risk -> lines.add("at risk: " + risk));
     impact.unavoidable().forEach(harm -> lines.add("unavoidable: " + harm));
-    return Responses.text(impact.isSafe() ? 200 : 503, String.join("\n", lines));
+    return String.join("\n", lines);
   }
 }

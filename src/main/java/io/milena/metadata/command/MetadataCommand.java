@@ -192,15 +192,30 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   /**
    * Begins the controlled shutdown of a live node. The node gives up leadership and leaves the ISR
    * of every set that another in-sync replica can lead, and is no longer elected. It keeps leading
-   * the remaining sets until it is fenced.
+   * the remaining sets until it is fenced, including those whose drain has failed. The node can
+   * repeat the command.
+   *
+   * @param lagging the replicas that the node has stopped waiting for. They lack records that it
+   *     has acknowledged, and therefore cannot lead until their logs have been compared with its
+   *     own. Null from a node of release 0.5.0.
    */
-  record BeginShutdown(int nodeId, long nodeEpoch) implements MetadataCommand<MetadataReply.Done> {}
+  record BeginShutdown(int nodeId, long nodeEpoch, @Nullable List<LaggingReplica> lagging)
+      implements MetadataCommand<MetadataReply.Done> {
+
+    /** Creates the command of a node that still waits for all replicas. */
+    public BeginShutdown(int nodeId, long nodeEpoch) {
+      this(nodeId, nodeEpoch, List.of());
+    }
+  }
+
+  /** A replica that has not caught up with the leader of an epoch. */
+  record LaggingReplica(int setId, int leaderEpoch, int nodeId) {}
 
   /**
    * Reports that a live node temporarily cannot accept records because its disk is full. The node
    * gives up leadership and leaves the ISR of every set in which enough other replicas remain, and
    * rejoins like any replica after it has caught up. It stays in an ISR that would otherwise become
-   * too small, because nothing could be committed without it anyway.
+   * too small, because nothing could be committed without it anyway, and where its drain fails.
    */
   record LeaveInSync(int nodeId, long nodeEpoch) implements MetadataCommand<MetadataReply.Done> {}
 
@@ -428,7 +443,10 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   record RecordCopiedOffsets(List<LinkRecord.OffsetsCopied> copies)
       implements MetadataCommand<MetadataReply.Done> {}
 
-  /** Raises the leader epoch of a replica set to at least an epoch of a link's source. */
+  /**
+   * Raises the leader epoch of a replica set to at least an epoch of a link's source, or to the one
+   * that invalidates a drain.
+   */
   record RaiseLeaderEpoch(int setId, int sourceEpoch)
       implements MetadataCommand<MetadataReply.Done> {}
 

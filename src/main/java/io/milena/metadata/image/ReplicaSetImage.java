@@ -4,6 +4,7 @@ import static io.milena.metadata.image.ReplicaState.BEHIND;
 import static io.milena.metadata.image.ReplicaState.CHOSEN;
 import static io.milena.metadata.image.ReplicaState.ELIGIBLE;
 import static io.milena.metadata.image.ReplicaState.IN_SYNC;
+import static io.milena.metadata.image.ReplicaState.LAGGING;
 import static io.milena.metadata.image.ReplicaState.RESET;
 import static io.milena.metadata.image.ReplicaState.RESTARTED;
 
@@ -121,7 +122,8 @@ public record ReplicaSetImage(
 
   /** Returns the former members of the ELR, which are elected only after a comparison of logs. */
   public List<Integer> lastKnownElr() {
-    return members.select(it -> it.state() == RESTARTED || it.state() == RESET);
+    return members.select(
+        it -> it.state() == RESTARTED || it.state() == LAGGING || it.state() == RESET);
   }
 
   /** Returns whether load balancing has overridden the preferred leader. */

@@ -21,6 +21,11 @@ public enum ReplicaState {
    */
   RESTARTED(4),
   /**
+   * The replica is a witness too, but its leader has stopped with acknowledged, uncommitted records
+   * that it lacks. The comparison therefore waits for a replica that has them. Requires level 11.
+   */
+  LAGGING(7),
+  /**
    * The replica had all committed records, but there is evidence of a loss since: a machine crash,
    * corruption, an empty or old directory, or a dispute.
    */
@@ -37,11 +42,14 @@ public enum ReplicaState {
 
   /** Returns whether the replica has all committed records, unless it has an undetected fault. */
   public boolean isComplete() {
-    return this == IN_SYNC || this == ELIGIBLE || this == RESTARTED;
+    return this == IN_SYNC || this == ELIGIBLE || this == RESTARTED || this == LAGGING;
   }
 
   /** Returns the state after a restart of the node that shows no evidence of a loss. */
   public ReplicaState afterRestart() {
+    if (this == LAGGING) {
+      return LAGGING;
+    }
     return isComplete() ? RESTARTED : afterLoss();
   }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +64,24 @@ public final class HandoverGate {
       awaited.add(handover);
     }
     return isAllowed;
+  }
+
+  /**
+   * Returns the first successor to which a whole set may be handed over. A candidate is drained
+   * only after the drains of those before it have failed.
+   */
+  public OptionalInt firstAllowed(
+      MetadataImage image, ReplicaSetImage set, List<Integer> candidates) {
+    int awaitedBefore = awaited.size();
+    for (int candidate : candidates) {
+      if (allows(image, set, candidate, List.of())) {
+        return OptionalInt.of(candidate);
+      }
+      if (awaited.size() > awaitedBefore) {
+        break;
+      }
+    }
+    return OptionalInt.empty();
   }
 
   /**

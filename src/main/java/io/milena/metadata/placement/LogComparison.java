@@ -77,7 +77,7 @@ public final class LogComparison {
     this.responded = set.leaderOrder().stream().filter(responses.logs()::containsKey).toList();
     this.witnesses =
         responded.stream()
-            .filter(node -> set.state(node) == ReplicaState.RESTARTED)
+            .filter(node -> set.state(node) == ReplicaState.RESTARTED || isLagging(node))
             .filter(
                 node -> !set.offline().contains(node) && log(node).condition() == Condition.VALID)
             .toList();
@@ -173,7 +173,28 @@ public final class LogComparison {
         .count();
   }
 
+  private boolean isLagging(int node) {
+    return set.state(node) == ReplicaState.LAGGING;
+  }
+
+  /**
+   * Returns whether only absent replicas may have the last records of a leader that has stopped.
+   */
+  private boolean awaitsStoppedLeader() {
+    return set.replicas().stream().anyMatch(this::isLagging)
+        && !set.awaitsUncleanElection()
+        && witnesses.stream().allMatch(this::isLagging)
+        && set.eligibleReplicas().stream()
+            .anyMatch(node ->
+                !isLagging(node)
+                    && !responded.contains(node)
+                    && !responses.unusable().contains(node));
+  }
+
   private boolean hasEnoughResponses() {
+    if (awaitsStoppedLeader()) {
+      return false;
+    }
     if (witnesses.size() > 1) {
       return true;
     }

@@ -17,8 +17,6 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
-import io.milena.metadata.placement.Handover;
-import io.milena.replication.Drain;
 import io.milena.replication.RemoteLogs;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaConfig;
@@ -71,9 +69,6 @@ import org.slf4j.LoggerFactory;
 public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
-
-  /** The interval at which a drain checks whether its replicas have been assigned. */
-  private static final long ASSIGNMENT_POLL_MS = 20;
 
   /**
    * The intervals of the periodic maintenance tasks.
@@ -134,6 +129,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private volatile @Nullable LogElections elections;
   private volatile boolean isStopped;
   private volatile Runnable disconnectProducers = () -> {};
+  private volatile @Nullable LeaderDrains drains;
   private volatile Supplier<MetadataImage> images = () -> MetadataImage.EMPTY;
 
   /**
@@ -199,6 +195,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
       ElectionContext electing) {
     MetadataService metadata = proposals.metadata();
     images = metadata::image;
+    drains = new LeaderDrains(this::handlesOf, metadata, clock);
     LogReports reports = LogReports.create(nodeId, proposals, clock, io);
     Consumer<ReplicaHandle> detach = reports.uncopied()::add;
     CorruptionRepairs corruptionRepairs =
@@ -384,62 +381,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     return handles;
   }
 
-  /**
-   * Starts a {@link Drain} of the partitions that a handover lists. Does not block.
-   *
-   * @return its {@linkplain Drain#result result}, which the caller must complete at its timeout
-   */
-  public CompletableFuture<Boolean> drain(Handover handover) {
-    int count = handover.partitions().stream().mapToInt(it -> it.partitions().size()).sum();
-    Drain drain =
-        new Drain(handover.leaderEpoch(), handover.successor(), count, clock.monotonicNanos());
-    var _ =
-        drain
-            .result()
-            .thenAccept(isDrained -> {
-              if (!isDrained) {
-                LOG.warn(
-                    "Node {} has not caught up with this leader of replica set {} within {} ms."
-                        + " Check the disks of both nodes. The leader change is cancelled, unless"
-                        + " this node is shutting down or has a failing disk, in which case records"
-                        + " that were acknowledged with acks=1 can be lost",
-                    handover.successor(),
-                    handover.setId(),
-                    Drain.TIMEOUT_MS);
-              }
-            });
-    begin(drain, handover.partitions());
-    return drain.result();
-  }
-
-  /**
-   * Waits for missing replicas, because the quorum leader's image may be newer than this node's.
-   */
-  private void begin(Drain drain, List<TopicPartitions> partitions) {
-    if (drain.result().isDone()) {
-      return;
-    }
-    List<ReplicaHandle> handles;
-    try {
-      handles = handlesOf(partitions);
-    } catch (IOException notAssignedYet) {
-      clock.delayed(ASSIGNMENT_POLL_MS).execute(() -> begin(drain, partitions));
-      return;
-    }
-    for (ReplicaHandle handle : handles) {
-      // A replica that hangs has failed, and waiting for it would keep the leadership there.
-      if (handle.isBlocked() || !handle.tell(new ReplicaCommand.BeginDrain(drain))) {
-        drain.onDrained();
-      }
-    }
-    var _ =
-        drain
-            .result()
-            .thenAccept(isDrained -> {
-              if (!isDrained) {
-                handles.forEach(handle -> handle.tell(new ReplicaCommand.ExpireWaiting()));
-              }
-            });
+  /** Returns the drains of this node's leaders, which exist once {@link #start} has been called. */
+  public LeaderDrains drains() {
+    return requireNonNull(drains);
   }
 
   /** Returns the elections that this node runs. */
@@ -816,6 +760,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    * @param onProgress receives the number of closed logs and the total
    */
   public void close(BiConsumer<Integer, Integer> onProgress) {
+    if (drains != null) {
+      drains.close();
+    }
     stopBackgroundWork();
     new CleanShutdown(assigned.all(), directories, checkpoints, clock).run(onProgress);
     checkpoints.stop();

@@ -288,8 +288,9 @@ class LocalReplicasTest {
     Uuid later = new Uuid(6, 6);
     mayOpen = new CompletableFuture<>();
     CompletableFuture<Boolean> drained =
-        replicas.drain(
-            new Handover(0, 3, NODE, 2, List.of(new TopicPartitions(later, List.of(0)))));
+        replicas
+            .drains()
+            .drain(new Handover(0, 3, NODE, 2, List.of(new TopicPartitions(later, List.of(0)))));
     assertThat(drained).isNotDone();
 
     apply(new MetadataRecord.TopicCreated("later", later, false, List.of(0)));

@@ -63,10 +63,11 @@ public final class NodeHealth {
 
   /**
    * Returns the consequences of stopping the node now. Other nodes that are already shutting down
-   * count as stopped.
+   * or have not responded count as stopped.
    *
    * @param quorum the status of the metadata leader, or null if it is unknown
-   * @param unreachable the voters whose cluster port a node cannot reach, by that node's ID
+   * @param unreachable the voters whose cluster port a node cannot reach, by the ID of each node
+   *     that has responded
    * @param isShown selects the topics that the messages may name
    */
   public StopImpact stopImpact(
@@ -75,28 +76,42 @@ public final class NodeHealth {
       Predicate<String> isShown) {
     List<String> risks = new ArrayList<>();
     List<String> unavoidable = new ArrayList<>();
+    Set<Integer> responsive = unreachable.keySet();
     Map<Integer, Integer> configured = ReplicaSetConfigs.minIsrBySet(image, Map.of());
     Set<Integer> tooFew =
-        sets(set -> set.isr().contains(nodeId) && othersInSync(set) < minIsr(set, configured));
+        sets(set ->
+            set.isr().contains(nodeId) && othersInSync(set, responsive) < minIsr(set, configured));
     // Even with every other replica in sync, a set may be too small to tolerate a stop.
     Set<Integer> atRisk =
         sets(set ->
             tooFew.contains(set.id())
-                && othersInSync(set) < set.replicas().size() - set.addingReplicas().size() - 1);
+                && othersInSync(set, responsive)
+                    < set.replicas().size() - set.addingReplicas().size() - 1);
     describe(atRisk, "would have fewer in-sync replicas than min.insync.replicas", isShown, risks);
     Predicate<ReplicaSetImage> isTooSmall =
         set -> tooFew.contains(set.id()) && !atRisk.contains(set.id());
     describe(
-        sets(isTooSmall.and(set -> othersInSync(set) == 0)),
+        sets(isTooSmall.and(set -> othersInSync(set, responsive) == 0)),
         "have no other replica and would be offline for reads and writes",
         isShown,
         unavoidable);
     describe(
-        sets(isTooSmall.and(set -> othersInSync(set) > 0)),
+        sets(isTooSmall.and(set -> othersInSync(set, responsive) > 0)),
         "have too few replicas to accept acks=all writes without this node",
         isShown,
         unavoidable);
     checkQuorum(quorum, unreachable, risks, unavoidable);
+    List<Integer> silent =
+        image.members().keySet().stream()
+            .filter(
+                node -> node != nodeId && image.isLiveMember(node) && !responsive.contains(node))
+            .sorted()
+            .toList();
+    if (!risks.isEmpty() && !silent.isEmpty()) {
+      risks.add(
+          "the nodes %s count as stopped, because they do not respond on their Kafka ports"
+              .formatted(silent));
+    }
     return new StopImpact(risks, unavoidable);
   }
 
@@ -104,8 +119,10 @@ public final class NodeHealth {
     return set.minInSyncReplicas(configured.getOrDefault(set.id(), 1));
   }
 
-  private long othersInSync(ReplicaSetImage set) {
-    return set.isr().stream().filter(node -> node != nodeId && image.canLead(node)).count();
+  private long othersInSync(ReplicaSetImage set, Set<Integer> responsive) {
+    return set.isr().stream()
+        .filter(node -> node != nodeId && image.canLead(node) && responsive.contains(node))
+        .count();
   }
 
   private void checkQuorum(
@@ -121,7 +138,8 @@ public final class NodeHealth {
     int majority = voters.size() / 2 + 1;
     List<Integer> others =
         voters.stream()
-            .filter(voter -> voter != nodeId && isActive(quorum, voter))
+            .filter(voter ->
+                voter != nodeId && isActive(quorum, voter) && unreachable.containsKey(voter))
             .sorted()
             .toList();
     if (!voters.contains(nodeId)) {
@@ -132,7 +150,8 @@ public final class NodeHealth {
           .add(
               "the metadata quorum would have %d of its %d voters, and needs %d"
                   .formatted(others.size(), voters.size(), majority));
-    } else if (others.stream().allMatch(voter -> reached(voter, others, unreachable) < majority)) {
+    } else if (quorum.leaderId() == nodeId
+        && others.stream().allMatch(voter -> reached(voter, others, unreachable) < majority)) {
       risks.add(
           "no other voter could lead the metadata quorum, because the voters %s cannot all reach each other's cluster ports"
               .formatted(others));

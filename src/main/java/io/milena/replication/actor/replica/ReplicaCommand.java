@@ -42,7 +42,13 @@ public sealed interface ReplicaCommand {
       int timeoutMs,
       Runnable onWritten,
       CompletableFuture<AppendOutcome> reply)
-      implements ReplicaCommand {}
+      implements ReplicaCommand {
+
+    Append withAcksAll() {
+      return new Append(
+          records, expectedLeaderEpoch, origin, (short) -1, timeoutMs, onWritten, reply);
+    }
+  }
 
   /** See {@link io.milena.replication.Replica#appendMirrored}. */
   record AppendMirrored(MirrorAppend append, CompletableFuture<Void> done)

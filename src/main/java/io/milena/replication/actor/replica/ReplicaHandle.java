@@ -138,6 +138,9 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   /** The parts of the node that all of its handles share. */
   public record Services(Clock clock, Repairs repairs, ReplicaTier tier, Stalls stalls) {}
 
+  /** See {@link #requireCommitUpTo}. It is kept here, because it must outlast a reopening. */
+  private volatile int lastDrainedEpoch = -1;
+
   /** Creates a handle for a replica whose log is not open yet. */
   public ReplicaHandle(
       TopicPartition partition, Uuid topicId, Assignment assignment, Services services) {
@@ -504,6 +507,18 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     return isHung() || (current != null && current.progress().isBlocked());
   }
 
+  /**
+   * Makes this replica treat all appends as {@code acks=all} up to and including a leader epoch,
+   * because its successor can be elected without another drain.
+   */
+  public synchronized void requireCommitUpTo(int leaderEpoch) {
+    lastDrainedEpoch = Math.max(lastDrainedEpoch, leaderEpoch);
+  }
+
+  boolean requiresCommit(int leaderEpoch) {
+    return leaderEpoch <= lastDrainedEpoch;
+  }
+
   private boolean isHung() {
     Pending earlier = services.stalls().pendingEarlier(this);
     Pending now = earlier == null ? null : pending();
@@ -743,7 +758,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
           close.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
       case ReplicaCommand.Delete delete -> delete.released().complete(Optional.empty());
       case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(List.of());
-      case ReplicaCommand.BeginDrain(var drain) -> drain.onDrained();
+      case ReplicaCommand.BeginDrain(var drain) -> drain.result().complete(false);
       case ReplicaCommand.Maintain(var done) -> done.complete(null);
       case ReplicaCommand.GetProducers(var reply) ->
           reply.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));

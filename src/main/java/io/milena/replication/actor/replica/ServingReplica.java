@@ -384,7 +384,11 @@ final class ServingReplica {
   }
 
   /** Appends and replies once the records are durable. The caller must reply to a rejection. */
-  private LogStep<AppendOutcome> append(ReplicaCommand.Append append) {
+  private LogStep<AppendOutcome> append(ReplicaCommand.Append requested) {
+    ReplicaCommand.Append append =
+        handle.requiresCommit(core.leaderEpoch()) && !isPaused()
+            ? requested.withAcksAll()
+            : requested;
     AppendOutcome.Rejected rejection =
         core.checkAppend(append.expectedLeaderEpoch(), append.acks());
     if (rejection == null && append.acks() != -1 && isPaused()) {
@@ -437,6 +441,9 @@ final class ServingReplica {
   }
 
   private void acknowledge(ReplicaCommand.Append append, AppendOutcome outcome, long endOffset) {
+    if (append.acks() != -1) {
+      core.onEarlyAcknowledgement(endOffset);
+    }
     if (core.isDurable(endOffset, append.acks())) {
       append.reply().complete(outcome);
       return;

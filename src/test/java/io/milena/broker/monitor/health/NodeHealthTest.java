@@ -16,6 +16,9 @@ import org.junit.jupiter.api.Test;
 
 class NodeHealthTest {
 
+  private static final Map<Integer, List<Integer>> RESPONSES =
+      Map.of(0, List.of(), 1, List.of(), 2, List.of());
+
   private final MetadataFixture cluster =
       MetadataFixture.withNodes(3, Map.of("min.insync.replicas", "2"));
 
@@ -48,7 +51,7 @@ class NodeHealthTest {
   }
 
   private NodeHealth.StopImpact stop(int node) {
-    return health(node).stopImpact(quorum(true), Map.of(), _ -> true);
+    return health(node).stopImpact(quorum(true), RESPONSES, _ -> true);
   }
 
   @Test
@@ -62,7 +65,7 @@ class NodeHealthTest {
         .containsExactly(
             "2 partition(s) would have fewer in-sync replicas than min.insync.replicas, including"
                 + " some of: t");
-    assertThat(health(1).stopImpact(quorum(true), Map.of(), _ -> false).risks().getFirst())
+    assertThat(health(1).stopImpact(quorum(true), RESPONSES, _ -> false).risks().getFirst())
         .endsWith("min.insync.replicas");
 
     cluster.catchUp(cluster.setOf("t", 0), 0, 1, 2);
@@ -110,20 +113,36 @@ class NodeHealthTest {
 
   @Test
   void voterThatTheQuorumNeedsMustNotStop() {
-    assertThat(health(1).stopImpact(quorum(false), Map.of(), _ -> true).risks())
+    assertThat(health(1).stopImpact(quorum(false), RESPONSES, _ -> true).risks())
         .containsExactly("the metadata quorum would have 1 of its 3 voters, and needs 2");
-    assertThat(health(2).stopImpact(quorum(false), Map.of(), _ -> true).isSafe()).isTrue();
-    assertThat(health(2).stopImpact(null, Map.of(), _ -> true).isSafe()).isFalse();
+    assertThat(health(2).stopImpact(quorum(false), RESPONSES, _ -> true).isSafe()).isTrue();
+    assertThat(health(2).stopImpact(null, RESPONSES, _ -> true).isSafe()).isFalse();
   }
 
   @Test
   void leaderMustNotStopWhileTheOtherVotersCannotReachEachOther() {
-    Map<Integer, List<Integer>> unreachable = Map.of(1, List.of(2));
+    Map<Integer, List<Integer>> unreachable = Map.of(0, List.of(), 1, List.of(2), 2, List.of());
     assertThat(health(0).stopImpact(quorum(true), unreachable, _ -> true).risks())
         .singleElement()
         .asString()
         .contains("the voters [1, 2] cannot all reach each other's cluster ports");
     assertThat(health(1).stopImpact(quorum(true), unreachable, _ -> true).isSafe()).isTrue();
     assertThat(health(2).stopImpact(quorum(true), unreachable, _ -> true).isSafe()).isTrue();
+  }
+
+  @Test
+  void nodeThatDoesNotRespondCountsAsStopped() {
+    Map<Integer, List<Integer>> responses = Map.of(0, List.of(), 1, List.of());
+
+    for (int node : List.of(0, 1)) {
+      assertThat(
+              String.join(
+                  "\n", health(node).stopImpact(quorum(true), responses, _ -> true).risks()))
+          .contains(
+              "2 partition(s) would have fewer",
+              "would have 1 of its 3 voters",
+              "the nodes [2] count as stopped");
+    }
+    assertThat(health(2).stopImpact(quorum(true), responses, _ -> true).isSafe()).isTrue();
   }
 }
