@@ -191,6 +191,11 @@ public final class MetadataMember {
     group.tell(new MetadataQuorum.PeerExited(exitedNodeId, nodeEpoch));
   }
 
+  /** Reports that the process registered with this node epoch has refused the first connection. */
+  public void reportRefusal(int refusingNodeId, long nodeEpoch) {
+    group.tell(new MetadataQuorum.PeerRefused(refusingNodeId, nodeEpoch));
+  }
+
   /** Returns this member's view of the quorum. */
   public CompletionStage<RaftStatus> status() {
     return AskPattern.ask(group, MetadataQuorum.GetStatus::new, STATUS_TIMEOUT, system.scheduler());

@@ -148,7 +148,8 @@ final class ClusterMembership {
           services.member().reportExit(gone, nodeEpoch);
           others.gone(gone, nodeEpoch);
           cluster.reportExit(nodeEpoch);
-        });
+        },
+        services.member()::reportRefusal);
   }
 
   void register(

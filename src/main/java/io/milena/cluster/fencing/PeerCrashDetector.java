@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Detects immediately when the process of another node exits. It holds an idle connection to the
  * Kafka listener of every other node that has been live. If that connection breaks and a new one is
- * refused, the process has certainly exited. Other connection failures prove nothing, and are left
- * to the quorum leader's heartbeat timeout.
+ * refused, the process has certainly exited. A refusal of the first connection may also come from a
+ * firewall, and is only a hint. Other connection failures prove nothing, and are left to the quorum
+ * leader's heartbeat timeout.
  *
  * <p>Each monitored node has one virtual thread, which blocks in a socket read.
  */
@@ -77,6 +78,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
   private final PeerDeadline deadline;
   private final IdleConnection idle;
   private final ExitListener listener;
+  private final ExitListener onRefused;
   private final Map<Integer, Watched> watched = new HashMap<>();
   private boolean closed;
 
@@ -86,9 +88,15 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
    * @param deadline closes a connection that was dropped silently, so that it is replaced
    * @param idle authenticates each connection, which the listener would otherwise close
    * @param listener called once for each exited incarnation, on another thread
+   * @param onRefused called likewise if an incarnation refuses the first connection
    */
   public PeerCrashDetector(
-      int self, PeerDeadline deadline, IdleConnection idle, ExitListener listener) {
+      int self,
+      PeerDeadline deadline,
+      IdleConnection idle,
+      ExitListener listener,
+      ExitListener onRefused) {
+    this.onRefused = onRefused;
     this.self = self;
     this.deadline = deadline;
     this.idle = idle;
@@ -152,7 +160,7 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
     void run() {
       boolean wasConnected = false;
       int retries = 0;
-      while (!ended) {
+      for (boolean isFirst = true; !ended; isFirst = false) {
         long startNanos = CLOCK.monotonicNanos();
         try (SocketChannel socket = SocketChannel.open()) {
           deadline.applyTo(socket);
@@ -179,6 +187,9 @@ public final class PeerCrashDetector implements MetadataListener, AutoCloseable 
             ended = true;
             listener.onExit(nodeId, nodeEpoch);
             return;
+          }
+          if (isFirst && isRefused(failure)) {
+            onRefused.onExit(nodeId, nodeEpoch);
           }
         } catch (IOException unreachable) {
           // The heartbeat timeout handles unreachable nodes.

@@ -78,7 +78,7 @@ final class MarkerFile {
     isIntact = valid == SLOTS;
     if (newest.isPresent()) {
       if (!isRestored()) { // No node has written a restored file, and a write would hide its
-                           // origin.
+        // origin.
         PageCache.markDirty(file, 0);
       }
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {

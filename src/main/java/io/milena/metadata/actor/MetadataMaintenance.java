@@ -65,6 +65,10 @@ final class MetadataMaintenance {
         raft.status(), liveness.msSinceProgress(), liveness.msSinceCaughtUp());
   }
 
+  void recordRefusal(int nodeId, long nodeEpoch) {
+    liveness.recordRefusal(nodeId, nodeEpoch);
+  }
+
   void recordExit(int nodeId, long nodeEpoch) {
     liveness.recordExit(nodeId, nodeEpoch);
   }

@@ -145,6 +145,9 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
   /** Reports that the process registered with this node epoch is known to have exited. */
   public record PeerExited(int nodeId, long nodeEpoch) implements Command {}
 
+  /** Reports that the process registered with this node epoch has refused the first connection. */
+  public record PeerRefused(int nodeId, long nodeEpoch) implements Command {}
+
   /**
    * Changes the membership if this node is the leader. There is no reply, so a rejection is visible
    * only in the status.
@@ -481,6 +484,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
       case ForwardResponse response ->
           commands.onResponse(response, application.image().appliedIndex());
       case PeerExited(int nodeId, long nodeEpoch) -> onPeerExited(nodeId, nodeEpoch);
+      case PeerRefused(int nodeId, long nodeEpoch) -> maintenance.recordRefusal(nodeId, nodeEpoch);
       case ChangeMembership(MembershipChange change) ->
           step(new Input.ChangeMembership(Proposals.UNTRACKED_ID, change));
       case TransferLeadership(int toNodeId) -> step(new Input.TransferLeadership(toNodeId));

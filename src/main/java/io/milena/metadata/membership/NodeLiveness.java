@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -37,6 +38,9 @@ public final class NodeLiveness {
    */
   private static final long REPEAT_NANOS = 1_000_000_000;
 
+  /** The session timeout of a node that refuses connections. It covers one heartbeat. */
+  private static final int REFUSED_TICKS = 12;
+
   /**
    * A decision to fence a node.
    *
@@ -60,6 +64,9 @@ public final class NodeLiveness {
   private final Map<Integer, Long> lastResponseNanos = new HashMap<>();
   private final Map<Integer, Stored> stored = new HashMap<>();
   private final Map<Integer, Long> exitedEpochs = new HashMap<>();
+
+  /** The registration of each node that has refused a connection, and has sent nothing since. */
+  private final Map<Integer, Long> refusedEpochs = new HashMap<>();
 
   /** The end of the leader's log that each follower must reach to count as caught up again. */
   private final Map<Integer, LogEnd> catchUpTargets = new HashMap<>();
@@ -112,6 +119,7 @@ public final class NodeLiveness {
    *     writing them or the leader has seen it store them
    */
   public boolean onMessage(int from, Message message, RaftCore raft) {
+    refusedEpochs.remove(from);
     observeElection(from, message, raft);
     if (message.epoch() != raft.epoch()) {
       return false;
@@ -235,6 +243,14 @@ public final class NodeLiveness {
   }
 
   /**
+   * Records that a registered process has refused this node's first connection. It has probably
+   * exited before this node started, so it is fenced unless it responds to the next heartbeat.
+   */
+  public void recordRefusal(int nodeId, long nodeEpoch) {
+    refusedEpochs.merge(nodeId, nodeEpoch, Math::max);
+  }
+
+  /**
    * Forgets what is known about the nodes that are fenced in a newly applied image. A node that is
    * unfenced later has requested that, which disproves a report of its exit.
    */
@@ -242,6 +258,7 @@ public final class NodeLiveness {
     for (NodeImage node : image.members().values()) {
       if (node.fenced()) {
         exitedEpochs.remove(node.id(), node.nodeEpoch());
+        refusedEpochs.remove(node.id(), node.nodeEpoch());
         fenceRequestedNanos.remove(node.nodeEpoch());
       }
     }
@@ -283,7 +300,12 @@ public final class NodeLiveness {
       Long exitedEpoch = exitedEpochs.get(node.id());
       boolean hasExited = exitedEpoch != null && exitedEpoch == node.nodeEpoch();
       long idleNanos = nowNanos - lastProgressNanos.computeIfAbsent(node.id(), _ -> nowNanos);
-      boolean isExpired = canExpire && idleNanos > sessionTimeoutNanos;
+      boolean hasRefused = Objects.equals(refusedEpochs.get(node.id()), node.nodeEpoch());
+      long timeoutNanos =
+          hasRefused
+              ? Math.min(sessionTimeoutNanos, REFUSED_TICKS * tickNanos)
+              : sessionTimeoutNanos;
+      boolean isExpired = canExpire && idleNanos > timeoutNanos;
       Long requestedAt = fenceRequestedNanos.get(node.nodeEpoch());
       if ((hasExited || isExpired)
           && (requestedAt == null || nowNanos - requestedAt >= REPEAT_NANOS)) {

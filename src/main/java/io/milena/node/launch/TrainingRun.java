@@ -105,6 +105,9 @@ final class TrainingRun implements AutoCloseable {
         // Cached machine code would tie the cache to the instruction set of this processor.
         "-XX:+UnlockDiagnosticVMOptions",
         "-XX:-AOTAdapterCaching",
+        // With method profiles, a starting node compiles its startup code, which it never runs
+        // again.
+        "-XX:-AOTRecordTraining",
         // Otherwise, the JVM warns about each class from a signed jar, which it cannot cache.
         "-Xlog:aot*=error,cds*=error");
   }

@@ -89,6 +89,19 @@ class NodeLivenessTest {
     assertThat(fencedAfter(1_000)).as("a late report about the previous incarnation").isEmpty();
   }
 
+  /** After a restart of the cluster, an absent node's partitions wait until it is fenced. */
+  @Test
+  void nodeThatRefusesConnectionsIsFencedEarlyUnlessItResponds() {
+    assertThat(fencedAfter(0)).isEmpty();
+    liveness.recordRefusal(1, epoch(1));
+    liveness.recordRefusal(2, epoch(2));
+    assertThat(fencedAfter(500)).isEmpty();
+
+    liveness.onMessage(1, new Message.HeartbeatResponse(1, 0), leader);
+
+    assertThat(fencedAfter(900)).containsExactly(2);
+  }
+
   @Test
   void unfencingDisprovesAReportedExit() {
     liveness.recordExit(2, epoch(2));
