@@ -5,6 +5,9 @@ replicas: 3
 # new number of nodes. Reset it to 0 when you add nodes again.
 scaleDownTo: 0
 
+# Confirms an upgrade while some pods are not ready, for example to repair them. Set it to the revision that the rejection names.
+upgradeUnreadyAt: 0
+
 # The prefix of all object names, with at most 44 characters. The default is the name of the release. It can be set only at installation.
 fullnameOverride: ""
 
@@ -50,8 +53,8 @@ tier:
   endpoint: ""
   # The bucket's region, unless the environment provides it.
   region: ""
-  # Backs up every topic, and not only the tiered, compacted and internal ones.
-  allTopics: false
+  # If false, only tiered, compacted and internal topics are backed up. By default, every topic is.
+  allTopics: null
   # A Secret whose keys become environment variables of the nodes: MILENA_TIER_SECRET, and without a role also AWS_ACCESS_KEY_ID and
   # AWS_SECRET_ACCESS_KEY.
   existingSecret: ""
@@ -113,8 +116,8 @@ networkPolicy:
   # Further ingress rules for the nodes, for example for JMX or a sidecar.
   ingress: []
 
-# How long a pod waits before it stops while the stop would make partitions or the metadata quorum unavailable. At most 60.
-safeToStopWaitSeconds: 60
+# How long a pod waits before it stops while the stop would make partitions or the metadata quorum unavailable. At most 43200.
+safeToStopWaitSeconds: 1800
 
 clusterDomain: cluster.local
 
@@ -125,9 +128,9 @@ priorityClassName: ""
 
 # These values apply only to the pods of the nodes.
 affinity: {}
-# Leaves a pod pending rather than running two nodes on one machine. Recommended in production.
-requireSeparateMachines: false
-# By default, the nodes are spread over machines and zones where possible.
+# Leaves a pod pending rather than running two nodes on one machine. Set it to false for a trial with fewer machines than nodes.
+requireSeparateMachines: true
+# By default, the nodes are also spread over zones where possible.
 topologySpreadConstraints: []
 podLabels: {}
 podAnnotations: {}

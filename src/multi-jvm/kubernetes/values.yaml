@@ -1,5 +1,6 @@
 # The values of the releases whose pods run. All pods fit on a machine with two cores.
 image: {repository: localhost/milena, pullPolicy: Never}
+requireSeparateMachines: false
 security: {existingSecret: milena}
 external: {enabled: true}
 podLabels: {topology.kubernetes.io/zone: zone-a}

@@ -33,6 +33,9 @@
 {{- $_ := set $managed $setting $value }}
 {{- end }}
 {{- end }}
+{{- if and $tier.url (kindIs "bool" $tier.allTopics) }}
+{{- $_ := set $managed "milena.tier.all-topics" $tier.allTopics }}
+{{- end }}
 {{- range concat (keys $managed $tierSettings) (list "milena.tier" "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory" "milena.cluster.ca-rotation") }}
 {{- if hasKey $config . }}
 {{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}

@@ -106,10 +106,16 @@ spec:
             # protects the other pods as soon as this one is fenced.
             timeoutSeconds: 4
             failureThreshold: 1
+            {{- if semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
+            # These versions ignore minReadySeconds in a rollout of parallel pods, so the probe waits for as long instead.
+            successThreshold: 15
+            {{- end }}
           {{- if .Values.safeToStopWaitSeconds }}
           lifecycle:
             preStop:
-              httpGet: {path: "/health/safe-to-stop?wait={{ int .Values.safeToStopWaitSeconds }}", port: http, scheme: {{ $scheme }}}
+              # The kubelet ignores the status, but reads the body to its end. An image of release 0.5.0 knows only "wait".
+              {{- $seconds := int .Values.safeToStopWaitSeconds }}
+              httpGet: {path: "/health/safe-to-stop?hold={{ $seconds }}&wait={{ min $seconds 60 }}", port: http, scheme: {{ $scheme }}}
           {{- end }}
           resources: {{ toJson .Values.resources }}
           volumeMounts:

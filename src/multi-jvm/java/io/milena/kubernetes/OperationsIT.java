@@ -155,7 +155,7 @@ class OperationsIT {
     release.kubectl("cordon machine");
     try {
       release.kubectl("delete pod m-0 m-1 --now");
-      // The hook would wait for 60 seconds.
+      // The hook would wait for 30 minutes.
       release.kubectl("delete pod m-2 --timeout=55s");
     } finally {
       release.kubectl("uncordon machine");
