@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a node of a restored cluster the {@code all-topics} and {@code grace-period} of its backup,
- * unless they are configured. The node saves them in a file, because it must start while the store
- * is down. A node that joins later takes them from the cluster's last restore point.
+ * Gives a node of a restored cluster the {@code grace-period} of its backup, unless that is
+ * configured. The node saves it in a file, because it must start while the store is down. A node
+ * that joins later takes it from the cluster's last restore point.
  */
 final class InheritedSettings {
 
@@ -29,7 +29,6 @@ final class InheritedSettings {
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Path file;
-  private final TierSettings settings;
   private final BackupContext context;
   private final Uploads uploads;
   private volatile boolean isLoaded;
@@ -41,10 +40,9 @@ final class InheritedSettings {
   InheritedSettings(
       Path dataDirectory, TierSettings settings, BackupContext context, Uploads uploads) {
     this.file = dataDirectory.resolve("tier-inherited.conf");
-    this.settings = settings;
     this.context = context;
     this.uploads = uploads;
-    this.isLoaded = !settings.inheritsAllTopics() && !settings.inheritsGracePeriod();
+    this.isLoaded = !settings.inheritsGracePeriod();
     this.retryAtNanos = context.clock().monotonicNanos();
   }
 
@@ -76,28 +74,19 @@ final class InheritedSettings {
                     null);
         AtomicFileWriter.write(
             file,
-            "# Inherited from the backup. Any other configuration overrides this.\n%s = %s\n%s = %d\n"
-                .formatted(
-                    TierSettings.ALL_TOPICS,
-                    point.copiesAllTopics(),
-                    TierSettings.GRACE_PERIOD,
-                    point.graceMs()));
+            "# Inherited from the backup. Any other configuration overrides this.\n%s = %d\n"
+                .formatted(TierSettings.GRACE_PERIOD, point.graceMs()));
       }
       Config saved = ConfigFactory.parseString(Files.readString(file));
       uploads.inherit(
-          settings.inheritsAllTopics()
-              ? saved.getBoolean(TierSettings.ALL_TOPICS)
-              : settings.allTopics(),
-          settings.inheritsGracePeriod()
-              ? saved.getDuration(TierSettings.GRACE_PERIOD, TimeUnit.MILLISECONDS)
-              : settings.gracePeriod().toMillis());
+          uploads.settings().copiesAllTopics(),
+          saved.getDuration(TierSettings.GRACE_PERIOD, TimeUnit.MILLISECONDS));
       isLoaded = true;
     } catch (IOException | ConfigException failure) {
       LOG.error(
-          "Cannot inherit the settings of the backup in {} ({}): set {} and {}",
+          "Cannot inherit the settings of the backup in {} ({}): set {}",
           file,
           StoreFailures.describe(failure),
-          TierSettings.ALL_TOPICS,
           TierSettings.GRACE_PERIOD);
     }
   }

@@ -156,7 +156,7 @@ public final class RestoreReport {
               + Instant.ofEpochMilli(plan.point().timeMs()));
     }
     out.accept(dependency(settings.isDrill(), plan.keptUntilMs()));
-    plan.omissions(settings.allTopics() || settings.inheritsAllTopics()).forEach(out);
+    plan.omissions(settings.allTopics()).forEach(out);
   }
 
   /** Explains for how long a restored cluster depends on the original's objects. */

@@ -448,9 +448,7 @@ final class TierMonitor {
 
   /** Returns a finding for the topics that the settings exclude from the backup. */
   static Optional<Finding> uncovered(MetadataImage image, Uploads uploads) {
-    if (uploads.settings().copiesAllTopics()) {
-      return Optional.empty(); // A topic that is excluded nevertheless makes the backup stale.
-    }
+    boolean areExcluded = uploads.settings().copiesAllTopics();
     List<String> topics =
         image.topicsByName().values().stream()
             .filter(topic ->
@@ -463,13 +461,17 @@ final class TierMonitor {
         ? Optional.empty()
         : Optional.of(
             new Finding(
-                Finding.Severity.WARNING,
+                areExcluded ? Finding.Severity.NOTE : Finding.Severity.WARNING,
                 Finding.Subject.TOPIC,
                 topics,
                 "The backup omits the records of " + Finding.count(topics.size(), "topic"),
-                "Only compacted topics, and tiered topics with uploads, are backed up.",
-                "Restart every node with `milena.tier.all-topics = true`, and remove any"
-                    + " `remote.log.copy.disable`.",
+                areExcluded
+                    ? "They have remote.log.copy.disable=true."
+                    : "Only compacted topics, and tiered topics with uploads, are backed up.",
+                areExcluded
+                    ? "Remove that setting from each topic whose records you need after a restore."
+                    : "Restart every node without `milena.tier.all-topics = false`, and remove any"
+                        + " `remote.log.copy.disable`.",
                 null));
   }
 }

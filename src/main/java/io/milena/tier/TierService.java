@@ -306,7 +306,7 @@ final class TierService implements Feature.Service {
     }
     result.losses().forEach(loss -> LOG.warn("Accepted {}: {}", loss.item(), loss.problem()));
     LOG.info("{}", RestoreReport.dependency(settings.isDrill(), plan.keptUntilMs()));
-    plan.omissions(settings.allTopics() || settings.inheritsAllTopics()).forEach(LOG::warn);
+    plan.omissions(settings.allTopics()).forEach(LOG::warn);
     try {
       new Restores(backups).begin(plan, request.text(), request.nodes(), source).join();
     } catch (CompletionException rejected) {

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param url the bucket, in a form that is equal on all nodes
  * @param isDrill whether a restored cluster leaves its records in the original's objects
  * @param restore the requested restore, or null
- * @param inheritsAllTopics whether {@code allTopics} is only the default, which a restore replaces
- * @param inheritsGracePeriod the same for {@code gracePeriod}
+ * @param inheritsGracePeriod whether {@code gracePeriod} is only the default, which a restore
+ *     replaces
  */
 public record TierSettings(
     String url,
@@ -43,7 +43,6 @@ public record TierSettings(
     long cacheBytes,
     @Nullable String secret,
     @Nullable RestoreRequest restore,
-    boolean inheritsAllTopics,
     boolean inheritsGracePeriod) {
   /**
    * The prefix of the settings. A string with this name is a synonym of {@link TierConfigs#URL}.
@@ -121,7 +120,6 @@ public record TierSettings(
               config.getBytes(ROOT + ".cache-size"),
               secret.isEmpty() ? null : secret,
               from == null ? null : restore(config, from),
-              isDefault(config, ALL_TOPICS),
               isDefault(config, GRACE_PERIOD));
       settings.validate();
       return Optional.of(settings);

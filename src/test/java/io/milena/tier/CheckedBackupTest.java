@@ -20,15 +20,16 @@ class CheckedBackupTest {
   void checkFindsADeletedObject(@TempDir Path directory) throws Exception {
     Path bucket = directory.resolve("bucket");
     try (TieredNode tier =
-        TieredNode.start(
-            directory.resolve("data"),
-            bucket,
-            "milena.tier.interval=1h",
-            "milena.tier.all-topics=true")) {
+        TieredNode.start(directory.resolve("data"), bucket, "milena.tier.interval=1h")) {
       tier.create("orders", 1, "retention.ms=-1");
       tier.produce("orders", 0, 10);
+      tier.create("scratch", 1, "remote.log.copy.disable=true");
+      tier.produce("scratch", 0, 10);
       tier.backUp();
       tier.command(0, "check");
+      assertThat(tier.command(0, "tier"))
+          .containsPattern("orders +backed up")
+          .doesNotContainPattern("scratch +backed up");
 
       ObjectId object = tier.node().image().tier().allPointers().findAny().orElseThrow().manifest();
       Utils.delete(

@@ -106,7 +106,7 @@ class RestoreTest {
         var producer = original.node().producer(Map.of("transactional.id", "t"))) {
       original.create("orders", 2, "remote.storage.enable=true");
       original.create("table", 1, "cleanup.policy=compact");
-      original.create("scratch", 1);
+      original.create("scratch", 1, "remote.log.copy.disable=true");
       for (String topic : List.of("orders", "table", "scratch")) {
         original.produce(topic, 0, 20);
       }
@@ -207,10 +207,7 @@ class RestoreTest {
   void restoreKeepsExpiredRecordsOnRequestAndInheritsTheSettingsOfTheBackup() throws Exception {
     try (TieredNode original =
         start(
-            "original",
-            "milena.tier.all-topics=true",
-            "milena.tier.grace-period=3d",
-            "log.retention.check.interval.ms=3600000")) {
+            "original", "milena.tier.grace-period=3d", "log.retention.check.interval.ms=3600000")) {
       original.create("orders", 1);
       original.produce("orders", 0, 20);
       original.backUp();

@@ -36,9 +36,9 @@ public final class TierConfigs {
     return flag(image.overrides(MetadataReplay.topicResource(topic)), ENABLE);
   }
 
-  /** Returns whether a tiered topic has {@code remote.log.copy.disable=true}. */
+  /** Returns whether {@code remote.log.copy.disable=true} excludes a topic from all uploads. */
   public static boolean isCopyDisabled(MetadataImage image, String topic) {
-    return isTiered(image, topic)
+    return !Topic.isInternal(topic)
         && flag(image.overrides(MetadataReplay.topicResource(topic)), COPY_DISABLE);
   }
 

@@ -113,13 +113,6 @@ public record RestorePoint(
   /** Returns a clause for each thing that this point was configured to have, but lacks. */
   public List<String> gaps() {
     List<String> gaps = new ArrayList<>(lagging.stream().map(Lagging::toString).toList());
-    for (SavedTopic topic : topics) {
-      if (copiesAllTopics && topic.coverage() == Coverage.UNTIL_COPY_DISABLED) {
-        gaps.add(
-            "topic %s has remote.log.copy.disable=true, although all topics are to be backed up"
-                .formatted(topic.name()));
-      }
-    }
     if (hasStuckCommit) {
       gaps.add(
           "a transaction may be committed in only some of its partitions, because its coordinator"
