@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -282,13 +283,33 @@ class BucketScenariosTest {
   }
 
   @Test
-  void topicWithoutUploadsMakesABackupOfAllTopicsIncomplete() {
-    uploaded("t", TIERED, "remote.log.copy.disable=true");
+  void excludedTopicsAreListedAndLeaveTheBackupComplete() {
+    uploaded("frozen", TIERED, "remote.log.copy.disable=true");
+    VirtualReplica excluded = uploaded("plain", "remote.log.copy.disable=true");
+    uploaded("saved");
 
-    CompletePoints.Age age = cluster.completePointAge();
+    assertThat(excluded.pointer().manifest()).isNull();
+    assertThat(cluster.completePointAge().ms()).isBetween(0L, 600_000L);
+    assertThat(TierMonitor.uncovered(cluster.image(), cluster.uploads).orElseThrow().names())
+        .containsExactly("frozen", "plain");
+  }
 
-    assertThat(age.ms()).isEqualTo(CompletePoints.NONE);
-    assertThat(age.cause()).contains("topic t has remote.log.copy.disable=true");
+  /** The cluster has more objects than a sample, and is down for the whole period. */
+  @Test
+  void everyObjectIsReadWithinFourteenDays() throws IOException {
+    int partitions = 300;
+    cluster.create("t", partitions, "retention.ms=-1");
+    cluster.all().forEach(replica -> replica.produce(1));
+    cluster.run(SWEEP);
+    for (VirtualReplica replica : cluster.all()) {
+      ObjectDamage.FLIPPED_BIT.apply(store, keyOf(replica, 0), random);
+    }
+
+    cluster.skip(Duration.ofDays(14));
+    cluster.restart();
+    cluster.run(3);
+
+    assertThat(cluster.leader.audits().damageTotal()).isEqualTo(partitions);
   }
 
   @ParameterizedTest

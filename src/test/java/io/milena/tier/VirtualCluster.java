@@ -34,6 +34,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URL;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -239,6 +240,11 @@ final class VirtualCluster implements ReplicaDirectory, CutParticipant.Coordinat
     runTasks();
     assertThat(image().tier().state().isRestoring()).as(leader.problem()).isFalse();
     return this;
+  }
+
+  /** Lets time pass in which nothing runs. */
+  void skip(Duration downtime) {
+    time.nowMs += downtime.toMillis();
   }
 
   /** Lets a number of intervals between restore points pass. */

@@ -22,7 +22,7 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * Finds the damaged objects that the current pointers refer to. It compares the size of each with a
- * listing, and reads a random sample. The methods block.
+ * listing, and reads those of a {@link ReadWindow} and a random sample. The methods block.
  */
 final class Audit {
   private static final int SAMPLE_OBJECTS = 200;
@@ -40,11 +40,14 @@ final class Audit {
   private final Bucket bucket;
   private final long namespace;
   private final DigestFilter wholeDigests;
+  private final ReadWindow window;
   private final RandomGenerator random;
   private final Queue<Use> sample = new PriorityQueue<>(Comparator.comparingLong(Use::rank));
   private final Map<Partition, OffsetSet> damaged = new LinkedHashMap<>();
 
-  private Audit(Bucket bucket, long namespace, DigestFilter wholeDigests) throws IOException {
+  private Audit(Bucket bucket, long namespace, DigestFilter wholeDigests, ReadWindow window)
+      throws IOException {
+    this.window = window;
     this.bucket = bucket;
     this.namespace = namespace;
     this.random = new SplittableRandom(bucket.random());
@@ -59,8 +62,9 @@ final class Audit {
   }
 
   /** Returns a report for each partition with damage. */
-  static List<TierCommand.ReportDamage> run(Bucket bucket, TierImage image) throws IOException {
-    return run(bucket, image, true);
+  static List<TierCommand.ReportDamage> run(Bucket bucket, TierImage image, ReadWindow window)
+      throws IOException {
+    return run(bucket, image, window, true);
   }
 
   /**
@@ -68,13 +72,14 @@ final class Audit {
    */
   static List<TierCommand.ReportDamage> withoutSample(Bucket bucket, TierImage image)
       throws IOException {
-    return run(bucket, image, false);
+    return run(bucket, image, new ReadWindow(0, 0), false);
   }
 
   private static List<TierCommand.ReportDamage> run(
-      Bucket bucket, TierImage image, boolean readsSample) throws IOException {
+      Bucket bucket, TierImage image, ReadWindow window, boolean readsSample) throws IOException {
     try (DigestFilter digests = new DigestFilter(bucket.heap(), image.state().generation())) {
-      return run(new Audit(bucket, image.state().home().namespace(), digests), image, readsSample);
+      return run(
+          new Audit(bucket, image.state().home().namespace(), digests, window), image, readsSample);
     }
   }
 
@@ -147,15 +152,20 @@ final class Audit {
     check(partition, uses);
   }
 
-  private void check(Partition partition, Map<ObjectId, OffsetSet> uses) {
-    uses.forEach(
-        (object, offsets) -> check(new Use(partition, object, offsets, random.nextLong())));
+  private void check(Partition partition, Map<ObjectId, OffsetSet> uses) throws IOException {
+    for (Map.Entry<ObjectId, OffsetSet> use : uses.entrySet()) {
+      check(new Use(partition, use.getKey(), use.getValue(), random.nextLong()));
+    }
     uses.clear();
   }
 
-  private void check(Use use) {
+  private void check(Use use) throws IOException {
     if (!wholeDigests.mayContain(use.object().digest())) {
       report(use.partition(), use.offsets());
+      return;
+    }
+    if (window.includes(use.object().digest())) {
+      read(use);
       return;
     }
     sample.add(use);
@@ -168,15 +178,19 @@ final class Audit {
     for (long bytes = 0; !sample.isEmpty() && bytes < SAMPLE_BYTES; ) {
       Use use = sample.remove();
       bytes += use.object().sizeBytes();
-      attempt(
-          use.partition(),
-          use.offsets(),
-          () -> {
-            if (!bucket.isIntact(use.object())) {
-              report(use.partition(), use.offsets());
-            }
-          });
+      read(use);
     }
+  }
+
+  private void read(Use use) throws IOException {
+    attempt(
+        use.partition(),
+        use.offsets(),
+        () -> {
+          if (!bucket.isIntact(use.object())) {
+            report(use.partition(), use.offsets());
+          }
+        });
   }
 
   private void report(Partition partition, OffsetSet offsets) {

@@ -56,6 +56,12 @@ public final class BackupLeader {
   private @Nullable String problem;
   private @Nullable String sweepProblem;
 
+  /** The window of the last audit that this node has completed. */
+  private volatile @Nullable ReadWindow lastAudit;
+
+  /** The start of the windows whose audits have failed on this node since then. */
+  private volatile long unreadFromMs = Long.MAX_VALUE;
+
   private volatile List<String> gaps = List.of();
 
   public BackupLeader(BackupContext context, Uploads uploads, TaskFailures failures) {
@@ -158,7 +164,7 @@ public final class BackupLeader {
                 isSweepRequested ? 0 : settings.graceMs() / SWEEPS_PER_GRACE_PERIOD)) {
       return new TierCommand.BeginSweep(state.generation(), expiryMs, expiryMs - settings.graceMs())
           .submit(context.metadata())
-          .thenRunAsync(this::startSweep, context.executor());
+          .thenRunAsync(() -> startSweep(state.sweptMs(), expiryMs), context.executor());
     }
     // A cluster that has never had a topic must not become a candidate for a restore.
     boolean isDue =
@@ -200,7 +206,19 @@ public final class BackupLeader {
     isSweepRequested = true;
   }
 
-  private synchronized void startSweep() {
+  /**
+   * @param previousMs when the previous sweep began
+   * @param beginMs when this one does
+   */
+  private synchronized void startSweep(long previousMs, long beginMs) {
+    // The previous sweep may have failed, or been interrupted on another node.
+    ReadWindow done = lastAudit;
+    long fromMs =
+        done != null && done.toMs() == previousMs
+            ? previousMs
+            : previousMs - uploads.settings().graceMs() / SWEEPS_PER_GRACE_PERIOD;
+    ReadWindow window = new ReadWindow(Math.min(fromMs, unreadFromMs), beginMs);
+    unreadFromMs = window.fromMs();
     isSweepRequested = false;
     sweep =
         context
@@ -214,7 +232,9 @@ public final class BackupLeader {
                 LOG.debug("Cannot write the marker, which no deletion needs", failure);
               }
               try {
-                var _ = audits.report(image, Audit.run(context.bucket(), image.tier()));
+                var _ = audits.report(image, Audit.run(context.bucket(), image.tier(), window));
+                lastAudit = window;
+                unreadFromMs = Long.MAX_VALUE;
               } catch (IOException | RuntimeException failure) {
                 // The sweep does not depend on the audit.
                 var _ = Sweep.run(context.bucket(), image.tier());
