@@ -1,10 +1,10 @@
 package io.milena.link;
 
 import io.milena.replication.MirrorAppend;
-import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.segment.LogView;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -63,8 +63,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
     return log.logStartOffset() == 0
         && log.latestLeaderEpoch() <= 0
         && log.sizeBytes()
-            == BatchLayout.HEADER_BYTES
-                * Math.ceilDiv(log.logEndOffset(), MirrorLog.FILLER_OFFSETS_MAX);
+            == BatchLayout.HEADER_BYTES * Math.ceilDiv(log.logEndOffset(), Fillers.OFFSETS_MAX);
   }
 
   /** Returns the epoch with which the source detects that it has truncated (KIP-595), or -1. */
@@ -134,7 +133,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
       // The checksum covers neither the base offset nor the epoch.
       if (batch.leaderEpoch() < epoch
           || batch.lastOffset() < end
-          || (overlaps && !MirrorLog.isFiller(batch))
+          || (overlaps && !Fillers.isFiller(batch))
           || skipsHighWatermark) {
         return new Stop(
             "the batch with offsets %d to %d and leader epoch %d does not continue the mirror at offset %d"
@@ -145,11 +144,11 @@ public record MirrorFetch(ReplicaView view, long offset) {
             "the mirror lagged for longer than delete.retention.ms, so the source may have compacted tombstones from offset %d on %s"
                 .formatted(end, MISSED));
       }
-      if (batch.baseOffset() != end || MirrorLog.isFiller(batch)) {
+      if (batch.baseOffset() != end || Fillers.isFiller(batch)) {
         // A filler of a Milena source is a run of its own, because it may have to start a segment.
         addRun(runs, bytes, runStart, at);
         runs.addAll(
-            MirrorLog.fillers(
+            Fillers.of(
                 end,
                 overlaps ? batch.nextOffset() : batch.baseOffset(),
                 isBlank && at == 0 ? 0 : batch.leaderEpoch()));
@@ -162,7 +161,7 @@ public record MirrorFetch(ReplicaView view, long offset) {
     }
     addRun(runs, bytes, runStart, at);
     if (end < offset && response.highWatermark() == offset) {
-      runs.addAll(MirrorLog.fillers(end, offset, 0)); // The source has deleted all of its records.
+      runs.addAll(Fillers.of(end, offset, 0)); // The source has deleted all of its records.
       end = offset;
     }
     // A log start offset within the leading fillers would look like unread records were deleted.

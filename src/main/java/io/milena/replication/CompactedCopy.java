@@ -3,6 +3,7 @@ package io.milena.replication;
 import static io.milena.storage.segment.CompactionState.NO_SOURCE;
 
 import io.milena.storage.ReplicatedLog;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogView;
@@ -103,8 +104,7 @@ public final class CompactedCopy {
     long offset = log.logEndOffset();
     // The log remains partial until the append, so a crash between the steps repeats both.
     return log.updateCompaction(CompactionState.of(offset + 1, offset + 1, 0))
-        .then(() ->
-            log.appendAsFollower(MirrorLog.fillers(offset, offset + 1, leaderEpoch).getFirst(), 0))
+        .then(() -> log.appendAsFollower(Fillers.of(offset, offset + 1, leaderEpoch).getFirst(), 0))
         .then(LogStep::done);
   }
 }

@@ -10,6 +10,7 @@ import io.milena.metadata.image.tier.TierPointer;
 import io.milena.storage.ReplicatedLog;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.segment.LogFailedException;
@@ -972,11 +973,7 @@ public final class ReplicaCore {
             CompactedCopy.beforeAppend(
                 log.view().compaction(), end, fromNothing, response.compaction(), leaderEpoch))
         .then(() ->
-            log.appendAsFollower(
-                config.mirror() == null
-                    ? response.records()
-                    : MirrorLog.continuing(response.records(), log.logEndOffset()),
-                nowMs))
+            log.appendAsFollower(Fillers.continuing(response.records(), log.logEndOffset()), nowMs))
         .thenCompose(outcome ->
             outcome instanceof AppendOutcome.Rejected rejected
                 ? LogStep.of(

@@ -8,6 +8,7 @@ import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.BatchValidation;
 import io.milena.storage.batch.BatchValidation.Valid;
 import io.milena.storage.batch.BatchValidator;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.manifest.ManifestEvent.EpochStarted;
@@ -16,6 +17,7 @@ import io.milena.storage.manifest.ManifestEvent.Truncated;
 import io.milena.storage.manifest.ManifestWrite;
 import io.milena.storage.producer.ProducerReplay;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -153,6 +156,7 @@ final class LogAppender {
     private final long nowMs;
     private int at;
     boolean isAtEnd;
+    private @Nullable BatchHeader gap;
     AppendOutcome.@Nullable Rejected rejection;
 
     FollowerAppend(ByteBuffer bytes, long nowMs) {
@@ -164,7 +168,7 @@ final class LogAppender {
     LogStep<Void> appendNext() {
       Batches batches = nextBatches();
       if (batches.sizeBytes() == 0) {
-        return LogStep.done();
+        return gap == null ? LogStep.done() : leaveGap(gap);
       }
       return append(batches, nowMs)
           .thenRun(() ->
@@ -185,6 +189,10 @@ final class LogAppender {
         }
         rejection = validateFollowerBatch(bytes, at, batch, last + 1, epoch);
         if (rejection != null) {
+          break;
+        }
+        if (Fillers.isGap(batch)) {
+          gap = batch; // It is sent alone.
           break;
         }
         if (at > start
@@ -447,14 +455,32 @@ final class LogAppender {
     }
   }
 
+  /** The epoch of the lost records lets this log detect where another one diverges. */
+  private LogStep<Void> leaveGap(BatchHeader gap) {
+    List<EpochStarted> epoch =
+        gap.leaderEpoch() > log.epochs().latestEpoch()
+            ? List.of(new EpochStarted(gap.leaderEpoch(), gap.baseOffset()))
+            : List.of();
+    return log.operation(
+            "recording a leader epoch", () -> log.manifest.persist(ManifestWrite.required(epoch)))
+        .then(() -> skipTo(gap.nextOffset()));
+  }
+
   /** See {@link PartitionLog#skipTo}. */
   LogStep<Void> skipTo(long offset) {
+    LostRange lost =
+        new LostRange(
+            LostRange.Kind.MISSING,
+            log.logEndOffset,
+            offset,
+            log.producers.firstUndecidedOffset().orElse(offset));
     log.producers.skipTo(offset);
     return log.operation(
             "continuing at offset " + offset,
             () -> rollAt(offset, log.segments.active().createdMs()))
         .thenRun(() -> {
           log.logEndOffset = offset;
+          log.losses = Stream.concat(log.losses.stream(), Stream.of(lost)).toList();
           log.publish();
         });
   }

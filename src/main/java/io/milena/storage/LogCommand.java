@@ -1,6 +1,7 @@
 package io.milena.storage;
 
 import io.milena.storage.manifest.LogStep;
+import io.milena.storage.producer.OpenTransactions;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
@@ -201,6 +202,7 @@ public sealed interface LogCommand<R> {
               ? log.requireScan(segment.baseOffset())
               : LogStep.done())
           .thenRun(() -> segment.overwrite(position, batches))
+          .thenRun(log::onOverwritten)
           .thenReturn(() -> true);
     }
   }
@@ -219,6 +221,56 @@ public sealed interface LogCommand<R> {
         throw failure;
       }
       return LogStep.of(false);
+    }
+  }
+
+  // ---- accepting a loss
+
+  /** Rolls the active segment if it has an offset, because only a sealed one can be replaced. */
+  record Seal(long offset, long nowMs) implements LogCommand<Void> {
+    @Override
+    public LogStep<Void> execute(PartitionLog log) {
+      return offset >= log.activeBaseOffset() ? log.roll(nowMs) : LogStep.done();
+    }
+  }
+
+  /** Returns the open transactions at or before the start of the segment with an offset. */
+  record GetOpenTransactions(long offset) implements LogCommand<OpenTransactions> {
+    @Override
+    public LogStep<OpenTransactions> execute(PartitionLog log) throws IOException {
+      return LogStep.of(log.openTransactions(offset));
+    }
+  }
+
+  /**
+   * Replaces sealed segments with versions that have no loss, and fails the log. Its recovery then
+   * rebuilds the producer state and the transaction indexes, before any reader sees the result.
+   *
+   * @param segments at least one segment, in offset order
+   * @param restart the failure that reopens the log
+   */
+  record AcceptLosses(
+      SegmentSnapshot snapshot, List<Rewritten> segments, LogFailedException restart)
+      implements LogCommand<Boolean> {
+
+    /**
+     * A segment that is complete as {@code .cleaned} files.
+     *
+     * @param discardsBytes whether it lacks bytes of its original, which is therefore quarantined
+     */
+    public record Rewritten(SegmentSummary summary, boolean discardsBytes) {}
+
+    @Override
+    public LogStep<Boolean> execute(PartitionLog log) {
+      if (!segments.stream()
+          .allMatch(
+              each -> snapshot.isCurrent(log, snapshot.indexOf(each.summary().baseOffset())))) {
+        return LogStep.of(false);
+      }
+      return log.acceptLosses(segments)
+          .thenReturn(() -> {
+            throw restart;
+          });
     }
   }
 }

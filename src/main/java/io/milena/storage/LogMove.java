@@ -183,13 +183,21 @@ public final class LogMove {
   /** Restarts the copy at the log start offset, or at the start of the batch that contains it. */
   private static void restartCopy(PartitionLog to, LogView from) throws IOException {
     long start = from.logStartOffset();
-    FileRegion first = from.read(start, 1, from.logEndOffset(), false);
-    to.truncateFullyAndStartAt(Math.min(start, first.firstBatchBaseOffset())).run();
+    long first =
+        from.gapAt(start, false) != null
+            ? start
+            : from.read(start, 1, from.logEndOffset(), false).firstBatchBaseOffset();
+    to.truncateFullyAndStartAt(Math.min(start, first)).run();
   }
 
   private int copyChunk(LogView from, PartitionLog to) throws IOException {
     // If the log start offset is inside a batch, the copy ends before that batch.
     long next = Math.max(to.logEndOffset(), from.logStartOffset());
+    MemoryRecords gap = from.gapAt(next, false);
+    if (gap != null && next >= gapsUpTo(to)) {
+      append(to, gap);
+      return gap.sizeInBytes();
+    }
     FileRegion region = from.read(next, CHUNK_BYTES, from.logEndOffset(), true);
     if (!(region instanceof SegmentRegion(FileChannel channel, long position, int size, long _))
         || channel == null
@@ -202,12 +210,8 @@ public final class LogMove {
     }
     ByteBuffer bytes = SegmentReader.readFully(channel, position, size);
     long before = to.logEndOffset();
-    to.updateCompaction(from.compactionFor(next, region).withGapsUpTo(gapsUpTo(to))).run();
-    AppendOutcome outcome =
-        to.appendAsFollower(MemoryRecords.readableRecords(bytes), clock.wallClockMs()).run();
-    if (outcome instanceof AppendOutcome.Rejected(var _, String message, var _)) {
-      throw new IOException(source.directory() + ": " + message);
-    }
+    to.updateCompaction(from.compaction().withGapsUpTo(gapsUpTo(to))).run();
+    append(to, MemoryRecords.readableRecords(bytes));
     if (to.logEndOffset() == before) {
       throw new IOException(
           source.directory()
@@ -216,6 +220,13 @@ public final class LogMove {
               + ", although the offset is in range");
     }
     return size;
+  }
+
+  private void append(PartitionLog to, MemoryRecords batches) throws IOException {
+    if (to.appendAsFollower(batches, clock.wallClockMs()).run()
+        instanceof AppendOutcome.Rejected(var _, String message, var _)) {
+      throw new IOException(source.directory() + ": " + message);
+    }
   }
 
   private static long gapsUpTo(PartitionLog log) {
@@ -270,6 +281,7 @@ public final class LogMove {
                   clock,
                   new OpenState(from.logEndOffset(), to.manifestNumber(), true))
               .log();
+      var _ = reopened.holdLosses();
     } catch (LogFailedException failure) {
       rename(target, future);
       throw failure;

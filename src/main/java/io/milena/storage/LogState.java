@@ -23,6 +23,7 @@ import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentSummary;
@@ -83,6 +84,9 @@ final class LogState {
   private long syncRequiredFrom;
 
   private long syncRequiredTo;
+
+  /** See {@link PartitionLog#holdLosses}. */
+  List<LostRange> losses = List.of();
 
   volatile PublishedView view;
 
@@ -169,6 +173,9 @@ final class LogState {
                   segments.baseOffsets(),
                   epochs));
     }
+    if (!losses.isEmpty()) {
+      losses = LogLosses.remaining(this);
+    }
     view = newView();
   }
 
@@ -188,6 +195,7 @@ final class LogState {
         manifest.state().confirmedEpoch(),
         compaction(),
         manifest.state().damage().firstLostOffset(),
+        losses,
         areViewsOutdated);
   }
 

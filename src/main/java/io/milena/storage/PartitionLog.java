@@ -17,6 +17,7 @@ import io.milena.storage.manifest.ManifestWrite;
 import io.milena.storage.manifest.ManifestWrite.Postponed;
 import io.milena.storage.manifest.ReplayedManifest;
 import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.producer.OpenTransactions;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
@@ -27,6 +28,7 @@ import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentSummary;
@@ -143,9 +145,8 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Durably accepts the losses that were reported when the log was opened, so that they are not
-   * reported again. Reads still fail at corrupt batches, and at gaps between segments outside the
-   * compacted part.
+   * Durably stops reporting the losses that were reported when the log was opened. Reads still fail
+   * at corrupt batches, and at gaps between segments outside the compacted part.
    *
    * @throws LogFailedException if the manifest cannot be written
    */
@@ -155,6 +156,47 @@ public final class PartitionLog implements ReplicatedLog {
         () ->
             log.commit(new DamageRecorded(LogManifest.NONE, LogManifest.NONE))
                 .thenRun(log::publish));
+  }
+
+  /**
+   * Finds the {@linkplain LogView#losses losses} of a log that has just been opened, so that no
+   * read returns what depends on them. A log that has any is read from the preceding segments on.
+   *
+   * @throws LogFailedException if the log cannot be read
+   */
+  public List<LostRange> holdLosses() {
+    try {
+      log.losses = LogLosses.find(log);
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory, "finding its lost records", e);
+    }
+    log.publish();
+    return log.losses;
+  }
+
+  /**
+   * Durably puts an empty segment in the place of lost first segments. Their records then count as
+   * missing, and not as deleted.
+   *
+   * @return whether such segments were lost, in which case the log must be opened again
+   */
+  public LogStep<Boolean> restoreLostStart() {
+    return log.operation("recording its lost start", () -> LogLosses.restoreLostStart(log));
+  }
+
+  /** See {@link LogCommand.AcceptLosses}. */
+  LogStep<Void> acceptLosses(List<LogCommand.AcceptLosses.Rewritten> segments) {
+    return log.operation("accepting the loss of records", () -> LogLosses.accept(log, segments));
+  }
+
+  /** See {@link LogCommand.GetOpenTransactions}. */
+  OpenTransactions openTransactions(long offset) throws IOException {
+    return LogLosses.openTransactions(log, offset);
+  }
+
+  /** Publishes a view without the losses that a repair in place has ended. */
+  void onOverwritten() {
+    log.publish();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.milena.storage;
 
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchReader;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
@@ -11,6 +12,7 @@ import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.PositionHints;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentFile;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +52,7 @@ final class PublishedView implements LogView {
   private final int confirmedEpoch;
   private final CompactionState compaction;
   private final long firstLostOffset;
+  private final List<LostRange> losses;
 
   /** Whether a segment has been truncated since this view was published. */
   private final AtomicBoolean isOutdated;
@@ -67,7 +71,9 @@ final class PublishedView implements LogView {
       int confirmedEpoch,
       CompactionState compaction,
       long firstLostOffset,
+      List<LostRange> losses,
       AtomicBoolean isOutdated) {
+    this.losses = losses;
     this.isOutdated = isOutdated;
     this.firstLostOffset = firstLostOffset;
     this.confirmedEpoch = confirmedEpoch;
@@ -208,8 +214,11 @@ final class PublishedView implements LogView {
         reader.requireOriginalFile();
       }
       if (first == null) {
-        checkGap(i, budget != null);
+        checkGap(i);
         continue;
+      }
+      if (!losses.isEmpty()) {
+        bound = Math.min(bound, boundAfter(segments[i], first.header()));
       }
       int limit = bound >= endOffset(i) ? reader.sizeBytes() : reader.positionOf(bound);
       int available = limit - first.positionBytes();
@@ -244,18 +253,57 @@ final class PublishedView implements LogView {
   }
 
   /**
+   * Returns the offset at which a read must end because of a loss. It ends before an undecided
+   * transaction too, so that {@code read_committed} consumers get all earlier records.
+   *
+   * @throws CorruptSegmentException if the first batch of the read is suspect
+   */
+  private long boundAfter(Segment segment, BatchHeader first) throws CorruptSegmentException {
+    long bound = Long.MAX_VALUE;
+    for (LostRange loss : losses) {
+      if (loss.kind() == LostRange.Kind.SUSPECT && loss.contains(first.lastOffset())) {
+        throw new CorruptSegmentException(segment, loss, "may not be the ones that were written");
+      }
+      if (loss.firstOffset() > first.lastOffset()) {
+        bound = Math.min(bound, loss.firstOffset());
+      }
+      if (loss.undecidedOffset() > first.lastOffset()) {
+        bound = Math.min(bound, loss.undecidedOffset());
+      }
+    }
+    return bound;
+  }
+
+  /**
    * Checks that a read may skip the offsets from the last batch of a segment to its end.
    *
-   * @param isForClient whether the read must fail even if the records can never be restored.
-   *     Followers and coordinators continue in that case, because they cannot seek past the gap.
    * @throws CorruptSegmentException if the records are lost, and were not removed by compaction
    */
-  private void checkGap(int i, boolean isForClient) throws IOException {
-    boolean isLost = i < segments.length - 1 && !mayEndWithGap(i);
-    if (isLost && (isForClient || !segments[i].precedesPermanentGap())) {
+  private void checkGap(int i) throws IOException {
+    if (i < segments.length - 1 && !mayEndWithGap(i)) {
       throw new CorruptSegmentException(
           segments[i], "the offsets after it up to " + (endOffset(i) - 1) + " are missing");
     }
+  }
+
+  @Override
+  public List<LostRange> losses() {
+    return losses;
+  }
+
+  @Override
+  public @Nullable MemoryRecords gapAt(long offset, boolean onlyIfPermanent) {
+    if (offset < compaction.compactedOffset()
+        || (onlyIfPermanent && !segments[floor(offset)].precedesPermanentGap())) {
+      return null;
+    }
+    for (LostRange loss : losses) {
+      if (loss.kind() == LostRange.Kind.MISSING && loss.contains(offset)) {
+        return Fillers.gap(
+            offset, Math.min(loss.nextOffset(), epochs.nextStartAfter(offset)), epochAt(offset));
+      }
+    }
+    return null;
   }
 
   /** Returns whether compaction, and no loss, explains a gap at the end of a segment. */
@@ -267,7 +315,7 @@ final class PublishedView implements LogView {
   void requireNoGapAfter(int i, long from, long bound) throws IOException {
     SegmentSummary summary = segments[i].summary();
     if (summary != null && Math.max(summary.nextOffset(), from) < Math.min(endOffset(i), bound)) {
-      checkGap(i, true);
+      checkGap(i);
     }
   }
 
@@ -483,12 +531,28 @@ final class PublishedView implements LogView {
   @Override
   public List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset)
       throws IOException {
+    for (LostRange loss : losses) {
+      if (loss.undecidedOffset() < upperBoundOffset && startOffset < loss.firstOffset()) {
+        requireDecided(loss, Math.max(startOffset, logStartOffset));
+      }
+    }
     List<TransactionIndex.Entry> entries = abortedEntries(startOffset, upperBoundOffset);
     List<AbortedTransaction> found = new ArrayList<>(entries.size());
     for (TransactionIndex.Entry entry : entries) {
       found.add(new AbortedTransaction(entry.producerId(), entry.firstOffset()));
     }
     return found;
+  }
+
+  /** A read that starts with an earlier batch ends before the transaction. */
+  private void requireDecided(LostRange loss, long startOffset) throws IOException {
+    long first = read(startOffset, 1, Long.MAX_VALUE, true).firstBatchBaseOffset();
+    if (loss.leavesUndecided(Math.max(first, startOffset))) {
+      throw new CorruptSegmentException(
+          segments[floor(loss.firstOffset())],
+          loss,
+          "may have had the outcome of the transaction at offset " + loss.undecidedOffset());
+    }
   }
 
   /** Returns the index entries of {@link #abortedTransactions}. */

@@ -1,14 +1,14 @@
 package io.milena.storage;
 
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentSummary.DamagedRange;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The segments of a log at one point in time. The snapshot is taken on the log's owner thread, and
@@ -98,26 +98,13 @@ public final class SegmentSnapshot {
     return nextOffset < endOffset(index) && !view.mayEndWithGap(index);
   }
 
-  /**
-   * Offsets whose records are lost.
-   *
-   * @param lastOffset the inclusive end
-   */
-  public record Gap(long firstOffset, long lastOffset) {}
-
-  /**
-   * Returns the offsets that are missing after sealed segments, in ascending order. This reads only
-   * the end of each segment.
-   */
-  public List<Gap> gaps() throws IOException {
-    List<Gap> gaps = new ArrayList<>();
-    for (int index = indexOf(view.logStartOffset()); !isActive(index); index++) {
-      long nextOffset = Math.max(reader(index).nextOffset(), view.logStartOffset());
-      if (isMissingRecordsAfter(index, nextOffset)) {
-        gaps.add(new Gap(nextOffset, endOffset(index) - 1));
-      }
-    }
-    return gaps;
+  /** Returns the {@linkplain LostRange.Kind#SUSPECT suspect} part of a segment, or null. */
+  public @Nullable LostRange suspectPart(int index) {
+    return view.losses().stream()
+        .filter(loss -> loss.kind() == LostRange.Kind.SUSPECT)
+        .filter(loss -> indexOf(loss.firstOffset()) == index)
+        .findFirst()
+        .orElse(null);
   }
 
   /**

@@ -7,9 +7,9 @@ import io.milena.metadata.image.Link;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.Mirror.State;
 import io.milena.replication.KeyedWorkload;
-import io.milena.replication.MirrorLog;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
+import io.milena.storage.batch.Fillers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -117,7 +117,7 @@ final class SimulatedMirror {
             ByteBuffer.allocate(8).putLong(nextValue++).array());
     source.get(partition).add(batch);
     History history = cluster.checker.history(partition);
-    MirrorLog.fillers(end, offset, end == 0 ? 0 : sourceEpoch).forEach(history::onSent);
+    Fillers.of(end, offset, end == 0 ? 0 : sourceEpoch).forEach(history::onSent);
     history.onSent(batch);
   }
 

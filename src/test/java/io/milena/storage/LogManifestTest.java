@@ -15,7 +15,6 @@ import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
-import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.RegionReader;
@@ -296,17 +295,18 @@ class LogManifestTest {
     Files.delete(segment(2));
     open(CLOSED);
     log.acceptLoss().run();
+    var _ = log.holdLosses();
+    assertThat(log.view().gapAt(2, true)).as("another replica may have the records").isNull();
     new SegmentSnapshot(log).segment(0).markPermanentGap();
-    FileRegion region = log.view().read(2, 1_000, 8, true);
-    MemoryRecords records = RegionReader.read(region);
-    CompactionState ofLeader = log.view().compactionFor(2, region);
+    MemoryRecords gap = log.view().gapAt(2, true);
+    MemoryRecords records = RegionReader.read(log.view().read(4, 1_000, 8, true));
     log.truncateFullyAndStartAt(2).run();
 
     assertThat(log.appendAsFollower(records, 1).run())
         .isInstanceOfSatisfying(
             AppendOutcome.Rejected.class,
             rejected -> assertThat(rejected.error()).isEqualTo(Errors.CORRUPT_MESSAGE));
-    log.updateCompaction(ofLeader).run();
+    assertThat(log.appendAsFollower(gap, 1).run()).isInstanceOf(AppendOutcome.Appended.class);
     assertThat(log.appendAsFollower(records, 1).run()).isInstanceOf(AppendOutcome.Appended.class);
   }
 

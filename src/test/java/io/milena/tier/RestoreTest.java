@@ -38,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -47,6 +48,7 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -411,6 +413,9 @@ class RestoreTest {
     try (TieredNode node = start("data", settings)) {
       for (String topic : List.of("plain", "table", "tiered")) {
         node.produce(topic, 60, 70);
+        assertWaitsAtTheTransaction(node, topic);
+        assertThat(node.command(0, "scrub --accept-loss " + topic + "-0 --execute"))
+            .contains("offsets 61 to 61", "transaction from offset 10");
         assertThat(node.consume(topic, 0)).as(topic).isEqualTo(numbers(0, 70));
       }
       assertThat(node.consume("head", 0)).hasSize(61).contains("unstable");
@@ -421,7 +426,7 @@ class RestoreTest {
 
   @Test
   @Tag("extended")
-  void repairAfterACrashLeavesATransactionOpenIfTheBucketHasEveryRecord() throws Exception {
+  void repairAfterACrashWaitsBecauseTheCheckpointMayLackAMarker() throws Exception {
     String[] settings = {"milena.tier.all-topics=true", "milena.tier.interval=1h"};
     Path checkpoint = directory.resolve("data/partitions/checkpoint");
     byte[] ofRunningNode;
@@ -445,8 +450,24 @@ class RestoreTest {
     Utils.delete(segment("open", 0).getParent().toFile());
 
     try (TieredNode node = start("data", settings)) {
-      assertThat(node.offset("open", OffsetSpec.latest())).as("no marker was added").isEqualTo(61);
+      assertWaitsAtTheTransaction(node, "open");
+      assertThat(node.command(1, "scrub --accept-loss open-0")).contains("offsets 61 to 61");
     }
+  }
+
+  /** The transaction at offset 10 is neither committed nor aborted. */
+  private static void assertWaitsAtTheTransaction(TieredNode node, String topic) throws Exception {
+    TopicPartition partition = new TopicPartition(topic, 0);
+    Await.until(() -> node.offset(topic, OffsetSpec.latest()) > 61, "the log has a gap");
+    var stable = new ListOffsetsOptions(IsolationLevel.READ_COMMITTED);
+    assertThat(
+            node.admin()
+                .listOffsets(Map.of(partition, OffsetSpec.latest()), stable)
+                .partitionResult(partition)
+                .get()
+                .offset())
+        .as(topic)
+        .isEqualTo(10);
   }
 
   private static void produceAroundTransaction(

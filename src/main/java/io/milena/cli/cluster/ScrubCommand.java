@@ -8,8 +8,10 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
+import io.milena.cli.TerminalPrompt;
 import io.milena.network.peer.PrivateClient;
 import io.milena.replication.actor.scrub.ScrubStatus;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -24,6 +26,7 @@ import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,7 +38,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Show or start the verification of all stored records.",
+      "Show or start the verification of all stored records, or accept a loss.",
       "Each node verifies its replicas in the background, and repairs corruption from other"
           + " replicas. FOUND and REPAIRED count corrupt ranges since the node started. SKIPPED"
           + " counts the offline replicas and unreadable segments of the current or last pass."
@@ -44,6 +47,8 @@ import picocli.CommandLine.Option;
     footer = {
       "  bin/milena scrub",
       "  bin/milena scrub --start --wait --node 2",
+      "  bin/milena scrub --accept-loss orders-2      # shows what is lost",
+      "  bin/milena scrub --accept-loss orders-2 --execute",
       "",
       "Exit codes: 0 success, 1 corruption remains or something was skipped, 4 a node did",
       "not respond."
@@ -65,11 +70,30 @@ public final class ScrubCommand implements Callable<Integer> {
   @Option(names = "--node", paramLabel = "ID", description = "Only this node. Default: all nodes.")
   private @Nullable Integer nodeId;
 
+  @Option(
+      names = "--accept-loss",
+      paramLabel = "TOPIC-PARTITION",
+      description =
+          "Show the records of a partition that no replica can repair, and with --execute give them"
+              + " up on all replicas. Its readers then continue after them. A transaction whose"
+              + " marker may be among them is aborted in this partition.")
+  private @Nullable String lossOf;
+
+  @Option(names = "--execute", description = "Accept the loss. This cannot be undone.")
+  private boolean isExecuted;
+
+  @Mixin private TerminalPrompt prompt = new TerminalPrompt();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
   @Override
   public Integer call() throws InterruptedException {
+    if (lossOf != null) {
+      return acceptLoss(lossOf);
+    }
+    if (isExecuted) {
+      throw CliException.usage("--execute requires --accept-loss");
+    }
     List<Node> nodes = nodes();
     PrivateClient client = connection.privateClient();
     Map<Node, ScrubStatus> statuses = query(client, nodes, start);
@@ -84,6 +108,23 @@ public final class ScrubCommand implements Callable<Integer> {
     return statuses.values().stream().anyMatch(each -> each.unrepaired() + each.skipped() > 0)
         ? ExitCode.FAILURE
         : ExitCode.OK;
+  }
+
+  private int acceptLoss(String name) throws InterruptedException {
+    TopicPartition partition = LogFiles.partitionOf(name);
+    if (partition == null) {
+      throw CliException.usage("--accept-loss needs a partition such as orders-2, not " + name);
+    }
+    if (start || waits || nodeId != null) {
+      throw CliException.usage("--accept-loss cannot be combined with --start, --wait or --node");
+    }
+    if (isExecuted) {
+      prompt.confirm("Give up the lost records of %s? This cannot be undone.".formatted(name));
+    }
+    try (Admin admin = connection.admin()) {
+      LossReview review = new LossReview(partition, admin, connection, output);
+      return isExecuted ? review.accept() : review.show();
+    }
   }
 
   private List<Node> nodes() {
@@ -112,7 +153,9 @@ public final class ScrubCommand implements Callable<Integer> {
         InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
         statuses.put(
             node,
-            ScrubApi.RPC.call(client, address, new ScrubApi.Request(starts), timeoutMs).status());
+            ScrubApi.RPC
+                .call(client, address, new ScrubApi.Request(starts, null, false), timeoutMs)
+                .status());
       } catch (IOException failure) {
         output.warning("no response from node " + node.id() + ": " + failure.getMessage());
       }

@@ -6,8 +6,8 @@ import io.milena.link.RangeChecksums;
 import io.milena.link.ReturnPlan;
 import io.milena.link.client.Brokers;
 import io.milena.link.client.LogBound;
-import io.milena.replication.MirrorLog;
 import io.milena.replication.Replica;
+import io.milena.storage.batch.Fillers;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -177,7 +177,7 @@ final class ReturnWriter extends BrokerTransfer {
           IsolationLevel.READ_COMMITTED);
     }
     // Deleted records become markers. Kafka Streams deletes records as soon as it has read them.
-    return new PartitionData().setRecords(MirrorLog.fillers(offset, start, 0).getFirst());
+    return new PartitionData().setRecords(Fillers.of(offset, start, 0).getFirst());
   }
 
   /** Finds the end of the broker's log, and verifies that a link has written its last batch. */

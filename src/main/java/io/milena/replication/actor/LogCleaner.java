@@ -9,11 +9,11 @@ import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.CleanableLog;
 import io.milena.storage.LogCommand;
-import io.milena.storage.SegmentSnapshot.Gap;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
 import io.milena.storage.compaction.CompactionThrottle;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LostRange;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -331,38 +330,22 @@ final class LogCleaner {
   }
 
   /**
-   * Starts a repair if the log has lost records that another replica may have. Compaction must wait
-   * for it, because the loss would afterwards look like one of compaction's own gaps. It does not
-   * wait if every replica lacks the records, because the log would then grow without limit.
+   * Postpones the compaction of a log that has lost records. The loss would afterwards look like
+   * one of compaction's own gaps, and may include the outcome of a transaction.
    */
-  private boolean awaitsRepair(ReplicaHandle handle) throws IOException, InterruptedException {
-    List<Gap> gaps = handle.execute(new LogCommand.GetSegments()).gaps();
-    if (gaps.isEmpty()) {
+  private boolean awaitsRepair(ReplicaHandle handle) {
+    List<LostRange> losses = handle.view().log().losses();
+    if (losses.isEmpty()) {
       return false;
     }
-    if (handle.hasOthers()) {
-      // The attempt must end first, because it would not find the gap in a compacted log.
-      try {
-        var _ = clock.await(handle.repair(gaps.getFirst().firstOffset()).toCompletableFuture());
-      } catch (ExecutionException failure) {
-        throw new IOException(failure.getCause());
-      }
-    }
-    if (!handle.hasOthers() || gaps.stream().allMatch(gap -> othersLack(handle, gap))) {
-      for (Gap gap : gaps) {
-        LOG.error(
-            "Partition {} has lost the records at offsets {} to {}, and no other replica has them",
-            handle.partition(),
-            gap.firstOffset(),
-            gap.lastOffset());
-      }
-      return false;
-    }
+    long offset = losses.getFirst().firstOffset();
     LOG.warn(
-        "Compaction of {} is postponed until the missing records at offset {} are repaired",
+        "Compaction of {} is postponed, because it has lost records at offset {}. {}",
         handle.partition(),
-        gaps.getFirst().firstOffset());
+        offset,
+        LostRange.remedy(handle.partition()));
     awaitRepair(handle);
+    var _ = handle.repair(offset);
     return true;
   }
 
@@ -371,11 +354,6 @@ final class LogCleaner {
     state.awaitsRepair = true;
     state.resting = null;
     state.restUntilNanos = clock.monotonicNanos() + REST_NANOS;
-  }
-
-  /** Checks both ends, because another replica may have lost only a part of the same records. */
-  private static boolean othersLack(ReplicaHandle handle, Gap gap) {
-    return handle.othersLack(gap.firstOffset()) && handle.othersLack(gap.lastOffset());
   }
 
   private void onFailure(Due due, Exception failure) throws InterruptedException {

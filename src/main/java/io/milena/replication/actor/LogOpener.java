@@ -262,11 +262,7 @@ final class LogOpener {
                           remote,
                           directory,
                           opened,
-                          BackupRepair.of(
-                              opened,
-                              handle.offsets(),
-                              backup,
-                              failure == null ? extended : backup),
+                          BackupRepair.of(opened, backup, failure == null ? extended : backup),
                           failure);
                     } catch (RuntimeException e) {
                       onFailure(e);
@@ -329,6 +325,7 @@ final class LogOpener {
             repair.records().endOffset() - 1);
         handle.onLoss("its log lacks records that the bucket has");
       }
+      losses.onBackupRepair(repair);
       var _ =
           repair
               .run(remote, directory, handle.topicId(), clock)
@@ -392,6 +389,11 @@ final class LogOpener {
         OfflineRepair repair = losses.offlineRepair(opened);
         if (repair != null) {
           repairOffline(log, repair);
+          return false;
+        }
+        if (losses.restoreLostStart(opened)) {
+          discard(log);
+          run();
           return false;
         }
         LogLoss loss = losses.settle(opened, checkpoints);

@@ -1,12 +1,12 @@
 package io.milena.replication.actor;
 
-import io.milena.metadata.image.tier.TierPointer;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.LogSummary.Position;
 import io.milena.metadata.placement.RepairSource;
 import io.milena.replication.actor.replica.Damage;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.replica.ReplicaLifecycle;
+import io.milena.replication.actor.scrub.BackupRepair;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.recovery.OpenState;
@@ -14,6 +14,7 @@ import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.recovery.RecoveryTable;
 import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * it. A replica that is being repaired from the leader truncates its log and catches up. Corrupt
  * batches or missing files alone are no reason to truncate, because the log may have the only valid
  * copy of a later batch: an {@link OfflineRepair} decides that. A replica that is alone, or has won
- * an election, continues with what it has.
+ * an election, continues with what it has. Its losses then remain as {@link LostRange}s, which no
+ * reader passes, and their offsets are not reused.
  */
 final class LossHandling {
 
@@ -42,6 +44,14 @@ final class LossHandling {
   private long firstLostOffset = Long.MAX_VALUE;
 
   private boolean hasEndedOffline;
+
+  /**
+   * Whether a repair from the bucket has replaced the end of the log, which may have been later.
+   */
+  private boolean isEndFromBackup;
+
+  /** The faults that were found before the log was opened again to restore its start. */
+  private List<String> earlierFaults = List.of();
 
   LossHandling(ReplicaHandle handle, ReplicaLifecycle state) {
     this.handle = handle;
@@ -124,6 +134,9 @@ final class LossHandling {
       return OfflineRepair.ofMissingFiles(log, offset);
     }
     List<RecoveryReport.CorruptRange> ranges = rangesBefore(firstLostOffset, opened);
+    if (opened.report().firstMissingOffset().orElse(Long.MAX_VALUE) < log.logEndOffset()) {
+      return OfflineRepair.ofRangesBeforeGap(log, ranges, offset);
+    }
     return ranges.isEmpty() ? null : OfflineRepair.ofRanges(log, ranges);
   }
 
@@ -131,6 +144,32 @@ final class LossHandling {
   void onOfflineRepair(OfflineRepair ended) {
     firstLostOffset = Math.min(firstLostOffset, ended.truncationOffset());
     hasEndedOffline = true;
+  }
+
+  /** Records that a repair from the bucket is about to run. */
+  void onBackupRepair(BackupRepair backup) {
+    isEndFromBackup |= backup.log().logEndOffset() < backup.records().endOffset();
+  }
+
+  /**
+   * Makes the lost first segments of a sole replica a gap, because readers would take them for
+   * deleted records. With other replicas, they are repaired or cost an unclean election.
+   *
+   * @return whether the caller must reopen the log
+   */
+  boolean restoreLostStart(PartitionLog.Opened opened) {
+    PartitionLog log = opened.log();
+    RecoveryReport report = opened.report();
+    // Without its manifest, only a log that deletes nothing knows where it started.
+    boolean isLost =
+        report.firstMissingOffset().orElse(Long.MAX_VALUE) < log.logStartOffset()
+            && !(report.isManifestRebuilt() && log.config().delete())
+            && handle.tierPointer().tieredEndOffset() < log.logStartOffset();
+    if (handle.hasOthers() || !isLost || !earlierFaults.isEmpty()) {
+      return false;
+    }
+    earlierFaults = report.faults();
+    return log.restoreLostStart().run();
   }
 
   /** Returns the corrupt ranges that begin before an offset. */
@@ -151,6 +190,7 @@ final class LossHandling {
 
     if (repair != null && repair.source() == RepairSource.LEADER) {
       prepareCopy(opened, repair.possibleLossEpoch());
+      var _ = opened.log().holdLosses();
       return null;
     }
     LogLoss loss =
@@ -159,16 +199,53 @@ final class LossHandling {
 
     // A repair that does not copy from the leader has found that no other replica has more.
     boolean mayRepair = handle.hasOthers() && repair == null;
-    if (loss == null
-        || RecoveryTable.action(loss.verdict(), mayRepair) == RecoveryTable.Action.REPAIR) {
+    if (loss != null
+        && RecoveryTable.action(loss.verdict(), mayRepair) == RecoveryTable.Action.REPAIR) {
       return loss;
     }
-    accept(opened, loss);
-    if (!handle.hasOthers()) {
-      skipLostEnd(opened.log(), atStart.mayHaveLostUnflushed());
-      opened.log().sealCorruptSegment().run();
+    PartitionLog log = opened.log();
+    if (loss != null) {
+      accept(opened, loss);
+    }
+    if (!handle.hasOthers() && (loss != null || isEndFromBackup)) {
+      skipLostEnd(opened, atStart);
+      log.sealCorruptSegment().run();
+    }
+    if (loss != null && !needsRecord(opened, loss, atStart)) {
+      log.acceptLoss().run();
+    }
+    for (LostRange range : log.holdLosses()) {
+      LOG.error(
+          "Partition {} stays online without offsets {} to {}. Consumers get CORRUPT_MESSAGE there,"
+              + " and coordinators, compaction and uploads wait. {}",
+          handle.partition(),
+          range.firstOffset(),
+          range.nextOffset() - 1,
+          LostRange.remedy(handle.partition()));
     }
     return null;
+  }
+
+  /**
+   * Returns whether only the manifest's record of a loss shows it, so that the record must stay.
+   * That applies to gaps among those of compaction, and to valid batches that are suspect.
+   */
+  private boolean needsRecord(PartitionLog.Opened opened, LogLoss loss, StartCheckpoints atStart) {
+    // An incomplete log leads only after an unclean election, which has accepted its loss. A
+    // machine crash can undo a truncation on all replicas, which loses nothing.
+    if (handle.hasOthers()
+        && (loss.summary().condition() == LogSummary.Condition.INCOMPLETE
+            || atStart.mayHaveLostUnflushed())) {
+      return false;
+    }
+    long compactedOffset = opened.log().view().compaction().compactedOffset();
+    return opened.log().holdLosses().stream()
+        .anyMatch(range ->
+            switch (range.kind()) {
+              case CORRUPT -> false;
+              case MISSING -> range.nextOffset() <= compactedOffset;
+              case SUSPECT -> !opened.report().isManifestRebuilt();
+            });
   }
 
   private void accept(PartitionLog.Opened opened, LogLoss loss) {
@@ -180,17 +257,21 @@ final class LossHandling {
     rangesBefore(log.logEndOffset(), opened).stream()
         .filter(range -> range.nextOffset() > tieredEnd)
         .forEach(range -> logCorruption(range, handle.partition()));
-    log.acceptLoss().run();
+    String description =
+        earlierFaults.isEmpty()
+            ? loss.description()
+            : "records are missing at offset %d (%s)"
+                .formatted(loss.firstLostOffset(), String.join("; ", earlierFaults));
     // A loss under repair has been reported, and corrupt ranges are reported once the log is open.
     if (repair == null && loss.firstLostOffset() != Long.MAX_VALUE) {
-      handle.onLoss(loss.description());
+      handle.onLoss(description);
     }
     if (loss.firstLostOffset() < tieredEnd) {
       LOG.error(
           "The local log of {} has lost records: {}. Offsets below {} are served from the bucket,"
               + " but any later ones that are missing are lost. Check the disk",
           handle.partition(),
-          loss.description(),
+          description,
           tieredEnd);
       if (handle.tierPointer().isContinuedBy(log.view())) {
         log.advanceLogStartOffset(tieredEnd).run();
@@ -208,32 +289,57 @@ final class LossHandling {
           "Partition {} has lost records: {}. Its files were deleted, or the disk lost them. To"
               + " restore them from a backup, see docs/operations/recovery.md",
           handle.partition(),
-          loss.description());
+          description);
     }
   }
 
-  /** Avoids reusing offsets, because consumers that have read them would miss new records. */
-  private void skipLostEnd(PartitionLog log, boolean mayHaveLostUnflushed) {
+  /**
+   * Makes a lost end a gap. Consumers that have read its offsets would otherwise miss new records,
+   * and a producer's next marker would decide a transaction whose own marker is lost.
+   */
+  private void skipLostEnd(PartitionLog.Opened opened, StartCheckpoints atStart) {
+    PartitionLog log = opened.log();
     Checkpoint.Entry known = handle.offsets();
-    long end = Math.max(known.recoveryPoint(), known.highWatermark());
-    boolean isExplainedByCrash =
-        mayHaveLostUnflushed && log.logEndOffset() >= known.recoveryPoint();
-    boolean wouldStopUploads = !handle.tierPointer().equals(TierPointer.NONE);
-    if (log.logEndOffset() >= end) {
+    long knownEnd = Math.max(known.recoveryPoint(), known.highWatermark());
+    long end = log.logEndOffset();
+    long missing = opened.report().firstMissingOffset().orElse(-1);
+    boolean hasLostFiles =
+        isEndFromBackup
+            || end < known.recoveryPoint()
+            || (missing >= end && !opened.report().isManifestRebuilt());
+    if (!hasLostFiles && (end >= knownEnd || atStart.mayHaveLostUnflushed())) {
+      // Only unflushed records can be lost, which their topic or producer allows.
+      if (end < knownEnd && end == log.logStartOffset()) {
+        log.truncateFullyAndStartAt(knownEnd).run();
+      }
       return;
     }
-    if (log.logStartOffset() == log.logEndOffset()) {
-      log.truncateFullyAndStartAt(end).run();
-    } else if (!isExplainedByCrash && !wouldStopUploads) {
-      LOG.error(
-          "Partition {} continues after the lost offsets {} to {}. Consumers get CORRUPT_MESSAGE"
-              + " there until they seek to offset {}",
-          handle.partition(),
-          log.logEndOffset(),
-          end - 1,
-          end);
-      log.skipTo(end).run();
+    long tieredEnd = handle.tierPointer().tieredEndOffset();
+    if (end < tieredEnd) {
+      log.truncateFullyAndStartAt(tieredEnd).run();
+      log.advanceLogStartOffset(tieredEnd).run();
     }
+    long next = Math.max(knownEnd, log.logEndOffset() + unknownOffsets(log, atStart));
+    if (next > log.logEndOffset()) {
+      log.skipTo(next).run();
+    }
+  }
+
+  /**
+   * Returns the offsets to reserve for records that no checkpoint shows. After a crash, it is a few
+   * seconds old. If it is missing, the operator has accepted the loss of the disk, but not an
+   * outcome for each open transaction, whose marker needs an offset.
+   */
+  private long unknownOffsets(PartitionLog log, StartCheckpoints atStart) {
+    boolean isCheckpointed = handle.offsets().manifestNumber() != OpenState.NOT_CHECKPOINTED;
+    if (isCheckpointed && atStart.cleanShutdown() && !handle.hasHadLog()) {
+      return 0;
+    }
+    long open =
+        log.activeProducers().stream()
+            .filter(each -> each.openTransactionFirstOffset() >= 0)
+            .count();
+    return Math.max(open, isCheckpointed ? 1 : 0);
   }
 
   private void prepareCopy(PartitionLog.Opened opened, int possibleLossEpoch) {
@@ -250,12 +356,6 @@ final class LossHandling {
 
   private static void logCorruption(
       RecoveryReport.CorruptRange corruption, TopicPartition partition) {
-    LOG.error(
-        "Partition {} stays online without some of its records: {}. Consumers get CORRUPT_MESSAGE"
-            + " there until they seek to offset {}. To restore the file from a backup, see"
-            + " docs/operations/recovery.md",
-        partition,
-        corruption,
-        corruption.nextOffset());
+    LOG.error("Partition {} has lost records: {}", partition, corruption);
   }
 }

@@ -2,6 +2,7 @@ package io.milena.replication.session;
 
 import io.milena.common.DiskTasks;
 import io.milena.common.Durations;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
@@ -72,6 +73,9 @@ public final class LeaderSession {
   private static final int UNKNOWN_NODE = -1;
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderSession.class);
+
+  /** The format level from which followers understand a batch that announces a gap. */
+  private static final short GAPS_LEVEL = 11;
 
   private final LeaderSessions sessions;
   private final SessionContext node;
@@ -367,6 +371,8 @@ public final class LeaderSession {
                 stream.nextOffset(),
                 bytes,
                 connection.isDiskSlow(),
+                !view.log().losses().isEmpty()
+                    && ClusterFeatures.formats(node.metadata().image()) >= GAPS_LEVEL,
                 sessions.failedSends,
                 new FailedSends.Key(follower, partition.topicId, partition.partition),
                 partition);

@@ -9,6 +9,7 @@ import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
 import java.util.Objects;
 import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,7 @@ final class PartitionRead implements Runnable {
 
   private final int maxBytes;
   private final boolean isDiskSlow;
+  private final boolean sendsGaps;
   private final FailedSends failedSends;
   private final FailedSends.Key key;
   private final Runnable onDone;
@@ -54,6 +56,7 @@ final class PartitionRead implements Runnable {
   /**
    * @param isDiskSlow whether to copy all records to memory. Sending them from a slow file would
    *     block the connection for all partitions.
+   * @param sendsGaps whether the follower can reproduce a gap, instead of waiting at it
    * @param onDone runs on the thread of the task when the result is available
    */
   PartitionRead(
@@ -61,6 +64,7 @@ final class PartitionRead implements Runnable {
       long offset,
       int maxBytes,
       boolean isDiskSlow,
+      boolean sendsGaps,
       FailedSends failedSends,
       FailedSends.Key key,
       Runnable onDone) {
@@ -73,6 +77,7 @@ final class PartitionRead implements Runnable {
             ? Math.min(this.maxBytes, view.log().availableBytes(offset, Long.MAX_VALUE))
             : COPIED_BYTES_MAX;
     this.isDiskSlow = isDiskSlow;
+    this.sendsGaps = sendsGaps;
     this.failedSends = failedSends;
     this.key = key;
     this.onDone = onDone;
@@ -94,28 +99,32 @@ final class PartitionRead implements Runnable {
   }
 
   private Result read() throws IOException {
+    MemoryRecords gap = sendsGaps ? view.log().gapAt(offset, true) : null;
+    if (gap != null) {
+      return describe(gap.firstBatch().nextOffset(), gap);
+    }
     LogView.WholeBatches batches = view.log().readForFollower(offset, maxBytes, isCatchingUp());
     FileRegion region = batches.region();
     if (region.isEmpty()) {
       return new Gap();
     }
     if (!isDiskSlow && region.sizeInBytes() > COPIED_BYTES_MAX && !failedSends.contains(key)) {
-      return describe(batches, failedSends.watch(key, region));
+      return describe(batches.nextOffset(), failedSends.watch(key, region));
     }
     try {
-      Result all = describe(batches, RegionReader.read(region));
+      Result all = describe(batches.nextOffset(), RegionReader.read(region));
       failedSends.remove(key);
       return all;
     } catch (IOException e) {
       // The follower advances to the unreadable batch, which is then reported and repaired.
       LogView.WholeBatches first = view.log().readForFollower(offset, 1, isCatchingUp());
-      return describe(first, RegionReader.read(first.region()));
+      return describe(first.nextOffset(), RegionReader.read(first.region()));
     }
   }
 
-  private Batches describe(LogView.WholeBatches batches, BaseRecords records) {
-    LogEnd end = new LogEnd(batches.nextOffset(), view.log().epochAt(batches.nextOffset() - 1));
-    return new Batches(records, end, view.log().compactionFor(offset, batches.region()));
+  private Batches describe(long nextOffset, BaseRecords records) {
+    LogEnd end = new LogEnd(nextOffset, view.log().epochAt(nextOffset - 1));
+    return new Batches(records, end, view.log().compaction());
   }
 
   boolean isDone() {

@@ -105,7 +105,7 @@ public final class CompactedSegmentWriter implements Closeable {
   }
 
   /** Deletes the files of a segment that has not been renamed. */
-  static void delete(Path directory, long baseOffset) throws IOException {
+  public static void delete(Path directory, long baseOffset) throws IOException {
     for (String kind : KINDS) {
       Files.deleteIfExists(LogFiles.file(directory, baseOffset, kind + LogFiles.CLEANED));
     }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.AbstractList;
@@ -173,13 +174,7 @@ public final class ProducerSnapshots {
     while (!offsets.isEmpty()) {
       long offset = offsets.last();
       try {
-        byte[] content = Files.readAllBytes(file(offset));
-        List<ProducerSnapshotEntry> entries = decode(content);
-        int checksum = ByteBuffer.wrap(content).getInt(CRC_POSITION);
-        if (checksums.getOrDefault(offset, checksum) != checksum) {
-          throw new CorruptSnapshotException("it does not match the manifest");
-        }
-        states.load(entries, offset, nowMs, expirationMs);
+        states.load(read(offset), offset, nowMs, expirationMs);
         return;
       } catch (CorruptSnapshotException e) {
         LOG.warn(
@@ -190,6 +185,36 @@ public final class ProducerSnapshots {
       }
     }
     states.reset(logStartOffset);
+  }
+
+  /**
+   * Returns the state of the latest valid snapshot within a range, or else an empty state at its
+   * start. Both ends are inclusive. No snapshot is deleted.
+   */
+  public ProducerStates latestWithin(long firstOffset, long lastOffset) throws IOException {
+    ProducerStates states = new ProducerStates(firstOffset);
+    for (long offset : offsets().reversed()) {
+      try {
+        if (firstOffset <= offset && offset <= lastOffset) {
+          states.load(read(offset), offset, 0, Long.MAX_VALUE);
+          break;
+        }
+      } catch (CorruptSnapshotException | NoSuchFileException _) {
+        // An earlier snapshot only costs a longer replay.
+      }
+    }
+    return states;
+  }
+
+  private List<ProducerSnapshotEntry> read(long offset)
+      throws IOException, CorruptSnapshotException {
+    byte[] content = Files.readAllBytes(file(offset));
+    List<ProducerSnapshotEntry> entries = decode(content);
+    int checksum = ByteBuffer.wrap(content).getInt(CRC_POSITION);
+    if (checksums.getOrDefault(offset, checksum) != checksum) {
+      throw new CorruptSnapshotException("it does not match the manifest");
+    }
+    return entries;
   }
 
   /** Deletes the snapshots after an offset to which the log was truncated. */

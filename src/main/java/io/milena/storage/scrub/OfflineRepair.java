@@ -5,6 +5,7 @@ import io.milena.storage.PartitionLog;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.List;
@@ -30,9 +31,14 @@ public final class OfflineRepair {
   /** The offset from which the whole log must be copied again, or empty to repair the ranges. */
   private final OptionalLong recopyOffset;
 
+  /** The offset of a gap at which the log is to be truncated, or {@code Long.MAX_VALUE}. */
+  private final long gapOffset;
+
   private @Nullable LogFailedException failure;
 
-  private OfflineRepair(PartitionLog log, List<CorruptRange> ranges, OptionalLong recopyOffset) {
+  private OfflineRepair(
+      PartitionLog log, List<CorruptRange> ranges, OptionalLong recopyOffset, long gapOffset) {
+    this.gapOffset = gapOffset;
     this.log = log;
     this.snapshot = new SegmentSnapshot(log);
     this.ranges = ranges;
@@ -45,8 +51,18 @@ public final class OfflineRepair {
    * @param ranges the ranges to repair, in offset order; must not be empty
    */
   public static OfflineRepair ofRanges(PartitionLog log, List<CorruptRange> ranges) {
+    return ofRangesBeforeGap(log, ranges, Long.MAX_VALUE);
+  }
 
-    return new OfflineRepair(log, ranges, OptionalLong.empty());
+  /**
+   * Like {@link #ofRanges}, for a log that is to be truncated at a gap. The repair ends only when
+   * the leader has verified the records after the gap, of which this log may have the last copy.
+   *
+   * @param ranges may be empty
+   */
+  public static OfflineRepair ofRangesBeforeGap(
+      PartitionLog log, List<CorruptRange> ranges, long gapOffset) {
+    return new OfflineRepair(log, ranges, OptionalLong.empty(), gapOffset);
   }
 
   /**
@@ -55,7 +71,7 @@ public final class OfflineRepair {
    * @param firstLostOffset the first offset that may be lost; at most the log start offset
    */
   public static OfflineRepair ofMissingFiles(PartitionLog log, long firstLostOffset) {
-    return new OfflineRepair(log, List.of(), OptionalLong.of(firstLostOffset));
+    return new OfflineRepair(log, List.of(), OptionalLong.of(firstLostOffset), Long.MAX_VALUE);
   }
 
   /**
@@ -72,13 +88,49 @@ public final class OfflineRepair {
       RepairSources sources, BiConsumer<Corruption, RepairOutcome> listener)
       throws InterruptedException {
     try {
-      return recopyOffset.isPresent()
-          ? new SegmentRepair(snapshot, 0, this::execute, sources, listener, true)
-              .recopyLog(recopyOffset.getAsLong())
-          : repairRanges(new LogScrub(this::execute, sources, listener, true));
+      if (recopyOffset.isPresent()) {
+        return new SegmentRepair(snapshot, 0, this::execute, sources, listener, true)
+            .recopyLog(recopyOffset.getAsLong());
+      }
+      RepairOutcome outcome = repairRanges(new LogScrub(this::execute, sources, listener, true));
+      return outcome == RepairOutcome.REPAIRED && gapOffset < log.logEndOffset()
+          ? verifyAfterGap(sources)
+          : outcome;
     } catch (IOException e) {
       throw LogFailedException.of(log.directory(), "repairing it", e);
     }
+  }
+
+  /** The leader may lack only what this log lacks too. */
+  private RepairOutcome verifyAfterGap(RepairSources sources) {
+    RepairSources.Source leader =
+        sources.list().stream().filter(RepairSources.Source::allowsRecopy).findFirst().orElse(null);
+    if (leader == null) {
+      return RepairOutcome.POSTPONED;
+    }
+    List<LostRange> own = log.holdLosses();
+    for (long offset = gapOffset; offset < log.logEndOffset(); ) {
+      long from = offset;
+      LostRange lost = own.stream().filter(each -> each.contains(from)).findAny().orElse(null);
+      if (lost != null) {
+        offset = lost.nextOffset();
+        continue;
+      }
+      VerifiedBatches verified;
+      try {
+        verified = sources.read(leader.nodeId(), offset, false);
+      } catch (IOException unavailable) {
+        return RepairOutcome.POSTPONED;
+      }
+      if (offset >= verified.logEndOffset()) {
+        break;
+      }
+      if (verified.nextOffset() <= offset) {
+        return verified.corrupt() ? RepairOutcome.UNREPAIRABLE : RepairOutcome.POSTPONED;
+      }
+      offset = verified.nextOffset();
+    }
+    return RepairOutcome.RECOPYING;
   }
 
   private RepairOutcome repairRanges(LogScrub scrub) throws IOException, InterruptedException {

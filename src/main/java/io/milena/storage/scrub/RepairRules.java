@@ -82,7 +82,7 @@ final class RepairRules {
   }
 
   /** Verifies a batch again, because it may have been corrupted on its way here. */
-  private static boolean isValidBatch(ByteBuffer bytes, int position) {
+  static boolean isValidBatch(ByteBuffer bytes, int position) {
     if (bytes.limit() - position < BatchLayout.HEADER_BYTES) {
       return false;
     }

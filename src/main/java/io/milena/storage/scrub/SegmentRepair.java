@@ -3,6 +3,8 @@ package io.milena.storage.scrub;
 import io.milena.storage.LogCommand;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.scrub.RepairRules.Origin;
 import io.milena.storage.scrub.RepairSources.Source;
 import io.milena.storage.segment.ForceFailedException;
@@ -241,7 +243,24 @@ final class SegmentRepair {
     }
     int replaceable =
         RepairRules.replaceableBytes(corruption, stored, offer, epochs::epochAt, origin);
-    return offer.bytes().slice().limit(replaceable);
+    ByteBuffer batches = offer.bytes().slice().limit(replaceable);
+    return batches.limit(originalBytes(batches, stored));
+  }
+
+  /**
+   * A replica on which a loss was accepted has other batches than were stored here. They change
+   * positions and transactions, so only a new copy of the log can take them.
+   */
+  private static int originalBytes(ByteBuffer batches, ByteBuffer stored) {
+    int position = 0;
+    while (position < batches.limit()) {
+      BatchHeader batch = BatchHeader.read(batches, position);
+      if (Fillers.isSubstitute(batch) && batch.crc() != BatchLayout.storedCrc(stored, position)) {
+        break;
+      }
+      position += batch.sizeBytes();
+    }
+    return position;
   }
 
   /** Writes on the owner thread, so that no truncation can intervene, and flushes on this one. */

@@ -51,6 +51,7 @@ final class SegmentVerifier implements Closeable {
   private long headerChecksum;
 
   private int verifiedBytes;
+  private boolean trustsSuspects;
 
   private SegmentVerifier(
       SegmentSnapshot log, int index, SegmentReader reader, @Nullable UncachedFile uncached) {
@@ -82,6 +83,13 @@ final class SegmentVerifier implements Closeable {
         log, index, reader, log.isActive(index) ? null : UncachedFile.open(reader.segment()));
   }
 
+  /** Returns a verifier that also returns the valid batches of a suspect segment. */
+  static SegmentVerifier trusting(SegmentSnapshot log, int index) throws IOException {
+    SegmentVerifier verifier = cached(log, index);
+    verifier.trustsSuspects = true;
+    return verifier;
+  }
+
   /** Moves to the last valid, indexed batch that ends before an offset, if there is one. */
   void seek(long offset) throws IOException {
     int number = offsets.floorByOffset(offset - 1 - segment.baseOffset());
@@ -108,6 +116,10 @@ final class SegmentVerifier implements Closeable {
     }
     if (verifier == null && segment.isReplaced()) {
       corruption = wholeSegment("it has been replaced with another segment");
+      return null;
+    }
+    if (verifier == null && !trustsSuspects && log.suspectPart(index) != null) {
+      corruption = wholeSegment("its batches may not be the ones that were written");
       return null;
     }
     DamagedRange known = segment.damageAfter(position);

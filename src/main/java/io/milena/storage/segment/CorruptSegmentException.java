@@ -20,6 +20,19 @@ public final class CorruptSegmentException extends IOException {
     this(segment, String.valueOf(cause.getMessage()));
   }
 
+  /**
+   * Reports a read that depends on lost records.
+   *
+   * @param consequence completes a sentence about these records
+   */
+  public CorruptSegmentException(SharedSegment segment, LostRange loss, String consequence) {
+    this(
+        segment,
+        loss.firstOffset(),
+        "the records at offsets %d to %d %s"
+            .formatted(loss.firstOffset(), loss.nextOffset() - 1, consequence));
+  }
+
   CorruptSegmentException(SharedSegment segment, long offset, String fault) {
     this(segment, offset, fault, -1);
   }

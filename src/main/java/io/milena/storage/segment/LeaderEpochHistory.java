@@ -44,6 +44,17 @@ public record LeaderEpochHistory(List<Entry> entries) {
   }
 
   /**
+   * Returns the start of the first epoch that starts after an offset, or {@code Long.MAX_VALUE}.
+   */
+  public long nextStartAfter(long offset) {
+    return entries.stream()
+        .mapToLong(Entry::startOffset)
+        .filter(start -> start > offset)
+        .findFirst()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
    * Returns the largest known epoch that is at most {@code epoch}, with its exclusive end offset.
    *
    * @param logEndOffset the end offset of the latest epoch

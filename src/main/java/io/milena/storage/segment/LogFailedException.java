@@ -101,6 +101,11 @@ public final class LogFailedException extends RuntimeException {
         Kind.SHORTAGE, directory, description, new IOException(description));
   }
 
+  /** Returns an exception after which a log is opened again, as after a shortage. */
+  public static LogFailedException ofRestart(Path directory, String description) {
+    return ofHeap(directory, description);
+  }
+
   /** Returns an exception for an append that would use the space that maintenance needs. */
   public static LogFailedException ofReserve(
       Path directory, int appendBytes, long freeBytes, long reserveBytes) {

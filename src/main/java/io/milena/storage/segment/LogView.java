@@ -3,6 +3,8 @@ package io.milena.storage.segment;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of a log, published by its single writer. Any thread may read from it
@@ -58,9 +60,9 @@ public interface LogView {
    *     clients discard.
    * @param upperBoundOffset the exclusive upper bound; no batch at or after it is returned
    * @param wholeFirstBatch whether to return the first batch even if it exceeds {@code maxBytes}
-   * @throws CorruptSegmentException if the offset is in a lost segment that may still be repaired,
-   *     or if the first batch has wrong offsets or a wrong leader epoch. The caller must verify the
-   *     checksums, which do not cover these fields.
+   * @throws CorruptSegmentException if the offset is in a {@link LostRange}, or if the first batch
+   *     has wrong offsets or a wrong leader epoch. The caller must verify the checksums, which do
+   *     not cover these fields.
    */
   FileRegion read(long startOffset, int maxBytes, long upperBoundOffset, boolean wholeFirstBatch)
       throws IOException;
@@ -188,16 +190,21 @@ public interface LogView {
     return CompactionState.NONE;
   }
 
+  /** Returns the losses that were known when the log was opened, and its later gaps, in order. */
+  default List<LostRange> losses() {
+    return List.of();
+  }
+
   /**
-   * Returns the compaction state to send with records to another replica. Followers reject gaps
-   * that compaction does not explain, so it also covers a gap before the records that no replica
-   * can fill.
+   * Returns the batch with which a copy of this log reproduces missing records, up to the end of
+   * their leader epoch; see {@link io.milena.storage.batch.Fillers#gap}.
    *
-   * @param offset the offset from which {@link #read} has returned the records
+   * @param onlyIfPermanent whether every other replica must have confirmed that it lacks them
+   * @return null unless the offset is missing outside the compacted part, in which a copy would
+   *     take the gap for compaction
    */
-  default CompactionState compactionFor(long offset, FileRegion records) {
-    long gapEnd = records.firstBatchBaseOffset();
-    return gapEnd > offset ? compaction().withGapsUpTo(gapEnd) : compaction();
+  default @Nullable MemoryRecords gapAt(long offset, boolean onlyIfPermanent) {
+    return null;
   }
 
   /** Returns an exclusive upper bound of the offsets in a region that was read from this view. */
@@ -212,6 +219,9 @@ public interface LogView {
    * Returns the aborted transactions that overlap a range, ordered by first offset, for {@code
    * read_committed} consumers. Below {@link #localStartOffset}, the result covers only as much of
    * the range as one {@link #read} returns.
+   *
+   * @throws CorruptSegmentException if a read from the start offset would return records of a
+   *     transaction whose marker may be lost
    */
   List<AbortedTransaction> abortedTransactions(long startOffset, long upperBoundOffset)
       throws IOException;

@@ -7,6 +7,7 @@ import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.RemoteReadException;
 import io.milena.storage.segment.SegmentFile;
 import io.milena.tier.format.Extent;
@@ -44,6 +45,11 @@ record TieredLogView(RemoteReader reader, Replica replica, LogView local, TierPo
   @Override
   public long tieredEndOffset() {
     return pointer.manifest() == null ? -1 : pointer.endOffset();
+  }
+
+  @Override
+  public List<LostRange> losses() {
+    return local.losses();
   }
 
   @Override

@@ -69,7 +69,7 @@ final class ObjectBuilder {
 
     CorruptLogException(long offset, String fault) {
       super(
-          "the local log is corrupt at offset %d (%s); if no replica can repair it, delete the records up to there, or the topic"
+          "the local log is corrupt at offset %d (%s); if no replica can repair it, accept the loss with 'bin/milena scrub --accept-loss'"
               .formatted(offset, fault));
       this.offset = offset;
     }

@@ -3,10 +3,10 @@ package io.milena.tier.upload;
 import io.milena.metadata.image.tier.ObjectId;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.replication.CompactedCopy;
-import io.milena.replication.MirrorLog;
 import io.milena.replication.ReplicaView;
 import io.milena.storage.Retention;
 import io.milena.storage.batch.BatchHeader;
+import io.milena.storage.batch.Fillers;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.SegmentFile;
 import io.milena.tier.format.Extent;
@@ -299,7 +299,7 @@ record PartitionUpload(
       return pointer.endingAt(endOffset, epoch, pointer.manifest());
     }
     ObjectBuilder object = builder(pointer.endOffset(), pointer.maxTimestampMs(), _ -> {});
-    for (MemoryRecords filler : MirrorLog.fillers(pointer.endOffset(), endOffset, epoch)) {
+    for (MemoryRecords filler : Fillers.of(pointer.endOffset(), endOffset, epoch)) {
       object.add(filler);
     }
     Manifest manifest = manifestOf(pointer);

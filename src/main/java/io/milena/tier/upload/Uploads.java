@@ -17,6 +17,7 @@ import io.milena.replication.ReplicaView;
 import io.milena.storage.Retention;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.CorruptSegmentException;
+import io.milena.storage.segment.LostRange;
 import io.milena.tier.format.Bucket;
 import io.milena.tier.format.RestorePoint;
 import io.milena.tier.read.RemoteReader;
@@ -501,7 +502,7 @@ public final class Uploads {
       // final.
       if (policy.copies() && led.replica.hasUnrepairedCorruption(pointer.endOffset())) {
         throw new IOException(
-            "the local log has corruption that is not repaired; see the node's log");
+            "the local log has lost records. " + LostRange.remedy(led.replica.partition()));
       }
       ReplicaView source = upload.view();
       return largeUploads.run(

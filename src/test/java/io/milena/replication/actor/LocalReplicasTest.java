@@ -92,7 +92,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -857,7 +856,12 @@ class LocalReplicasTest {
     appendSealedSegment();
     appendFourBatches();
     byte[] original = Files.readAllBytes(directory.resolve(LOG_FILE));
-    peer = corruptInThirdBatch(original);
+    PeerReader ofFirstSegment = corruptInThirdBatch(original);
+    peer =
+        (node, topicId, partition, offset, withBytes) ->
+            offset < 4
+                ? ofFirstSegment.read(node, topicId, partition, offset, withBytes)
+                : new VerifiedBatches(0, 12, 12, false, ByteBuffer.allocate(0));
     restart(() -> {
       Path second = LogFiles.file(directory.resolve("t-0"), 4, LogFiles.LOG);
       Files.write(second, Arrays.copyOf(Files.readAllBytes(second), original.length / 2));
@@ -1137,8 +1141,7 @@ class LocalReplicasTest {
     LogView withGap = replicas.find(PARTITION).view().log();
     assertThat(withGap.logEndOffset()).isEqualTo(6);
     assertThatThrownBy(() -> withGap.readVerified(firstLost, 1, 6, true, new CheckBudget()))
-        .isInstanceOf(
-            firstLost == 0 ? OffsetOutOfRangeException.class : CorruptSegmentException.class);
+        .isInstanceOf(CorruptSegmentException.class);
     appendInEpoch(6);
 
     try (LogCapture logged = LogCapture.of(LossHandling.class)) {
@@ -1237,15 +1240,8 @@ class LocalReplicasTest {
 
   /** The leader lacks the same segment, so only the third replica could have it. */
   @ParameterizedTest
-  @CsvSource({
-    "same gap, true",
-    "shorter log, true",
-    "intact, false",
-    "shorter gap, false",
-    "down, false"
-  })
-  void logWithoutAMiddleSegmentIsCompactedOnlyIfEveryReplicaLacksIt(
-      String third, boolean isCompacted) throws Exception {
+  @ValueSource(strings = {"same gap", "shorter log", "intact", "shorter gap", "down"})
+  void logWithoutAMiddleSegmentIsNotCompacted(String third) throws Exception {
     for (int i = 0; i < 3; i++) {
       appendSealedSegment();
     }
@@ -1298,16 +1294,14 @@ class LocalReplicasTest {
     LogCapture logged = LogCapture.of(LogCleaner.class);
     cleaner.start();
     try {
-      awaitTrue(() ->
-          isCompacted
-              ? replica.view().log().compaction().compactedOffset() > 0
-              : logged.contains("Compaction of t-0 is postponed"));
+      awaitTrue(() -> logged.contains("Compaction of t-0 is postponed"));
     } finally {
       cleaner.stop();
       logged.close();
     }
 
-    assertThat(replicas.scrubber().status().corruptionsTotal()).isOne();
+    assertThat(replica.view().log().compaction().compactedOffset()).isZero();
+    awaitTrue(() -> replicas.scrubber().status().corruptionsTotal() == 1);
   }
 
   /** Until then its view is OFFLINE, so a delayed offline report would not be corrected. */

@@ -59,11 +59,6 @@ public final class TestReplicas {
     }
 
     @Override
-    public boolean othersLack(ReplicaHandle replica, long offset) {
-      return false;
-    }
-
-    @Override
     public void onLoss(ReplicaHandle replica, String description) {}
 
     @Override

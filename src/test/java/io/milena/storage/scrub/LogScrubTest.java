@@ -15,13 +15,13 @@ import io.milena.storage.CleanableLog;
 import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogFixtures;
 import io.milena.storage.SegmentSnapshot;
-import io.milena.storage.SegmentSnapshot.Gap;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -252,14 +252,17 @@ class LogScrubTest {
   }
 
   @Test
-  void followerSkipsMissingSegmentOnlyIfNoReplicaHasItAndClientNever() throws Exception {
-    LogView view = loseMiddleSegment();
+  void followerCopiesAGapOnlyIfNoReplicaHasItsRecords() throws Exception {
+    var _ = loseMiddleSegment();
+    var _ = local.log.holdLosses();
+    LogView view = local.log.view();
     assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(UNREPAIRABLE);
-    assertThatThrownBy(() -> readAsFollower(view, 2)).isInstanceOf(CorruptSegmentException.class);
+    assertThat(view.gapAt(2, true)).isNull();
 
     peer.log.truncateTo(3).run();
     assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(UNREPAIRABLE);
-    assertThat(readAsFollower(view, 2)).isEqualTo(4);
+    assertThat(view.gapAt(2, true).firstBatch().nextOffset()).isEqualTo(4);
+    assertThatThrownBy(() -> readAsFollower(view, 2)).isInstanceOf(CorruptSegmentException.class);
     assertThatThrownBy(() -> readAsClient(view, 2)).isInstanceOf(CorruptSegmentException.class);
 
     beforeResponse =
@@ -267,7 +270,7 @@ class LogScrubTest {
           throw new IOException("the replica is down");
         };
     assertThat(local.scrubWith(sources).repairAt(2)).isEqualTo(POSTPONED);
-    assertThat(readAsFollower(view, 2)).isEqualTo(4);
+    assertThat(view.gapAt(2, true)).isNotNull();
   }
 
   /** The topic's cleanup policy is irrelevant, because it may have been changed since. */
@@ -352,13 +355,11 @@ class LogScrubTest {
   }
 
   private void assertRecopiedFrom(long offset) throws Exception {
-    assertThat(new SegmentSnapshot(local.log).gaps())
-        .extracting(Gap::firstOffset)
-        .containsExactly(offset);
     assertThat(local.scrub(sources)).containsExactly(UNREPAIRABLE);
     allowsRecopy = true;
     assertThat(local.scrub(sources)).as("the evidence has remained").containsExactly(RECOPYING);
     assertThat(local.failure.firstLostOffset()).isEqualTo(offset);
+    assertThat(local.log.holdLosses()).extracting(LostRange::firstOffset).contains(offset);
   }
 
   @ParameterizedTest
@@ -392,7 +393,7 @@ class LogScrubTest {
     allowsRecopy = true;
     writeCompactedSegments(60, 1);
     compactEndOfFirstSegment();
-    assertThat(new SegmentSnapshot(local.log).gaps()).isEmpty();
+    assertThat(local.log.holdLosses()).isEmpty();
     assertThat(local.scrub(sources)).isEmpty();
     Path offsets = indexFile(LogFiles.OFFSET_INDEX);
     assertNoLossWithField(offsets, 8, 55);

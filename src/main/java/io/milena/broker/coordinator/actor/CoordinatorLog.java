@@ -8,7 +8,6 @@ import io.milena.broker.coordinator.CoordinatorStateMachine;
 import io.milena.broker.coordinator.Effects;
 import io.milena.broker.coordinator.Moment;
 import io.milena.common.Clock;
-import io.milena.common.Durations;
 import io.milena.common.TaskFailures;
 import io.milena.common.budget.NodeMemory;
 import io.milena.replication.Replica;
@@ -18,8 +17,8 @@ import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.RegionReader;
-import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,8 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -55,9 +52,6 @@ final class CoordinatorLog {
   /** The number of bytes read at a time. A larger batch is still read completely. */
   private static final int READ_BYTES = 1 << 20;
 
-  /** How long loading waits for the repair of a corrupt batch before it fails and is retried. */
-  private static final long REPAIR_TIMEOUT_SECONDS = 10;
-
   static final String NO_ROOM_REMEDY =
       NodeMemory.REMEDY + ". The partition is loaded as soon as there is room.";
 
@@ -69,11 +63,8 @@ final class CoordinatorLog {
   private final Clock clock;
   private final TaskFailures failures;
 
-  /** The offsets of the corrupt batches that loading has skipped. */
-  private final Set<Long> skipped = ConcurrentHashMap.newKeySet();
-
   private final AtomicInteger pendingAppends = new AtomicInteger();
-  private volatile boolean isWaitingForRoom;
+  private volatile boolean isWaiting;
 
   /**
    * @param leaderEpoch the leader epoch that this instance is valid for. Writes are rejected in any
@@ -94,16 +85,14 @@ final class CoordinatorLog {
   }
 
   /** Lists the partition in Diagnostics as unavailable, until {@link #onLoadEnded}. */
-  void reportNoRoom(String cause) {
-    isWaitingForRoom = true;
-    var _ =
-        failures.failed(
-            "Loading " + replica.partition(), cause, NO_ROOM_REMEDY, () -> isWaitingForRoom);
+  void reportNotLoaded(String cause, String remedy) {
+    isWaiting = true;
+    var _ = failures.failed("Loading " + replica.partition(), cause, remedy, () -> isWaiting);
   }
 
   /** Records that the partition has been loaded, or is no longer needed. */
   void onLoadEnded() {
-    isWaitingForRoom = false;
+    isWaiting = false;
   }
 
   String taskName() {
@@ -186,10 +175,14 @@ final class CoordinatorLog {
    * @param heap counts the entities while they are loaded
    * @return the state machines of the existing entities by key, not yet resumed
    * @throws PartitionHeap.FullException if the node has no room for them
+   * @throws IOException if a batch is corrupt or missing, until it is repaired or its loss accepted
    */
   Map<String, CoordinatorStateMachine> load(Predicate<String> wanted, PartitionHeap heap)
       throws IOException {
     LogView log = replica.view().log();
+    if (!log.losses().isEmpty()) {
+      throw lostAt(log.losses().getFirst().firstOffset());
+    }
     Replay replay = new Replay(wanted, heap);
     long offset = log.logStartOffset();
     long endOffset = log.logEndOffset();
@@ -211,97 +204,22 @@ final class CoordinatorLog {
     try {
       FileRegion region = log.read(offset, READ_BYTES, endOffset, true);
       for (MutableRecordBatch batch : RegionReader.read(region).batches()) {
-        if (!batch.isValid()) {
-          onCorruptBatch(nextOffset, batch.lastOffset());
-        } else {
-          replay.take(batch, offset);
-        }
+        batch.ensureValid();
+        replay.take(batch, offset);
         nextOffset = Math.max(nextOffset, batch.nextOffset());
       }
       return nextOffset;
-    } catch (CorruptSegmentException | CorruptRecordException corruptHeader) {
-      if (corruptHeader instanceof CorruptSegmentException corrupt
-          && corrupt.nextOffset().isPresent()) {
-        onCorruptBatch(offset, corrupt.nextOffset().getAsLong() - 1);
-        return corrupt.nextOffset().getAsLong();
-      }
-      var _ = replica.repair(nextOffset);
-      throw corruptHeader;
+    } catch (CorruptSegmentException | CorruptRecordException _) {
+      throw lostAt(nextOffset);
     }
   }
 
-  /**
-   * Skips a corrupt batch if every other replica has responded that it cannot provide it. The
-   * coordinator then continues with the valid records.
-   *
-   * @param offset the offset after the preceding batch
-   * @param lastOffset the last offset of the corrupt batch
-   * @throws IOException if the batch has been or may still be repaired, so that loading must be
-   *     retried
-   */
-  private void onCorruptBatch(long offset, long lastOffset) throws IOException {
-    if (awaitRepair(offset) != RepairOutcome.UNREPAIRABLE) {
-      throw new IOException(
-          "the batch at offset "
-              + offset
-              + " is corrupt, and is being repaired from another replica. If a replica's node is"
-              + " down, start it, or unregister it to continue without the batch");
-    }
-    skipped.add(offset);
-    LOG.error(
-        "Skipping corrupt batch in {} at offsets {} to {}: its records are lost, and the"
-            + " coordinator continues from the preceding state until the batch is repaired",
-        replica.partition(),
-        offset,
-        lastOffset);
-  }
-
-  private RepairOutcome awaitRepair(long offset) throws IOException {
-    try {
-      return clock.await(
-          clock.completeOnTimeout(
-              replica.repair(offset).toCompletableFuture().copy(),
-              RepairOutcome.POSTPONED,
-              Durations.ofSeconds(REPAIR_TIMEOUT_SECONDS)));
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      return RepairOutcome.POSTPONED;
-    } catch (ExecutionException failure) {
-      throw new IOException("failed to repair the batch at offset " + offset, failure);
-    }
-  }
-
-  /** Forgets the skipped batches, before the whole partition is loaded again. */
-  void clearSkipped() {
-    skipped.clear();
-  }
-
-  /** Returns whether the loaded state lacks the records of a corrupt batch. */
-  boolean hasSkipped() {
-    return !skipped.isEmpty();
-  }
-
-  /**
-   * Returns whether a batch that loading has skipped is valid now. This method blocks on disk I/O.
-   */
-  boolean isSkippedBatchRepaired() throws IOException {
-    LogView log = replica.view().log();
-    for (long offset : skipped) {
-      if (offset >= log.logStartOffset() && isValid(log, offset)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private static boolean isValid(LogView log, long offset) throws IOException {
-    try {
-      RecordBatch batch =
-          RegionReader.read(log.read(offset, 1, log.logEndOffset(), true)).firstBatch();
-      return batch != null && batch.isValid();
-    } catch (CorruptSegmentException wrongHeader) {
-      return false;
-    }
+  /** Starts a repair, and returns the failure after which loading is retried. */
+  private IOException lostAt(long offset) {
+    var _ = replica.repair(offset);
+    return new IOException(
+        "the records at offset %d are corrupt or missing, and are repaired if another replica has them. %s"
+            .formatted(offset, LostRange.remedy(replica.partition())));
   }
 
   /** Rebuilds state machines from their records. */

@@ -51,9 +51,6 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   /** A request for an entity whose partition this node is about to lead. */
   record Early(int partition, StateMachineActor.Serve<?> serve) implements Command {}
 
-  /** Replaces a partition's actor with one that loads the whole log again. */
-  record Replace(int partition, ActorRef<PartitionActor.Command> actor) implements Command {}
-
   private enum EarlyTimeout implements Command {
     INSTANCE
   }
@@ -135,7 +132,6 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       case Early(int partition, StateMachineActor.Serve<?> serve) -> onEarly(partition, serve);
       case EarlyTimeout _ -> onEarlyOver();
       case Reconcile _ -> reconcile();
-      case Replace replace -> onReplace(replace);
       case PartitionEnded ended -> onPartitionEnded(ended);
     };
   }
@@ -244,20 +240,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       current = null;
     }
     if (leads && current == null) {
-      begin(
-          partition, new CoordinatorLog(replica, view.leaderEpoch(), kind, clock, failures), null);
+      begin(partition, new CoordinatorLog(replica, view.leaderEpoch(), kind, clock, failures));
     }
     return leads;
-  }
-
-  private Behavior<Command> onReplace(Replace replace) {
-    Leadership current = leaderships.get(replace.partition());
-    if (current != null && current.actor().equals(replace.actor())) {
-      // The successor takes over the route first, so that the partition always has one.
-      begin(replace.partition(), current.log(), current.actor());
-      current.actor().tell(PartitionActor.Stop.INSTANCE);
-    }
-    return this;
   }
 
   private void unwatch(int partition) {
@@ -267,15 +252,13 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     }
   }
 
-  private void begin(
-      int partition, CoordinatorLog log, @Nullable ActorRef<PartitionActor.Command> predecessor) {
+  private void begin(int partition, CoordinatorLog log) {
     ActorRef<PartitionActor.Command> actor =
         getContext()
             .spawnAnonymous(
                 Supervision.stopping(
                     PartitionActor.Command.class,
-                    PartitionActor.create(
-                        log, loader, routes, budgets, getContext().getSelf(), predecessor),
+                    PartitionActor.create(log, loader, routes, budgets),
                     log.taskName(),
                     failures));
     getContext().watchWith(actor, new PartitionEnded(partition, actor));

@@ -14,6 +14,7 @@ import io.milena.broker.coordinator.CoordinatorStateMachine;
 import io.milena.broker.coordinator.Moment;
 import io.milena.broker.coordinator.WriteErrors;
 import io.milena.common.Durations;
+import io.milena.common.TaskFailures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -51,9 +52,6 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   /** A prime, because the hash code of a key also determines its partition. */
   private static final int LOAD_SLICES = 17;
 
-  /** The interval at which a skipped batch is checked for a repair. */
-  private static final Duration REPAIR_CHECK_INTERVAL = Duration.ofSeconds(1);
-
   sealed interface Command {}
 
   /** A request for an entity that has no entry in {@link Routes}. */
@@ -71,7 +69,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   record EndTransaction(TransactionMarker marker, CompletableFuture<Errors> reply)
       implements Command {}
 
-  /** The leader epoch in which this partition was loaded has ended, or the actor is replaced. */
+  /** The leader epoch in which this partition was loaded has ended. */
   enum Stop implements Command {
     INSTANCE
   }
@@ -115,12 +113,6 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     INSTANCE
   }
 
-  private enum RepairCheck implements Command {
-    DUE,
-    REPAIRED,
-    NOT_REPAIRED
-  }
-
   private enum EarlyTimeout implements Command {
     INSTANCE
   }
@@ -137,7 +129,6 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private final Routes routes;
   private final EntityBudgets budgets;
   private final PartitionHeap heap;
-  private final ActorRef<LeadershipActor.Command> parent;
   private final Listing listing;
   private final TimerScheduler<Command> timers;
   private final Executor loader;
@@ -173,25 +164,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
   private boolean stopping;
   private boolean graceOver;
 
-  /**
-   * @param predecessor the stopping actor that shares {@code log}, or null. The log is loaded only
-   *     after that actor has terminated and its appends have completed.
-   */
   static Behavior<Command> create(
-      CoordinatorLog log,
-      Executor loader,
-      Routes routes,
-      EntityBudgets budgets,
-      ActorRef<LeadershipActor.Command> parent,
-      @Nullable ActorRef<Command> predecessor) {
+      CoordinatorLog log, Executor loader, Routes routes, EntityBudgets budgets) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
-          if (predecessor == null) {
-            context.getSelf().tell(Load.INSTANCE);
-          } else {
-            context.watchWith(predecessor, Load.INSTANCE);
-          }
-          return new PartitionActor(context, log, loader, routes, budgets, parent, timers);
+          context.getSelf().tell(Load.INSTANCE);
+          return new PartitionActor(context, log, loader, routes, budgets, timers);
         }));
   }
 
@@ -201,14 +179,12 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       Executor loader,
       Routes routes,
       EntityBudgets budgets,
-      ActorRef<LeadershipActor.Command> parent,
       TimerScheduler<Command> timers) {
     super(context);
     this.log = log;
     this.routes = routes;
     this.budgets = budgets;
     this.heap = new PartitionHeap(budgets.state());
-    this.parent = parent;
     this.timers = timers;
     this.listing = new Listing(log.leaderEpoch());
     this.loader = loader;
@@ -223,9 +199,6 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       case Load _ -> onLoad();
       case Loaded done -> onLoaded(done.found());
       case LoadFailed failed -> onLoadFailed(failed.cause());
-      case RepairCheck.DUE -> checkRepair();
-      case RepairCheck.REPAIRED -> onRepaired();
-      case RepairCheck.NOT_REPAIRED -> awaitRepair();
       case Idle idle -> onIdle(idle);
       case Active active -> onActive(active);
       case Parked parked -> onParked(parked.owned());
@@ -316,7 +289,6 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     if (log.hasPendingAppends() || lacksRoom()) {
       timers.startSingleTimer(Load.INSTANCE, LOAD_RETRY);
     } else {
-      log.clearSkipped();
       // Records above the high watermark could still be lost, so wait until they are replicated
       // before serving requests from them.
       replicated = HighWatermark.reaches(log.replica(), log.replica().view().log().logEndOffset());
@@ -379,44 +351,6 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     early.release(this::onRoute);
     Duration interval = Durations.ofMillis(log.kind().settings().expiryIntervalMs());
     timers.startTimerWithFixedDelay(ExpiryTick.INSTANCE, interval);
-    return awaitRepair();
-  }
-
-  private Behavior<Command> awaitRepair() {
-    if (!stopping && log.hasSkipped()) {
-      timers.startSingleTimer(RepairCheck.DUE, REPAIR_CHECK_INTERVAL);
-    }
-    return this;
-  }
-
-  private Behavior<Command> checkRepair() {
-    CompletionStage<Boolean> isRepaired =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return log.isSkippedBatchRepaired();
-              } catch (IOException failed) {
-                throw new CompletionException(failed);
-              }
-            },
-            loader);
-    getContext()
-        .pipeToSelf(
-            isRepaired,
-            (result, failure) ->
-                failure == null && result ? RepairCheck.REPAIRED : RepairCheck.NOT_REPAIRED);
-    return this;
-  }
-
-  /** Requests a replacement. Only the parent stops this actor, after it has removed its route. */
-  private Behavior<Command> onRepaired() {
-    if (stopping) {
-      return this;
-    }
-    LOG.warn(
-        "Reloading {}, because a corrupt batch that was skipped has been repaired",
-        log.replica().partition());
-    parent.tell(new LeadershipActor.Replace(log.partition(), getContext().getSelf()));
     return this;
   }
 
@@ -447,7 +381,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
     String cause =
         "no heap to load its state, which needs more than %d KiB: %s"
             .formatted(bytes / 1024, budgets.state().memory().describeState());
-    log.reportNoRoom(cause);
+    log.reportNotLoaded(cause, CoordinatorLog.NO_ROOM_REMEDY);
     if (insufficientBytes < 0) {
       LOG.error(
           "The groups or transactions in {} are unavailable, because there is {}. {}",
@@ -465,7 +399,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
         && Errors.maybeUnwrapException(cause) instanceof PartitionHeap.FullException full) {
       onNoRoom(full.insufficientBytes);
     } else if (!stopping) {
-      log.reportFailure(cause);
+      log.reportNotLoaded(Errors.maybeUnwrapException(cause).toString(), TaskFailures.RETRIED);
       // A repair can wait for hours for a replica that is down.
       if (!cause.toString().equals(lastLoadFailure)) {
         lastLoadFailure = cause.toString();
@@ -608,7 +542,7 @@ final class PartitionActor extends AbstractOnMessageBehavior<PartitionActor.Comm
       resume(owned);
       markAvailable(owned);
     }
-    return awaitRepair();
+    return this;
   }
 
   private Behavior<Command> onEnded(Ended ended) {

@@ -273,9 +273,6 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     /** See {@link Replica#hasUnrepairedCorruption}. */
     boolean hasUnrepaired(ReplicaHandle replica, long fromOffset);
 
-    /** See {@link ReplicaHandle#othersLack}. */
-    boolean othersLack(ReplicaHandle replica, long offset);
-
     /** See {@link ReplicaHandle#onLoss}. */
     void onLoss(ReplicaHandle replica, String description);
   }
@@ -439,14 +436,6 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   @Override
   public boolean hasUnrepairedCorruption(long fromOffset) {
     return services.repairs().hasUnrepaired(this, fromOffset);
-  }
-
-  /**
-   * Returns whether every other replica confirms that it has no valid copy of an offset. A replica
-   * that does not respond may have one. This method blocks on the other replicas.
-   */
-  public boolean othersLack(long offset) {
-    return services.repairs().othersLack(this, offset);
   }
 
   @Override

@@ -30,9 +30,11 @@ import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LostRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
@@ -77,6 +79,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
   private boolean isSlowOperation;
   private boolean isMoving;
   private boolean isStopped;
+  private List<LostRange> reportedLosses = List.of();
 
   /** Not null exactly in the state {@link Serving}. */
   private @Nullable ServingReplica serving;
@@ -115,7 +118,17 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
       }
     }
     executeWaiting();
+    reportLosses();
     return isStopped ? Behaviors.stopped() : this;
+  }
+
+  /** Starts the repair of each loss that the log was opened with, or has copied as a gap. */
+  private void reportLosses() {
+    List<LostRange> losses = handle.view().log().losses();
+    if (serving != null && !losses.isEmpty() && !losses.equals(reportedLosses)) {
+      reportedLosses = losses;
+      losses.forEach(loss -> handle.onCorruptRead(loss.firstOffset()));
+    }
   }
 
   private ArrayDeque<ReplicaCommand> waiting() {
@@ -274,6 +287,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
     }
     // These repairs are listed in Diagnostics, and retried until a replica has the records.
     opened.corruptRanges().forEach(range -> handle.onCorruptRead(range.firstOffset()));
+    reportedLosses = List.of();
   }
 
   /** Closes a log whose producers do not fit. The replica then goes offline and is restarted. */

@@ -3,12 +3,9 @@ package io.milena.replication.actor.scrub;
 import io.milena.common.Clock;
 import io.milena.metadata.image.tier.TierPointer;
 import io.milena.replication.RemoteLogs;
-import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
 import io.milena.storage.PartitionLog;
-import io.milena.storage.batch.AppendOutcome;
-import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport.CorruptRange;
 import io.milena.storage.segment.LogView;
@@ -16,12 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.record.internal.ControlRecordType;
-import org.apache.kafka.common.record.internal.EndTransactionMarker;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Recovers the records that the only replica of a partition has lost from its backup in the bucket.
@@ -32,14 +24,13 @@ import org.slf4j.LoggerFactory;
  * the later local records, and the old one is quarantined. A compacted log always needs all of the
  * backup, because a part of it could have values whose tombstones the log has purged.
  *
+ * <p>A repair adds no marker. If it ends before the log did, the remaining offsets are a loss, and
+ * the transactions that are open there stay undecided.
+ *
  * @param log a log that has just been opened, and is not in service
  * @param records the part of the backup to download
- * @param abortOffset the open transactions that begin at or after this offset are aborted
  */
-public record BackupRepair(
-    PartitionLog log, TierPointer.Seed records, boolean isInPlace, long abortOffset) {
-  private static final Logger LOG = LoggerFactory.getLogger(BackupRepair.class);
-  private static final long NO_ABORT = Long.MAX_VALUE;
+public record BackupRepair(PartitionLog log, TierPointer.Seed records, boolean isInPlace) {
 
   /** Returns whether a log has lost records that its backup or a restore point may have. */
   public static boolean mayBeNeeded(
@@ -55,33 +46,17 @@ public record BackupRepair(
    * Returns the repair of a log, or null if the bucket has nothing that it has lost.
    *
    * @param extended the result of {@link RemoteLogs#withUnstableRecords} for the backup
-   * @param checkpoint the offsets that the log had reached, at most a few seconds before its loss
    */
   public static @Nullable BackupRepair of(
-      PartitionLog.Opened opened,
-      Checkpoint.Entry checkpoint,
-      TierPointer backup,
-      TierPointer extended) {
-    // If a marker may be lost, the producer's next one could commit records that were aborted.
-    // A transaction that begins in the remaining log stays as it is, because it may be complete.
-    boolean isComplete =
-        checkpoint.manifestNumber() != OpenState.NOT_CHECKPOINTED
-            && Math.max(checkpoint.recoveryPoint(), checkpoint.highWatermark())
-                <= extended.endOffset();
-    long abortOffset =
-        isComplete ? NO_ABORT : Math.max(opened.log().logEndOffset(), backup.endOffset());
+      PartitionLog.Opened opened, TierPointer backup, TierPointer extended) {
     BackupRepair repair =
         extended.equals(backup)
             ? null
-            : of(
-                opened,
-                extended.startingAt(backup.tieredEndOffset()).withTiered(false),
-                abortOffset);
-    return repair != null ? repair : of(opened, backup, NO_ABORT);
+            : of(opened, extended.startingAt(backup.tieredEndOffset()).withTiered(false));
+    return repair != null ? repair : of(opened, backup);
   }
 
-  private static @Nullable BackupRepair of(
-      PartitionLog.Opened opened, TierPointer backup, long abortOffset) {
+  private static @Nullable BackupRepair of(PartitionLog.Opened opened, TierPointer backup) {
     LogView log = opened.log().view();
 
     long firstLost =
@@ -107,15 +82,13 @@ public record BackupRepair(
     }
     boolean isInPlace =
         firstLost == log.logEndOffset()
-            && abortOffset == NO_ABORT // A crash must not leave the records without their markers.
             && firstLost > Math.max(start, log.logStartOffset())
             && opened.report().corruptRanges().isEmpty()
             && !opened.log().config().compact();
     return new BackupRepair(
         opened.log(),
         new TierPointer.Seed(isInPlace ? firstLost : start, backup.endOffset(), backup.manifest()),
-        isInPlace,
-        abortOffset);
+        isInPlace);
   }
 
   /**
@@ -141,43 +114,15 @@ public record BackupRepair(
       log.acceptLoss().run();
       return remote.append(records, log).whenComplete((_, _) -> log.close()).thenApply(_ -> true);
     }
+    var _ = log.holdLosses(); // The new log reproduces its later gaps.
     LogMove copy = new LogMove(log, topicId, directory, clock);
     PartitionLog rebuilt = copy.begin();
     return remote
         .download(records, rebuilt, false)
-        .thenRun(() -> abortOpenTransactions(rebuilt, clock.wallClockMs()))
         .thenApply(_ -> copy.replaceSource())
         .whenComplete((_, _) -> {
           copy.abandon();
           log.discard();
         });
-  }
-
-  private void abortOpenTransactions(PartitionLog rebuilt, long nowMs) {
-    for (ActiveProducer producer : rebuilt.activeProducers()) {
-      if (producer.openTransactionFirstOffset() < abortOffset) {
-        continue;
-      }
-      LOG.error(
-          "The transaction of producer {} at offset {} of {} is aborted in this partition, because"
-              + " the bucket lacks its outcome. If it commits in others, produce its records again;"
-              + " isolation.level=read_uncommitted shows them",
-          producer.producerId(),
-          producer.openTransactionFirstOffset(),
-          log.partition());
-      MemoryRecords marker =
-          MemoryRecords.withEndTransactionMarker(
-              rebuilt.logEndOffset(),
-              nowMs,
-              rebuilt.view().latestLeaderEpoch(),
-              producer.producerId(),
-              producer.epoch(),
-              new EndTransactionMarker(
-                  ControlRecordType.ABORT, Math.max(0, producer.coordinatorEpoch())));
-      if (rebuilt.appendAsFollower(marker, nowMs).run()
-          instanceof AppendOutcome.Rejected rejected) {
-        throw new IllegalStateException(rejected.message());
-      }
-    }
   }
 }

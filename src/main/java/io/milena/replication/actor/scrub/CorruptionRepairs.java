@@ -16,13 +16,17 @@ import io.milena.storage.scrub.Corruption;
 import io.milena.storage.scrub.LogScrub;
 import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.scrub.VerifiedBatches;
+import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,6 +64,9 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
 
   private record Request(Location location, boolean isUrgent) {}
 
+  /** A corrupt range as it was last reported, and the number of its reports. */
+  private record Finding(Corruption corruption, int reports) {}
+
   /** The latest attempt to serve a request. Guarded by the enclosing instance. */
   private static final class Attempt {
     CompletableFuture<RepairOutcome> result = new CompletableFuture<>();
@@ -83,8 +90,8 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   /** The requests that are in progress or have failed. Guarded by this, like the next fields. */
   private final Map<Request, Attempt> attempts = new HashMap<>();
 
-  /** The corrupt ranges that remain, each with the number of times that it was reported. */
-  private final Map<Location, Integer> unrepaired = new ConcurrentHashMap<>();
+  /** The corrupt ranges that remain. */
+  private final Map<Location, Finding> unrepaired = new ConcurrentHashMap<>();
 
   private long corruptions;
   private long repairs;
@@ -141,14 +148,10 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
 
   @Override
   public synchronized boolean hasUnrepaired(ReplicaHandle replica, long fromOffset) {
-    return !unrepaired.isEmpty()
-        && unrepaired.keySet().stream()
-            .anyMatch(each -> each.replica() == replica && each.offset() >= fromOffset);
-  }
-
-  @Override
-  public boolean othersLack(ReplicaHandle replica, long offset) {
-    return sourcesOf(replica, true).allLack(offset);
+    return replica.view().log().losses().stream().anyMatch(loss -> loss.nextOffset() > fromOffset)
+        || (!unrepaired.isEmpty()
+            && unrepaired.keySet().stream()
+                .anyMatch(each -> each.replica() == replica && each.offset() >= fromOffset));
   }
 
   /**
@@ -368,7 +371,7 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
         replica, sources, (corruption, outcome) -> onCorruption(replica, corruption, outcome));
   }
 
-  private ReplicaSources sourcesOf(ReplicaHandle replica, boolean isUrgent) {
+  ReplicaSources sourcesOf(ReplicaHandle replica, boolean isUrgent) {
     return new ReplicaSources(nodeId, replica, isUrgent, images, this::readUnlessStopped);
   }
 
@@ -420,14 +423,15 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
     } else if (outcome.isUnresolved() && isNew) {
       LOG.error(
           "Found corruption in {} at offsets {} to {} that cannot be repaired at present, because"
-              + " {}. The repair is retried, and the other records remain available: {}",
+              + " {}. The repair is retried, and the other records remain available: {}. {}",
           replica.partition(),
           corruption.firstOffset(),
           corruption.nextOffset() - 1,
           outcome == RepairOutcome.POSTPONED
               ? "an in-sync replica is unavailable"
               : "no other replica can provide the records",
-          corruption.description());
+          corruption.description(),
+          LostRange.remedy(replica.partition()));
     }
   }
 
@@ -443,14 +447,14 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
       repairs++;
       unrepaired.remove(location);
     } else if (!isNew || unrepaired.size() < TRACKED_MAX) {
-      unrepaired.merge(location, 1, Integer::sum);
+      unrepaired.put(location, new Finding(corruption, reportsOf(location) + 1));
       var _ =
           failures.failed(
               "The repair of %s at offset %d"
                   .formatted(location.replica().partition(), location.offset()),
               "corruption: " + corruption.description(),
-              "It is retried automatically. Start any other replicas, or see"
-                  + " docs/operations/scrubbing.md.",
+              "It is retried automatically, so start any other replicas. "
+                  + LostRange.remedy(location.replica().partition()),
               () -> unrepaired.containsKey(location) && location.replica().isServing());
       if (isNew) {
         scheduleRetry(location, corruption.isInIndex(), BACKOFF.initialMs());
@@ -490,7 +494,67 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   }
 
   private synchronized int reportsOf(Location location) {
-    return unrepaired.getOrDefault(location, 0);
+    Finding finding = unrepaired.get(location);
+    return finding == null ? 0 : finding.reports();
+  }
+
+  /**
+   * Repeats the repairs of a replica at once. This blocks on the disk and on other replicas.
+   *
+   * @return the corruption that no replica can repair, in offset order
+   * @throws IOException if the log is not open, or a replica that may have the records is
+   *     unavailable
+   */
+  List<Corruption> repeat(ReplicaHandle replica) throws IOException {
+    Set<Long> offsets = new TreeSet<>();
+    replica.view().log().losses().forEach(loss -> offsets.add(loss.firstOffset()));
+    findingsOf(replica).forEach(each -> offsets.add(each.firstOffset()));
+    for (long offset : offsets) {
+      Location location = new Location(replica, offset);
+      Finding before = unrepaired.get(location);
+      Set<Integer> unavailable = new TreeSet<>();
+      RepairOutcome outcome =
+          repair(
+                  location,
+                  true,
+                  before != null && before.corruption().isInIndex(),
+                  unavailable::add)
+              .awaiting(unavailable, images.get().nodes()::containsKey);
+      if (outcome == RepairOutcome.POSTPONED && !unavailable.isEmpty()) {
+        throw new IOException(
+            "the replicas on nodes %s may have the records: start these nodes, or unregister them"
+                .formatted(unavailable));
+      }
+      if (outcome == RepairOutcome.POSTPONED || outcome == RepairOutcome.RECOPYING) {
+        throw new IOException("its repair is in progress, or waits for the bucket");
+      }
+      if (before != null) {
+        unrepaired.remove(location, before); // It was not reported again.
+      }
+    }
+    if (!replica.isServing()) {
+      throw new IOException("its log is not open");
+    }
+    return findingsOf(replica);
+  }
+
+  private List<Corruption> findingsOf(ReplicaHandle replica) {
+    return unrepaired.entrySet().stream()
+        .filter(each -> each.getKey().replica().equals(replica))
+        .map(each -> each.getValue().corruption())
+        .sorted(Comparator.comparingLong(Corruption::firstOffset))
+        .toList();
+  }
+
+  /** Forgets the corruption of a replica whose losses have been accepted. */
+  synchronized void onAccepted(ReplicaHandle replica) {
+    unrepaired.keySet().removeIf(each -> each.replica().equals(replica));
+    onRepaired.accept(replica);
+  }
+
+  /** Returns the threads that may wait for other replicas. */
+  Executor threads() {
+    return threads;
   }
 
   synchronized long corruptions() {

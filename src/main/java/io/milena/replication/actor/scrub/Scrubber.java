@@ -52,6 +52,7 @@ public final class Scrubber {
 
   private final Supplier<Collection<ReplicaHandle>> replicas;
   private final CorruptionRepairs repairs;
+  private final Losses losses;
   private final ScrubSettings settings;
   private final Path cursorFile;
   private final TaskFailures failures;
@@ -89,6 +90,7 @@ public final class Scrubber {
       Clock clock) {
     this.replicas = replicas;
     this.repairs = repairs;
+    this.losses = new Losses(replicas, repairs, clock);
     this.settings = settings;
     this.cursorFile = cursorFile;
     this.failures = failures;
@@ -125,6 +127,11 @@ public final class Scrubber {
     cursor = cursor.started(clock.wallClockMs(), isRequested);
     segmentBytes = 0;
     pass++;
+  }
+
+  /** Returns the service with which an operator resolves what no repair can. */
+  public Losses losses() {
+    return losses;
   }
 
   public ScrubStatus status() {

@@ -5,7 +5,6 @@ import static io.milena.broker.group.actor.CoordinatorFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
-import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.DispatcherSelector;
 import io.milena.broker.coordinator.CoordinatorEvent;
@@ -52,7 +51,6 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +60,6 @@ class PartitionActorTest {
   private static final long LOADING = -2;
 
   private final ActorTestKit kit = ActorTestKit.create();
-  private final TestProbe<LeadershipActor.Command> parent = kit.createTestProbe();
   private final Routes routes = new Routes();
   private final NodeMemory memory = TestMemory.ofNode();
   private final MemoryPlan plan = memory.plan();
@@ -314,30 +311,24 @@ class PartitionActorTest {
   }
 
   @Test
-  void skipsCorruptCommitUntilItIsRepaired() {
+  void waitsAtACorruptCommitUntilItIsRepaired() {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
     commit(earlier);
     commit(earlier, 43);
     replica.corruptLastBatch();
     ActorRef<PartitionActor.Command> partition = startPartition();
-    until(() -> committed(partition) == 42);
+    awaitLoadFailure(partition);
 
     replica.corruptLastBatch(); // This flips the bit back.
-    parent.expectMessage(CoordinatorFixture.DEADLINE, new LeadershipActor.Replace(0, partition));
+    until(() -> committed(partition) == 43);
+    assertThat(failures.current()).isEmpty();
   }
 
-  @Test
-  void successorLoadsTheLastCommitOfItsPredecessor() {
-    ActorRef<PartitionActor.Command> predecessor = startPartition();
-    ActorRef<PartitionActor.Command> successor = startAfter(predecessor);
-    assertThat(committed(successor)).isEqualTo(LOADING);
-
-    until(() -> !routes.listings().isEmpty());
-    commit(predecessor);
-    predecessor.tell(PartitionActor.Stop.INSTANCE);
-
-    until(() -> committed(successor) == 42);
+  private void awaitLoadFailure(ActorRef<PartitionActor.Command> partition) {
+    until(() -> !failures.current().isEmpty());
+    assertThat(failures.current().getFirst().cause()).contains("scrub --accept-loss");
+    assertThat(committed(partition)).isEqualTo(LOADING);
   }
 
   @Test
@@ -353,7 +344,7 @@ class PartitionActorTest {
   }
 
   @Test
-  void skipsCommitWithAnUnrepairableLeaderEpoch() throws IOException {
+  void waitsAtACommitWithAWrongLeaderEpoch() throws IOException {
     ActorRef<PartitionActor.Command> earlier = startPartition();
     until(() -> !routes.listings().isEmpty());
     for (long offset = 42; offset <= 44; offset++) {
@@ -381,8 +372,7 @@ class PartitionActorTest {
     log = open(directory, new OpenState(written.logEndOffset(), 0, true));
     replica.serve(log.view());
 
-    ActorRef<PartitionActor.Command> partition = startPartition();
-    until(() -> committed(partition) == 44);
+    awaitLoadFailure(startPartition());
     log.discard();
   }
 
@@ -454,14 +444,8 @@ class PartitionActorTest {
   }
 
   private ActorRef<PartitionActor.Command> startPartition() {
-    return startAfter(null);
-  }
-
-  private ActorRef<PartitionActor.Command> startAfter(
-      @Nullable ActorRef<PartitionActor.Command> predecessor) {
     Executor loader = kit.system().dispatchers().lookup(DispatcherSelector.blocking());
-    return kit.spawn(
-        PartitionActor.create(coordinatorLog, loader, routes, budgets, parent.ref(), predecessor));
+    return kit.spawn(PartitionActor.create(coordinatorLog, loader, routes, budgets));
   }
 
   private static StateMachineActor.Serve<DescribedGroup> describe() {
