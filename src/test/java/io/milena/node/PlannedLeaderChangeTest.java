@@ -89,6 +89,51 @@ class PlannedLeaderChangeTest {
     assertThat(acknowledged).as("the lost records").isEmpty();
   }
 
+  @Test
+  void replicaThatWasDownDuringTheStopOfItsLeaderWaitsForIt() throws Exception {
+    nodes.add(TestNode.start(directory.resolve("1"), Map.of("milena.metadata.voters", "1")));
+    TestNode leader = join("2");
+    TestNode follower = join("3");
+    Map<Integer, List<Integer>> replicas =
+        PARTITIONS.stream()
+            .collect(Collectors.toMap(TopicPartition::partition, _ -> List.of(2, 3)));
+    try (Admin admin = nodes.getFirst().admin()) {
+      TestNode.createTopics(
+          admin,
+          nodes,
+          List.of(new NewTopic(TOPIC, replicas).configs(Map.of("min.insync.replicas", "2"))));
+    }
+    nodes.remove(follower);
+    follower.close();
+    Thread producer = Thread.ofPlatform().daemon().start(this::produce);
+    awaitAcknowledgements();
+    isProducing.set(false);
+    producer.join();
+
+    nodes.remove(leader);
+    leader.close();
+    var _ = join("3");
+    Await.until(() -> nodes.getFirst().image().canLead(3), "the follower is back");
+    assertThat(isTrueOfAllSets(set -> set.leader() == ReplicaSetImage.NO_LEADER)).isTrue();
+    var _ = join("2");
+    Await.until(() -> isTrueOfAllSets(set -> set.isr().size() == 2), "both replicas are in sync");
+
+    acknowledged.removeAll(consumeAll());
+    assertThat(acknowledged).as("the lost records").isEmpty();
+  }
+
+  private TestNode join(String name) {
+    nodes.add(
+        TestNode.start(
+            directory.resolve(name),
+            Map.of(
+                "milena.cluster.join",
+                nodes.getFirst().bootstrap(),
+                "milena.metadata.voters",
+                "1")));
+    return nodes.getLast();
+  }
+
   private void startCluster() throws Exception {
     nodes.add(TestNode.start(directory.resolve("1")));
     for (String name : List.of("2", "3")) {

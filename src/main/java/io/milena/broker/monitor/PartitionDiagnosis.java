@@ -71,12 +71,26 @@ public record PartitionDiagnosis(
     return set.leader() != ReplicaSetImage.NO_LEADER && set.isr().size() == set.replicas().size();
   }
 
-  /** Returns the effective {@code min.insync.replicas} of a topic. */
+  /**
+   * Returns the effective {@code min.insync.replicas} of a topic, which is lower while all of its
+   * partitions are growing.
+   */
   public int minInSync(String topic) {
     String value =
         EffectiveConfigs.effectiveTopicValue(
             image, staticConfig, topic, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
-    return value == null ? 1 : Integer.parseInt(value);
+    int configured = value == null ? 1 : Integer.parseInt(value);
+    TopicImage known = image.topic(topic);
+    return known == null
+        ? configured
+        : known.partitions().stream()
+            .map(image::replicaSetOf)
+            .mapToInt(set ->
+                set.configs().containsKey(ReplicaSetImage.INTERIM_MIN_ISR)
+                    ? set.minInSyncReplicas(configured)
+                    : configured)
+            .max()
+            .orElse(configured);
   }
 
   /**
