@@ -78,9 +78,8 @@ final class InheritedSettings {
                 .formatted(TierSettings.GRACE_PERIOD, point.graceMs()));
       }
       Config saved = ConfigFactory.parseString(Files.readString(file));
-      uploads.inherit(
-          uploads.settings().copiesAllTopics(),
-          saved.getDuration(TierSettings.GRACE_PERIOD, TimeUnit.MILLISECONDS));
+      uploads.inherit(saved.getDuration(TierSettings.GRACE_PERIOD, TimeUnit.MILLISECONDS));
+
       isLoaded = true;
     } catch (IOException | ConfigException failure) {
       LOG.error(

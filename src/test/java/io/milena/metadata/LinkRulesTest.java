@@ -90,6 +90,19 @@ class LinkRulesTest {
   }
 
   @Test
+  void aMirrorGrowsToTheDefaultReplicationFactor() {
+    cluster.start(2, Optional.empty());
+    assertThat(cluster.replicasOf("t").getFirst()).as("the default is 1").hasSize(2);
+
+    MetadataFixture small = MetadataFixture.withNodes(2, Map.of("default.replication.factor", "3"));
+    small.submit(new MetadataCommand.PutLink(LINK));
+    small.submit(new MetadataCommand.CreateMirror(MetadataFixture.topic("t", 1, 2), MIRROR));
+    small.start(2, Optional.empty());
+
+    assertThat(small.setOf("t", 0).addingReplicas()).containsExactly(2);
+  }
+
+  @Test
   void anOrdinaryTopicIsNeverTakenOver() {
     cluster.create(MetadataFixture.topic("own", 1, 1));
     assertThat(

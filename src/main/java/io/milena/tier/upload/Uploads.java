@@ -157,15 +157,15 @@ public final class Uploads {
     return settings;
   }
 
-  /** Replaces the settings that a restored cluster inherits from its backup. */
-  public synchronized void inherit(boolean copiesAllTopics, long graceMs) {
+  /** Applies the grace period that a restored cluster inherits from its backup. */
+  public synchronized void inherit(long graceMs) {
     UploadSettings old = settings;
     settings =
         new UploadSettings(
             old.intervalMs(),
             Math.max(graceMs, old.intervalMs()),
             old.retentionCheckMs(),
-            copiesAllTopics,
+            old.copiesAllTopics(),
             old.isDrill(),
             old.chunkBytes(),
             old.objectBytes(),
