@@ -48,6 +48,12 @@ final class LogLosses {
     }
     return found.stream()
         .filter(each -> each.nextOffset() > Math.max(each.firstOffset(), log.logStartOffset))
+        .map(each ->
+            new LostRange(
+                each.kind(),
+                Math.max(each.firstOffset(), log.logStartOffset),
+                each.nextOffset(),
+                each.undecidedOffset()))
         .sorted(Comparator.comparingLong(LostRange::firstOffset))
         .toList();
   }

@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishedView implements LogView {
 
+  private static final String SUSPECT = "may not be the ones that were written";
+
   private final Segment[] segments;
   private final long sealedBytes;
   private final long logStartOffset;
@@ -262,7 +264,7 @@ final class PublishedView implements LogView {
     long bound = Long.MAX_VALUE;
     for (LostRange loss : losses) {
       if (loss.kind() == LostRange.Kind.SUSPECT && loss.contains(first.lastOffset())) {
-        throw new CorruptSegmentException(segment, loss, "may not be the ones that were written");
+        throw new CorruptSegmentException(segment, loss, SUSPECT);
       }
       if (loss.firstOffset() > first.lastOffset()) {
         bound = Math.min(bound, loss.firstOffset());
@@ -311,8 +313,15 @@ final class PublishedView implements LogView {
     return endOffset(i) <= Math.min(compaction.compactedOffset(), firstLostOffset);
   }
 
-  /** Fails if records are lost between a segment and the next one, within a range of offsets. */
+  /** Fails if a segment is suspect, or records are lost after it, within a range of offsets. */
   void requireNoGapAfter(int i, long from, long bound) throws IOException {
+    for (LostRange loss : losses) {
+      if (loss.kind() == LostRange.Kind.SUSPECT
+          && floor(loss.firstOffset()) == i
+          && Math.max(loss.firstOffset(), from) < Math.min(loss.nextOffset(), bound)) {
+        throw new CorruptSegmentException(segments[i], loss, SUSPECT);
+      }
+    }
     SegmentSummary summary = segments[i].summary();
     if (summary != null && Math.max(summary.nextOffset(), from) < Math.min(endOffset(i), bound)) {
       checkGap(i);

@@ -60,7 +60,7 @@ final class RecoveryActionsTable {
       case QUARANTINE -> "Quarantine it";
       case DELETE -> "Delete it";
       case REPAIR -> "Go offline, and repair the log";
-      case ACCEPT_LOSS -> "Report the loss, and continue";
+      case ACCEPT_LOSS -> "Serve what does not depend on the loss, until it is accepted";
       case RESTART -> "Recover as after a crash";
       case STAY_OFFLINE -> "Stay offline until the node restarts";
     };

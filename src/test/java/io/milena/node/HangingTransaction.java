@@ -2,10 +2,14 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.storage.Checkpoint;
+import io.milena.storage.ForgedLogs;
+import io.milena.storage.manifest.LogManifest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -45,8 +49,14 @@ public final class HangingTransaction {
       logs = files.filter(each -> each.toString().contains("__transaction_state-")).toList();
     }
     assertThat(logs).hasSize(2);
+    // Otherwise the checkpoint would reveal the loss, and the coordinator would wait.
+    Checkpoint checkpoint = Checkpoint.read(data.resolve("partitions"));
+    var entries = new HashMap<>(checkpoint.logs());
     for (Path log : logs) {
+      LogManifest manifest = ForgedLogs.manifest(log);
+      entries.remove(new Checkpoint.Key(manifest.topicId(), manifest.partition()));
       Utils.delete(log.toFile());
     }
+    Checkpoint.write(data.resolve("partitions"), checkpoint.lastRun(), entries);
   }
 }

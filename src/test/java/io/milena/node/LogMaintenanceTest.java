@@ -175,9 +175,9 @@ class LogMaintenanceTest {
       assertThat(foreign).exists();
       assertThat(offset(node, "kept", OffsetSpec.latest())).isEqualTo(4);
       write(node, "remade", 0);
-      assertThat(offset(node, "remade", OffsetSpec.earliest()))
+      assertThat(offset(node, "remade", OffsetSpec.latest()))
           .as("no offset is reused")
-          .isEqualTo(4);
+          .isEqualTo(5);
       Await.until(
           () -> {
             try (Stream<Path> entries = Files.list(data.resolve("partitions"))) {
@@ -252,7 +252,7 @@ class LogMaintenanceTest {
       Await.until(() -> !hasLeader(node, "idle"), "the replica is offline");
     }
     try (TestNode node = TestNode.start(data, settings)) {
-      assertThat(offset(node, "idle", OffsetSpec.earliest())).isEqualTo(4);
+      assertThat(offset(node, "idle", OffsetSpec.earliest())).as("nothing was deleted").isZero();
       write(node, "idle", 0);
       assertThat(offset(node, "idle", OffsetSpec.latest())).isEqualTo(5);
     }

@@ -14,12 +14,14 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -57,28 +59,37 @@ class LostRecordsTest {
   @Test
   void recordsOfATransactionWhoseMarkerIsCorruptStayHidden() throws Exception {
     create(start(1), new NewTopic("t", 1, (short) 1));
-    produce("t", 0, 1);
-    try (var producer = nodes.getFirst().producer(Map.of("transactional.id", "x"))) {
-      producer.initTransactions();
-      producer.beginTransaction();
-      producer.send(new ProducerRecord<>("t", "aborted")).get();
-      producer.abortTransaction();
-      producer.beginTransaction();
-      producer.send(new ProducerRecord<>("t", "committed")).get();
-      producer.commitTransaction();
-    }
-    assertThat(consume("t", 0, 5)).containsExactly("0", "committed");
+    abortAndCommit();
     stop();
     corruptBatch(segment(1, "t-0", 0), 2);
 
     start(1);
     assertThat(consume("t", 0, 5)).containsExactly("0", ERROR);
     assertThat(consume("t", 3, 5)).containsExactly("committed");
+    assertThat(http("GET", "/records?topic=t&from=earliest&isolation=read_committed", "").body())
+        .doesNotContain("aborted");
+    run(
+        0,
+        "groups",
+        "config",
+        "q",
+        "--config",
+        "share.isolation.level=read_committed",
+        "--config",
+        "share.auto.offset.reset=earliest");
+    assertThat(takeJob()).contains("\"value\":\"0\"");
+    FutureTask<String> nextJob = new FutureTask<>(this::takeJob);
+    Thread.ofVirtual().start(nextJob);
     awaitDiagnosis("t-0");
     assertThat(run(1, "scrub", "--accept-loss", "t-0")).contains("2 to 2", "--execute");
     assertThat(consume("t", 0, 5)).containsExactly("0", ERROR);
 
     assertThat(accept("t-0")).contains("2 to 2", "transaction");
+    StringBuilder jobs = new StringBuilder(nextJob.get());
+    Await.until(
+        () -> jobs.indexOf("committed") >= 0 || jobs.append(takeJob()).indexOf("committed") >= 0,
+        "the queue continues");
+    assertThat(jobs).doesNotContain("aborted");
     assertThat(consume("t", 0, 5)).containsExactly("0", "committed");
     stop();
     start(1);
@@ -210,6 +221,71 @@ class LostRecordsTest {
     run(0, "scrub", "--start", "--wait");
   }
 
+  @Test
+  @Tag("extended")
+  void markerThatIsCorruptOnAllRunningReplicasIsReplacedOnEach() throws Exception {
+    start(1);
+    startReplicas();
+    create(nodes.getFirst(), new NewTopic("t", Map.of(0, List.of(2, 3))));
+    abortAndCommit();
+    corruptBatch(segment(2, "t-0", 0), 2);
+    corruptBatch(segment(3, "t-0", 0), 2);
+    run(1, "scrub", "--start", "--wait");
+
+    accept("t-0");
+
+    run(0, "scrub", "--start", "--wait");
+    for (int node : List.of(2, 3)) {
+      reassign(node, 5 - node);
+      Await.until(
+          () ->
+              nodes
+                      .getFirst()
+                      .image()
+                      .replicaSetOf(nodes.getFirst().image().topic("t").partitions().getFirst())
+                      .leader()
+                  == node,
+          "node " + node + " leads");
+      assertThat(consume("t", 0, 5)).containsExactly("0", "committed");
+    }
+  }
+
+  @Test
+  @Tag("extended")
+  void transactionCoordinatorWaitsAtItsCorruptState() throws Exception {
+    create(start(1), new NewTopic("t", 1, (short) 1));
+    abortAndCommit();
+    stop();
+    corruptBatch(segment(1, "__transaction_state-0", 0), 1);
+
+    start(1);
+    try (var producer =
+        nodes.getFirst().producer(Map.of("transactional.id", "x", "max.block.ms", "3000"))) {
+      assertThatThrownBy(producer::initTransactions).isInstanceOf(TimeoutException.class);
+    }
+    awaitDiagnosis("__transaction_state-0");
+
+    accept("__transaction_state-0");
+    try (var producer = nodes.getFirst().producer(Map.of("transactional.id", "x"))) {
+      producer.initTransactions();
+    }
+  }
+
+  /** Writes a record, an aborted one at offset 1, and a committed one at offset 3. */
+  private void abortAndCommit() throws Exception {
+    produce("t", 0, 1);
+    try (var producer = nodes.getFirst().producer(Map.of("transactional.id", "x"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("t", "aborted")).get();
+      producer.abortTransaction();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("t", "committed")).get();
+      producer.commitTransaction();
+    }
+    assertThat(consume("t", 0, 5)).containsExactly("0", "committed");
+  }
+
   /** Writes six segments on nodes 2 and 3, and stops these nodes. */
   private void startWithReplicatedTopic() throws Exception {
     start(1);
@@ -248,6 +324,7 @@ class LostRecordsTest {
     Map<String, String> settings = new HashMap<>(extra);
     settings.put("offsets.topic.num.partitions", "1");
     settings.put("transaction.state.log.num.partitions", "1");
+    settings.put("share.coordinator.state.topic.num.partitions", "1");
     settings.put("log.cleaner.backoff.ms", "100");
     settings.put("milena.http", "127.0.0.1:0");
     nodes.add(TestNode.start(directory.resolve("node-" + node), settings));
@@ -309,13 +386,21 @@ class LostRecordsTest {
     }
   }
 
+  private String takeJob() throws Exception {
+    return http("POST", "/jobs:take?group=q&topic=t", "").body();
+  }
+
   private HttpResponse<String> register(String subject, String type) throws Exception {
+    return http(
+        "POST", "/subjects/" + subject + "/versions", "{\"schema\":\"\\\"" + type + "\\\"\"}");
+  }
+
+  private HttpResponse<String> http(String method, String path, String body) throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
       return client.send(
-          HttpRequest.newBuilder(
-                  URI.create(nodes.getFirst().http() + "/subjects/" + subject + "/versions"))
+          HttpRequest.newBuilder(URI.create(nodes.getFirst().http() + path))
               .header("Content-Type", "application/json")
-              .POST(HttpRequest.BodyPublishers.ofString("{\"schema\":\"\\\"" + type + "\\\"\"}"))
+              .method(method, HttpRequest.BodyPublishers.ofString(body))
               .build(),
           HttpResponse.BodyHandlers.ofString());
     }
@@ -356,7 +441,7 @@ class LostRecordsTest {
       at += BatchLayout.sizeBytes(bytes, at);
     }
     bytes.array()[at + BatchLayout.sizeBytes(bytes, at) - 1] ^= 1;
-    Files.write(file, bytes.array());
+    Files.write(file, bytes.array(), StandardOpenOption.WRITE);
   }
 
   private static List<String> numbers(int from, int to) {

@@ -10,6 +10,7 @@ import io.milena.replication.ReplicaView;
 import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.LogView;
+import io.milena.storage.segment.LostRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -395,11 +396,10 @@ final class SafetyChecker {
       try {
         var _ = log.readVerified(offset, 1, Long.MAX_VALUE, true, new CheckBudget());
       } catch (IOException unreadable) {
-        // A corrupt batch remains an error for the readers of every replica, unlike a gap. However,
-        // the coordinators and the producer state, on which Kafka's clients rely, continue without
-        // it.
-        if (unreadable instanceof CorruptSegmentException lost
-            && (lost.nextOffset().isEmpty()
+        // A loss remains an error for the readers of every replica. The coordinators, on which
+        // Kafka's clients rely, wait for an operator, and the checks cannot read across a gap.
+        if (unreadable instanceof CorruptSegmentException
+            && (log.losses().stream().anyMatch(loss -> loss.kind() != LostRange.Kind.CORRUPT)
                 || !copy.partition().topic().equals(RunSettings.TOPIC))) {
           return true;
         }

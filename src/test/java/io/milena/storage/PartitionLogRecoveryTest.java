@@ -208,7 +208,10 @@ class PartitionLogRecoveryTest {
               .as(context)
               .isInstanceOfSatisfying(
                   CorruptSegmentException.class,
-                  corrupt -> assertThat(corrupt.nextOffset()).hasValue(header.nextOffset()));
+                  corrupt ->
+                      assertThat(corrupt)
+                          .hasMessageContaining(
+                              "offsets %d to %d", header.baseOffset(), header.lastOffset()));
         } else {
           assertThat(LogFixtures.readAll(actual.view(), offset, header.nextOffset(), 700))
               .as("%s, offset %d", context, offset)

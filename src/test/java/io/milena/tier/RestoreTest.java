@@ -455,6 +455,54 @@ class RestoreTest {
     }
   }
 
+  @Test
+  @Tag("extended")
+  void tieredRecordsThatAreLostBeforeTheirUploadRemainAGap() throws Exception {
+    Path objects;
+    Path away = directory.resolve("away");
+    try (TieredNode node = start("data", "milena.tier.interval=1h")) {
+      for (String topic : List.of("head", "all")) {
+        node.create(
+            topic,
+            1,
+            "retention.ms=-1",
+            "internal.segment.bytes=500",
+            "remote.storage.enable=true");
+        node.produce(topic, 0, 50);
+      }
+      node.backUp();
+      objects = objects();
+      Files.move(objects, away);
+      Files.createFile(objects); // No upload can succeed.
+      for (String topic : List.of("head", "all")) {
+        node.produce(topic, 50, 100);
+        node.produce(topic, 100, 150);
+      }
+    }
+    Files.delete(objects);
+    Files.move(away, objects);
+    while (!segment("head", 0).equals(segment("head", -1))) {
+      Files.delete(segment("head", 0));
+    }
+    Utils.delete(segment("all", 0).getParent().toFile());
+
+    try (TieredNode node = start("data", "milena.tier.interval=1h")) {
+      for (String topic : List.of("head", "all")) {
+        node.produce(topic, 150, 160);
+        assertThat(node.offset(topic, OffsetSpec.latest())).as(topic).isEqualTo(160);
+        assertThatThrownBy(() -> node.consume(topic, 0)).as(topic).hasMessageContaining("corrupt");
+        assertThat(node.command(0, "scrub --accept-loss " + topic + "-0 --execute"))
+            .contains("offsets 50 to");
+        assertThat(node.consume(topic, 0))
+            .as(topic)
+            .startsWith(numbers(0, 50).toArray(String[]::new))
+            .endsWith(numbers(150, 160).toArray(String[]::new))
+            .doesNotContain("50");
+      }
+      node.backUp();
+    }
+  }
+
   /** The transaction at offset 10 is neither committed nor aborted. */
   private static void assertWaitsAtTheTransaction(TieredNode node, String topic) throws Exception {
     TopicPartition partition = new TopicPartition(topic, 0);

@@ -232,6 +232,7 @@ final class LogOpener {
 
     private void scan(LogDirectory directory, ReplayedManifest manifest) {
       OpenState expected = losses.openState(directories.checkpoints(directory));
+      losses.onReplayed(manifest);
       PartitionLog.Opened opened =
           PartitionLog.open(
               directory.logPath(handle.partition()),
@@ -325,7 +326,7 @@ final class LogOpener {
             repair.records().endOffset() - 1);
         handle.onLoss("its log lacks records that the bucket has");
       }
-      losses.onBackupRepair(repair);
+      losses.onBackupRepair(repair, directories.checkpoints(directory));
       var _ =
           repair
               .run(remote, directory, handle.topicId(), clock)
@@ -391,7 +392,7 @@ final class LogOpener {
           repairOffline(log, repair);
           return false;
         }
-        if (losses.restoreLostStart(opened)) {
+        if (losses.restoreLostStart(opened) || losses.truncateAtHole(opened, checkpoints)) {
           discard(log);
           run();
           return false;

@@ -9,6 +9,8 @@ import io.milena.replication.actor.replica.ReplicaLifecycle;
 import io.milena.replication.actor.scrub.BackupRepair;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.batch.LogConfig;
+import io.milena.storage.manifest.ReplayedManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.recovery.RecoveryTable;
@@ -16,6 +18,7 @@ import io.milena.storage.scrub.OfflineRepair;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.LostRange;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,6 +52,9 @@ final class LossHandling {
    * Whether a repair from the bucket has replaced the end of the log, which may have been later.
    */
   private boolean isEndFromBackup;
+
+  /** The end of the records that the manifest listed as flushed before the log was opened. */
+  private long listedEndOffset = Long.MAX_VALUE;
 
   /** The faults that were found before the log was opened again to restore its start. */
   private List<String> earlierFaults = List.of();
@@ -146,9 +152,50 @@ final class LossHandling {
     hasEndedOffline = true;
   }
 
+  /** Must be called before the log is opened, which lists all of its remaining records. */
+  void onReplayed(ReplayedManifest manifest) {
+    listedEndOffset = manifest.state().listedEndOffset();
+  }
+
   /** Records that a repair from the bucket is about to run. */
-  void onBackupRepair(BackupRepair backup) {
-    isEndFromBackup |= backup.log().logEndOffset() < backup.records().endOffset();
+  void onBackupRepair(BackupRepair backup, StartCheckpoints atStart) {
+    long end = backup.log().logEndOffset();
+    boolean isExplainedByCrash =
+        atStart.mayHaveLostUnflushed()
+            && end >= handle.offsets().recoveryPoint()
+            && backup.log().config().durability() != LogConfig.Durability.FSYNC;
+    isEndFromBackup |= end < backup.records().endOffset() && !isExplainedByCrash;
+  }
+
+  /**
+   * Quarantines and truncates the log of a sole replica at a hole that a machine crash has left
+   * among unflushed records. No flush has covered the later records either, so nothing is lost that
+   * anyone could rely on, and no reader has to wait for an operator.
+   *
+   * @return whether the caller must reopen the log
+   */
+  boolean truncateAtHole(PartitionLog.Opened opened, StartCheckpoints atStart) {
+    RecoveryReport report = opened.report();
+    if (handle.hasOthers()
+        || handle.hasHadLog()
+        || !atStart.mayHaveLostUnflushed()
+        || report.isManifestRebuilt()) {
+      return false;
+    }
+    long flushedEnd = Math.max(listedEndOffset, handle.offsets().recoveryPoint());
+    long hole =
+        LongStream.concat(
+                report.firstMissingOffset().stream(),
+                report.corruptRanges().stream()
+                    .filter(RecoveryReport.CorruptRange::mayBeUnwritten)
+                    .mapToLong(RecoveryReport.CorruptRange::firstOffset))
+            .filter(offset -> offset >= flushedEnd && offset < opened.log().logEndOffset())
+            .min()
+            .orElse(-1);
+    if (hole >= 0) {
+      var _ = opened.log().quarantineAndTruncate(hole).run();
+    }
+    return hole >= 0;
   }
 
   /**

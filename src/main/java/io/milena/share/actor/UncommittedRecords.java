@@ -3,6 +3,7 @@ package io.milena.share.actor;
 import io.milena.replication.ReplicaView;
 import io.milena.share.AcquiredRange;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.LostRange;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +22,9 @@ public final class UncommittedRecords {
   public static Map<Long, String> find(ReplicaView view, List<AcquiredRange> ranges)
       throws IOException {
     long endOffset = ranges.getLast().lastOffset() + 1;
+    List<LostRange> losses = view.log().losses();
     if (endOffset <= view.lastStableOffset()
+        && losses.isEmpty()
         && ranges.getFirst().firstOffset() >= view.log().localStartOffset()
         && view.log().abortedTransactions(ranges.getFirst().firstOffset(), endOffset).isEmpty()) {
       return Map.of();
@@ -34,7 +37,8 @@ public final class UncommittedRecords {
         if (batch == null || !batch.has(BatchLayout.TRANSACTIONAL_FLAG)) {
           continue;
         }
-        if (offset >= view.lastStableOffset()) {
+        if (offset >= view.lastStableOffset()
+            || losses.stream().anyMatch(loss -> loss.leavesUndecided(batch.baseOffset()))) {
           states.put(offset, "pending");
         } else if (LogScanner.isAborted(view.log(), batch)) {
           states.put(offset, "aborted");

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
  */
 final class BatchBoundarySearch {
 
-  private static final int SECTOR_BYTES = 512;
+  static final int SECTOR_BYTES = 512;
 
   private final ByteBuffer file;
   private final int from;

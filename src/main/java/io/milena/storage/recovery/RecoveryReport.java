@@ -1,5 +1,10 @@
 package io.milena.storage.recovery;
 
+import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.SegmentReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +62,40 @@ public record RecoveryReport(
    */
   public record CorruptRange(
       Path file, long position, int sizeBytes, long firstOffset, long nextOffset, String fault) {
+
+    /**
+     * Returns whether the range looks like a write that never reached the disk: its file ends
+     * within its first batch, or it has zeros up to the end of a sector. This reads the file, and
+     * returns false if that fails.
+     */
+    public boolean mayBeUnwritten() {
+      try (FileChannel channel = FileChannel.open(file)) {
+        long end = (long) position + sizeBytes;
+        if (end == channel.size()
+            && (sizeBytes < BatchLayout.HEADER_BYTES
+                || BatchLayout.sizeBytes(
+                        SegmentReader.readFully(channel, position, BatchLayout.HEADER_BYTES), 0)
+                    > sizeBytes)) {
+          return true;
+        }
+        for (long from = position, to; from < end; from = to) {
+          to =
+              Math.min(
+                  end,
+                  (from / BatchBoundarySearch.SECTOR_BYTES + 1) * BatchBoundarySearch.SECTOR_BYTES);
+          int bytes = (int) (to - from);
+          // Fewer zeros are normal at the start and at the end of a batch.
+          if (bytes >= Long.BYTES
+              && SegmentReader.readFully(channel, from, bytes).equals(ByteBuffer.allocate(bytes))) {
+            return true;
+          }
+        }
+        return false;
+      } catch (IOException unreadable) {
+        return false;
+      }
+    }
+
     @Override
     public String toString() {
       return file

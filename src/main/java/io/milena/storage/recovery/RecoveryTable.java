@@ -83,7 +83,7 @@ public final class RecoveryTable {
     /** Takes the replica offline, and replaces the records from another replica. */
     REPAIR,
 
-    /** Reports the loss, and continues with what is left. Reads fail where records are missing. */
+    /** Reports the loss, and serves what does not depend on it until an operator accepts it. */
     ACCEPT_LOSS,
 
     /** Opens the log again after a backoff, as after a crash. */

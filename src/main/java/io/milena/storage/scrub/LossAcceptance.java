@@ -207,6 +207,7 @@ public final class LossAcceptance {
     @Override
     public void onCorruption(Corruption corruption) throws IOException {
       long end = Math.min(corruption.nextOffset(), log.endOffset(index));
+      fill(Math.min(end, log.view().logStartOffset())); // These records have been deleted.
       boolean hasBorrowed = true;
       while (nextOffset < end && hasBorrowed) {
         hasBorrowed = borrow(end);
@@ -216,12 +217,7 @@ public final class LossAcceptance {
       }
       long first = nextOffset;
       List<Transaction> aborted = undecided(corruption, end);
-      while (nextOffset < end - aborted.size()) {
-        long to = Math.min(end - aborted.size(), epochs.nextStartAfter(nextOffset));
-        for (MemoryRecords filler : Fillers.of(nextOffset, to, epochs.epochAt(nextOffset))) {
-          write(filler.buffer());
-        }
-      }
+      fill(end - aborted.size());
       for (Transaction each : aborted) {
         write(
             Fillers.abort(
@@ -230,6 +226,15 @@ public final class LossAcceptance {
       }
       accepted.add(
           new Accepted(first, end, aborted.stream().map(Transaction::firstOffset).toList()));
+    }
+
+    private void fill(long end) throws IOException {
+      while (nextOffset < end) {
+        long to = Math.min(end, epochs.nextStartAfter(nextOffset));
+        for (MemoryRecords filler : Fillers.of(nextOffset, to, epochs.epochAt(nextOffset))) {
+          write(filler.buffer());
+        }
+      }
     }
 
     /**

@@ -1,14 +1,12 @@
 package io.milena.storage.segment;
 
 import java.io.IOException;
-import java.util.OptionalLong;
 
 /** Thrown if a segment file does not contain a valid batch where one is expected. */
 public final class CorruptSegmentException extends IOException {
 
   private final long baseOffset;
   private final long offset;
-  private final long nextOffset;
 
   public CorruptSegmentException(SharedSegment segment, String fault) {
     this(segment, segment.baseOffset(), fault);
@@ -34,24 +32,14 @@ public final class CorruptSegmentException extends IOException {
   }
 
   CorruptSegmentException(SharedSegment segment, long offset, String fault) {
-    this(segment, offset, fault, -1);
-  }
-
-  CorruptSegmentException(SharedSegment segment, long offset, String fault, long nextOffset) {
     super(segment.file().getFileName() + ": " + fault);
     this.baseOffset = segment.baseOffset();
     this.offset = offset;
-    this.nextOffset = nextOffset;
   }
 
   /** Returns an offset that cannot be read, or the segment's base offset if none is known. */
   public long offset() {
     return offset;
-  }
-
-  /** Returns the offset after the corrupt batch, if a reader can skip the batch and continue. */
-  public OptionalLong nextOffset() {
-    return nextOffset < 0 ? OptionalLong.empty() : OptionalLong.of(nextOffset);
   }
 
   /** Returns the base offset of the corrupt segment. */

@@ -63,8 +63,7 @@ public record SegmentReader(
         throw new CorruptSegmentException(
             segment,
             offset,
-            "offsets %d to %d are corrupt".formatted(range.firstOffset(), range.nextOffset() - 1),
-            range.nextOffset());
+            "offsets %d to %d are corrupt".formatted(range.firstOffset(), range.nextOffset() - 1));
       }
     }
     long nextOffset = from == 0 ? baseOffset() : -1;
@@ -350,7 +349,7 @@ public record SegmentReader(
   /**
    * Returns how much of a range may be given to a reader that verifies checksums itself. If only
    * the checksum of the first batch is wrong, that batch is returned alone, so that the reader can
-   * report it and continue after it.
+   * report it.
    *
    * @param verifiesAll whether to verify more than the inherited batches that are not verified yet
    * @throws CorruptSegmentException if the first batch has wrong offsets or a wrong leader epoch
@@ -465,14 +464,12 @@ public record SegmentReader(
   }
 
   private CorruptSegmentException corrupt(Located batch) {
-    long nextOffset = batch.header().nextOffset();
     return new CorruptSegmentException(
         segment,
         batch.header().baseOffset(),
         "the checksum or header of the batch at offset "
             + batch.header().baseOffset()
-            + " is wrong",
-        nextOffset <= expected.endOffset() ? nextOffset : -1);
+            + " is wrong");
   }
 
   /** Reads the records of one batch from the file. */

@@ -48,6 +48,7 @@ import io.milena.replication.actor.scrub.ScrubSettings;
 import io.milena.replication.actor.scrub.ScrubStatus;
 import io.milena.replication.actor.scrub.Scrubber;
 import io.milena.replication.liveness.PeerLinks;
+import io.milena.storage.Batches;
 import io.milena.storage.ForgedLogs;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogFixtures;
@@ -68,6 +69,7 @@ import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -1155,6 +1157,54 @@ class LocalReplicasTest {
       assertThat(logged.contains("Rebuilt the manifest of t-0")).isTrue();
     }
     assertThat(LogFixtures.readAll(replicas.find(PARTITION).view().log(), 0, 7, 1_000)).hasSize(7);
+  }
+
+  /**
+   * A power failure can keep later writes and lose earlier ones, of which none was acknowledged.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "short file, true, 2",
+    "zeros, true, 1",
+    "flipped bit, true, 8",
+    "short file, false, 8",
+    "zeros, false, 8"
+  })
+  void onlyReplicaEndsAtAHoleThatAMachineCrashExplains(
+      String hole, boolean hasMachineCrashed, long endOffset) throws Exception {
+    restartAlone(4, () -> {});
+    for (int i = 0; i < 8; i++) {
+      ReplicaHandle replica = (ReplicaHandle) replicas.find(PARTITION);
+      if (i == 4) {
+        roll(replica);
+      }
+      var record = new SimpleRecord(1, "x".repeat(700).getBytes(StandardCharsets.UTF_8));
+      replica
+          .append(Batches.batch().of(record), 4, AppendOrigin.CLIENT, (short) 1, 30_000)
+          .toCompletableFuture()
+          .get();
+    }
+
+    restartAlone(
+        5,
+        () -> {
+          byte[] bytes = Files.readAllBytes(directory.resolve(LOG_FILE));
+          switch (hole) {
+            case "zeros" -> Arrays.fill(bytes, bytes.length / 4, 1024, (byte) 0);
+            case "flipped bit" -> bytes[bytes.length / 2 - 1] ^= 1;
+            default -> bytes = Arrays.copyOf(bytes, bytes.length / 2);
+          }
+          Files.write(directory.resolve(LOG_FILE), bytes);
+          ForgedLogs.append(directory.resolve("t-0"), ManifestEvent.TruncationStarted.EVERYTHING);
+          ForgedLogs.forgetFlushes(directory);
+          if (hasMachineCrashed) {
+            ForgedLogs.changeBootId(directory);
+          }
+        });
+
+    LogView log = replicas.find(PARTITION).view().log();
+    assertThat(log.logEndOffset()).isEqualTo(endOffset);
+    assertThat(log.losses()).hasSize(endOffset == 8 ? 1 : 0);
   }
 
   /** Restarts the last in-sync replica with an empty log, of which no record had been flushed. */

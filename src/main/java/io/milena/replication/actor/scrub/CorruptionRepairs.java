@@ -334,7 +334,8 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
               replica,
               new ReplicaSources(nodeId, replica, isUrgent, images, reporting(onUnavailable)));
       if (!wholeSegment) {
-        return scrub.repairAt(location.offset());
+        // A range may extend beyond its deleted start.
+        return scrub.repairAt(Math.max(location.offset(), replica.view().log().logStartOffset()));
       }
       var _ = scrub.verifySegment(location.offset(), CompactionThrottle.unlimited());
       return RepairOutcome.VALID;

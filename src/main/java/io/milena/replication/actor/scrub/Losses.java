@@ -77,9 +77,12 @@ public final class Losses {
         throw new IOException("its replicas or its leader are changing");
       }
       List<Corruption> found = repairs.repeat(replica);
+      long start = replica.view().log().logStartOffset();
       return new Report(
           found.stream()
-              .map(each -> new Loss(each.firstOffset(), each.nextOffset(), each.description()))
+              .map(each ->
+                  new Loss(
+                      Math.max(start, each.firstOffset()), each.nextOffset(), each.description()))
               .toList(),
           accepts && !found.isEmpty() ? accept(replica, found) : List.of());
     } catch (IOException failure) {
