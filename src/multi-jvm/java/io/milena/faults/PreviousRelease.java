@@ -12,7 +12,7 @@ import java.nio.file.Path;
 public final class PreviousRelease {
 
   /** The last release, which must be able to share a cluster with this build. */
-  public static final String VERSION = "0.4.0";
+  public static final String VERSION = "0.5.0";
 
   private PreviousRelease() {}
 
