@@ -4,7 +4,12 @@ import static io.milena.metadata.config.ReplicaSetConfigs.SAFE_REPLICAS;
 import static java.util.Objects.requireNonNull;
 import static org.apache.kafka.common.config.TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG;
 
+import io.milena.metadata.command.MetadataCommand.AlterReassignments;
+import io.milena.metadata.command.MetadataCommand.GrowReplicas;
 import io.milena.metadata.command.MetadataCommand.Reassignment;
+import io.milena.metadata.command.MetadataCommand.ReplicaMove;
+import io.milena.metadata.command.MetadataReply.ItemResult;
+import io.milena.metadata.command.MetadataReply.ItemResults;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.image.BalanceRecord;
 import io.milena.metadata.image.ClusterFeatures;
@@ -14,13 +19,15 @@ import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.metadata.placement.InternalTopicReplicas;
-import io.milena.metadata.placement.ReplicaGrowth;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Records which topics requested no replication factor, and therefore grow to the default as
@@ -75,19 +82,46 @@ final class GrowingTopics {
     }
   }
 
-  /** Ends the growth of the topics that have their replicas, and returns the next step. */
-  static List<Reassignment> review(Draft draft, Map<String, String> nodeConfig) {
+  /** Ends the growth of the topics that have their replicas. */
+  static void review(Draft draft, Map<String, String> nodeConfig) {
     MetadataImage image = draft.image();
-    if (image.balance().growingTopics().isEmpty()) {
-      return List.of();
-    }
-    int factor = SafeDefaults.replicationFactor(image, nodeConfig);
-    if (image.nodes().size() >= SAFE_REPLICAS) {
+    if (!image.balance().growingTopics().isEmpty() && image.nodes().size() >= SAFE_REPLICAS) {
+      int factor = SafeDefaults.replicationFactor(image, nodeConfig);
       image.balance().growingTopics().stream()
           .filter(id -> hasGrown(image, requireNonNull(image.topic(id)), factor))
           .forEach(id -> stop(draft, id));
     }
-    return ReplicaGrowth.ofGrowingTopics(draft.image(), factor);
+  }
+
+  /** Starts the moves of a step that are still current. */
+  static Decision<ItemResults<TopicPartition>> grow(MetadataImage image, GrowReplicas command) {
+    List<Reassignment> current = new ArrayList<>();
+    List<ItemResult<TopicPartition>> results = new ArrayList<>();
+    for (ReplicaMove move : command.moves()) {
+      if (isCurrent(image, move)) {
+        current.add(new Reassignment(move.partition(), Optional.of(move.to())));
+      } else {
+        results.add(
+            new ItemResult<>(
+                move.partition(),
+                Errors.REASSIGNMENT_IN_PROGRESS,
+                "Partition " + move.partition() + " was changed after its growth was planned"));
+      }
+    }
+    Decision<ItemResults<TopicPartition>> decision =
+        ReassignmentRules.alter(image, new AlterReassignments(current, true), false);
+    results.addAll(decision.reply().results());
+    return new Draft(decision).decided(new ItemResults<>(results));
+  }
+
+  private static boolean isCurrent(MetadataImage image, ReplicaMove move) {
+    TopicImage topic = image.topic(move.partition().topic());
+    int index = move.partition().partition();
+    return topic != null
+        && index < topic.partitions().size()
+        && image.balance().growingTopics().contains(topic.id())
+        && !image.balance().manualPartitions(topic.id()).contains(index)
+        && image.replicaSetOf(topic.partitions().get(index)).replicas().equals(move.from());
   }
 
   /** Returns whether a topic gains replicas automatically. */

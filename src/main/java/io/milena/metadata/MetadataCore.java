@@ -61,6 +61,7 @@ public final class MetadataCore {
           ElectionRules.elect(image, elect, context.handovers());
       case MetadataCommand.AlterReassignments alter -> BalanceRules.reassignManually(image, alter);
       case MetadataCommand.MoveReplicas move -> BalanceRules.move(image, move);
+      case MetadataCommand.GrowReplicas grow -> GrowingTopics.grow(image, grow);
       case MetadataCommand.ChangeNodeMode change -> BalanceRules.changeMode(image, change, context);
       case MetadataCommand.StartRebalance start -> BalanceRules.startRebalance(image, start);
       case MetadataCommand.PauseRebalance pause -> BalanceRules.pauseRebalance(image, pause);

@@ -5,11 +5,18 @@ import static io.milena.metadata.MetadataFixture.set;
 import static io.milena.metadata.MetadataFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.metadata.balance.BalancePlanner;
+import io.milena.metadata.balance.BalancePolicy;
+import io.milena.metadata.balance.ClusterUsage;
+import io.milena.metadata.balance.GrowthStep;
+import io.milena.metadata.balance.Outages;
+import io.milena.metadata.balance.Volume;
 import io.milena.metadata.command.MetadataCommand.AlterConfigs;
 import io.milena.metadata.command.MetadataCommand.AlterReassignments;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
 import io.milena.metadata.command.MetadataCommand.CreatePartitions;
 import io.milena.metadata.command.MetadataCommand.FeatureUpdate;
+import io.milena.metadata.command.MetadataCommand.GrowReplicas;
 import io.milena.metadata.command.MetadataCommand.MorePartitions;
 import io.milena.metadata.command.MetadataCommand.MoveReplicas;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
@@ -20,13 +27,16 @@ import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.config.ReplicaSetConfigs;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataRecordCodec;
+import io.milena.metadata.image.PartitionImage;
 import io.milena.metadata.image.ReplicaSetImage;
-import io.milena.metadata.placement.ReplicaGrowth;
+import io.milena.metadata.image.TopicImage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
@@ -42,7 +52,11 @@ class SafeDefaultsTest {
   private static final String MIN_ISR = "min.insync.replicas";
   private static final String CONTROLLER = "process.roles=controller";
 
+  private static final long GIB = 1L << 30;
+
   private final MetadataFixture cluster = new MetadataFixture();
+  private final Map<Integer, Long> diskBytes = new HashMap<>();
+  private Map<String, String> firstConfig = Map.of();
 
   private void bootstrap(int nodes, String settings) {
     start(0, RegisteredSettings.BOOTSTRAP_NODES + "=" + nodes + " " + settings);
@@ -57,8 +71,39 @@ class SafeDefaultsTest {
     }
     if (id == 0) {
       cluster.withNodeConfig(config);
+      firstConfig = config;
     }
     assertThat(cluster.startWith(id, config).error()).isEqualTo(Errors.NONE);
+    grow();
+  }
+
+  /** Plans a step of the balancer, with 1 GiB in each replica. */
+  private GrowthStep planGrowth() {
+    MetadataImage image = cluster.image();
+    ClusterUsage usage = new ClusterUsage(image);
+    Map<Integer, Long> used = new HashMap<>();
+    for (TopicImage topic : image.topicsByName().values()) {
+      for (PartitionImage partition : topic.partitions()) {
+        for (int node : image.replicaSetOf(partition).isr()) {
+          usage.addReplica(node, topic.id(), partition.partition(), GIB, false);
+          used.merge(node, GIB, Long::sum);
+        }
+      }
+    }
+    for (int node : image.nodes().keySet()) {
+      long total = diskBytes.getOrDefault(node, 1_000 * GIB);
+      usage.addNode(node, List.of(new Volume(total, used.getOrDefault(node, 0L))));
+    }
+    return GrowthStep.plan(
+        usage,
+        BalancePolicy.of(image, firstConfig),
+        new BalancePlanner.Goals(Set.of(), false, new Outages(Map.of(), Set.of())),
+        SafeDefaults.replicationFactor(image, firstConfig));
+  }
+
+  private void grow() {
+    assertThat(cluster.submit(new GrowReplicas(planGrowth().moves())).results())
+        .allMatch(result -> result.isDone());
   }
 
   private String defaults() {
@@ -84,6 +129,7 @@ class SafeDefaultsTest {
 
   /** Lets new replicas catch up until no reassignment remains. */
   private void settle() {
+    grow();
     cluster.image().replicaSets().values().stream()
         .filter(set -> !set.addingReplicas().isEmpty())
         .findFirst()
@@ -162,14 +208,12 @@ class SafeDefaultsTest {
   @Test
   void aTopicThatRequestedNoFactorGrowsAsBrokersJoin() {
     bootstrap(1, "");
-    cluster.create(topic("first", 2 * ReplicaGrowth.STEP_PARTITIONS_MAX + 1, -1));
+    cluster.create(topic("first", 2 * GrowthStep.PARTITIONS_MAX + 1, -1));
     cluster.create(topic("explicit", 2, 1));
     start(1, "");
     cluster.create(topic("second", 2, -1));
     assertThat(sizes("second")).containsOnly(2);
-    assertThat(sizes("first"))
-        .filteredOn(size -> size == 2)
-        .hasSize(ReplicaGrowth.STEP_PARTITIONS_MAX);
+    assertThat(sizes("first")).filteredOn(size -> size == 2).hasSize(GrowthStep.PARTITIONS_MAX);
     settle();
     assertThat(sizes("first")).containsOnly(2);
 
@@ -247,6 +291,42 @@ class SafeDefaultsTest {
     assertThat(sizes("lowered")).containsExactly(1, 2);
     assertThat(sizes("reassigned")).containsExactly(2, 3);
     assertThat(minIsr("reassigned")).isEqualTo(1);
+  }
+
+  @Test
+  void aBrokerGainsOnlyTheReplicasForWhichItHasRoom() {
+    bootstrap(1, "");
+    cluster.create(topic("t", 20, -1));
+    diskBytes.put(1, 10 * GIB);
+    start(1, "");
+    settle();
+    assertThat(sizes("t")).as("75 % of the disk").filteredOn(size -> size == 2).hasSize(7);
+    assertThat(planGrowth().blocker()).get().asString().contains("no other active broker has room");
+
+    start(2, "");
+    settle();
+    assertThat(sizes("t")).containsOnly(2, 3).filteredOn(size -> size == 3).hasSize(7);
+
+    diskBytes.put(1, 100 * GIB);
+    settle();
+    assertThat(sizes("t")).containsOnly(3);
+    assertThat(planGrowth().blocker()).isEmpty();
+  }
+
+  @Test
+  void aStepDoesNotOverrideAChoiceThatFollowedItsPlan() {
+    bootstrap(1, "");
+    cluster.create(topic("t", 1, -1));
+    assertThat(cluster.startWith(1, Map.of()).error()).isEqualTo(Errors.NONE);
+    List<ReplicaMove> planned = planGrowth().moves();
+    cluster.submit(
+        new MoveReplicas(
+            List.of(new ReplicaMove(new TopicPartition("t", 0), List.of(0), List.of(0)))));
+
+    assertThat(cluster.submit(new GrowReplicas(planned)).results())
+        .singleElement()
+        .matches(result -> !result.isDone());
+    assertThat(sizes("t")).containsOnly(1);
   }
 
   @Test

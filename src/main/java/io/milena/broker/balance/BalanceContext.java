@@ -5,6 +5,7 @@ import akka.actor.typed.DispatcherSelector;
 import io.milena.broker.NodeIdentity;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
+import io.milena.metadata.SafeDefaults;
 import io.milena.metadata.balance.BalanceObserver;
 import io.milena.metadata.balance.BalancePlanner;
 import io.milena.metadata.balance.BalancePolicy;
@@ -79,6 +80,18 @@ public record BalanceContext(
                             reply.results().stream().filter(result -> !result.isDone()),
                             later.stream())
                         .toList()));
+  }
+
+  /** Submits a step of growing topics, and returns the results of the moves that failed. */
+  CompletionStage<List<MetadataReply.ItemResult<TopicPartition>>> grow(
+      List<MetadataCommand.ReplicaMove> moves) {
+    return metadata
+        .submit(new MetadataCommand.GrowReplicas(moves))
+        .thenApply(reply -> reply.results().stream().filter(result -> !result.isDone()).toList());
+  }
+
+  int defaultReplicationFactor(MetadataImage image) {
+    return SafeDefaults.replicationFactor(image, identity.staticConfig());
   }
 
   int nodeId() {

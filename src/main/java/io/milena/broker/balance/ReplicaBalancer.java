@@ -9,6 +9,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Durations;
 import io.milena.metadata.balance.BalancePlanner;
 import io.milena.metadata.balance.ClusterUsage;
+import io.milena.metadata.balance.GrowthStep;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
@@ -17,6 +18,7 @@ import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.placement.ReplicaGrowth;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +39,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Runs the rounds of the {@link BalancePlanner} and submits their moves. Every node has this actor,
- * but only the live node with the lowest ID plans. The goals are in the metadata, so the next node
- * continues after a failover. If two nodes briefly both plan, the quorum rejects the stale moves.
+ * Runs the rounds of the {@link BalancePlanner} and each {@link GrowthStep}, and submits their
+ * moves. Every node has this actor, but only the live node with the lowest ID plans. The goals are
+ * in the metadata, so the next node continues after a failover. If two nodes briefly both plan, the
+ * quorum rejects the stale moves.
  */
 final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Command> {
 
@@ -181,10 +185,13 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
         .equals(Optional.of(node.nodeId()));
   }
 
-  private static boolean hasWork(MetadataImage image, BalancePlanner.Goals goals) {
+  private boolean hasWork(MetadataImage image, BalancePlanner.Goals goals) {
     return goals.rebalance()
         || goals.leaving().stream().anyMatch(image::hasReplicasOn)
-        || image.replicaSets().values().stream().anyMatch(ReplicaSetImage::isReassigning);
+        || image.replicaSets().values().stream().anyMatch(ReplicaSetImage::isReassigning)
+        || !new ReplicaGrowth(image, node.defaultReplicationFactor(image))
+            .lackingOfGrowingTopics()
+            .isEmpty();
   }
 
   /** Collects the sizes of the replicas only if some disk is above the limit. */
@@ -238,15 +245,20 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
     BalancePlanner.Goals goals = node.goals(image);
     BalancePlanner.Round round = BalancePlanner.next(usage, node.policy(image), goals);
     Optional<String> stall = node.observer().stall(round.runningBySet(), node.nowMs());
-    logBlockers(round, stall);
+    GrowthStep growth =
+        GrowthStep.plan(usage, node.policy(image), goals, node.defaultReplicationFactor(image));
+    logBlockers(round, Stream.concat(stall.stream(), growth.blocker().stream()).toList());
     publishMetrics(usage, goals, round, stall.isPresent());
     long activePauseMs =
         Math.max(Math.min(intervalMs, ACTIVE_PAUSE_MS), PAUSE_FACTOR * (node.nowMs() - startMs));
     earliestCheckMs = node.nowMs() + activePauseMs;
+    if (!growth.moves().isEmpty()) {
+      // The other moves were planned without these, and wait for the next round.
+      return pauseAfter(growth.moves(), node.grow(growth.moves()), activePauseMs);
+    }
     if (!round.moves().isEmpty()) {
       nextDiskCheckMs = startMs; // The moves may not be enough for a disk that is filling up.
-      return submit(round.moves())
-          .thenApply(isAnyStarted -> isAnyStarted ? activePauseMs : intervalMs);
+      return pauseAfter(round.moves(), node.move(round.moves()), activePauseMs);
     }
     if (round.conclusion().isPresent()) {
       MetadataCommand<MetadataReply.Done> conclusion = round.conclusion().get();
@@ -286,21 +298,24 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
                 goals.outages().failing().size()));
   }
 
-  private CompletionStage<Boolean> submit(List<MetadataCommand.ReplicaMove> moves) {
-    return node.move(moves)
-        .thenApply(failures -> {
-          Set<TopicPartition> rejected = new HashSet<>();
-          for (MetadataReply.ItemResult<TopicPartition> failure : failures) {
-            rejected.add(failure.key());
-            LOG.debug("The move of {} was rejected: {}", failure.key(), failure.message());
-          }
-          moves.stream()
-              .filter(move -> !rejected.contains(move.partition()))
-              .collect(Collectors.groupingBy(move -> List.of(move.from(), move.to())))
-              .values()
-              .forEach(ReplicaBalancer::logBatch);
-          return rejected.size() < moves.size();
-        });
+  /** Logs the moves that have started, and returns the pause before the next round. */
+  private CompletionStage<Long> pauseAfter(
+      List<MetadataCommand.ReplicaMove> moves,
+      CompletionStage<List<MetadataReply.ItemResult<TopicPartition>>> submitted,
+      long activePauseMs) {
+    return submitted.thenApply(failures -> {
+      Set<TopicPartition> rejected = new HashSet<>();
+      for (MetadataReply.ItemResult<TopicPartition> failure : failures) {
+        rejected.add(failure.key());
+        LOG.debug("The move of {} was rejected: {}", failure.key(), failure.message());
+      }
+      moves.stream()
+          .filter(move -> !rejected.contains(move.partition()))
+          .collect(Collectors.groupingBy(move -> List.of(move.from(), move.to())))
+          .values()
+          .forEach(ReplicaBalancer::logBatch);
+      return rejected.size() < moves.size() ? activePauseMs : intervalMs;
+    });
   }
 
   private static void logBatch(List<MetadataCommand.ReplicaMove> batch) {
@@ -322,11 +337,11 @@ final class ReplicaBalancer extends AbstractOnMessageBehavior<ReplicaBalancer.Co
   }
 
   /** Logs each blocker once, when it appears. */
-  private void logBlockers(BalancePlanner.Round round, Optional<String> stall) {
+  private void logBlockers(BalancePlanner.Round round, List<String> warnings) {
     Set<String> blockers = new LinkedHashSet<>(round.blockers());
     blockers.stream().filter(each -> !loggedBlockers.contains(each)).forEach(LOG::info);
-    stall.filter(each -> !loggedBlockers.contains(each)).ifPresent(LOG::warn);
-    stall.ifPresent(blockers::add);
+    warnings.stream().filter(each -> !loggedBlockers.contains(each)).forEach(LOG::warn);
+    blockers.addAll(warnings);
     loggedBlockers = blockers;
   }
 

@@ -174,6 +174,13 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   record MoveReplicas(List<ReplicaMove> moves)
       implements MetadataCommand<MetadataReply.ItemResults<TopicPartition>> {}
 
+  /**
+   * Like {@link MoveReplicas}, for the replicas that growing topics gain. It is rejected for a
+   * partition whose replicas a client has chosen since. Only level 11 has such topics.
+   */
+  record GrowReplicas(List<ReplicaMove> moves)
+      implements MetadataCommand<MetadataReply.ItemResults<TopicPartition>> {}
+
   /** Atomically changes the finalized levels of features (KIP-584). */
   record UpdateFeatures(List<FeatureUpdate> updates, boolean validateOnly)
       implements MetadataCommand<MetadataReply.ItemResults<String>> {}

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -23,15 +25,12 @@ import org.apache.kafka.common.Uuid;
  */
 public final class ReplicaGrowth {
 
-  /** The maximum number of partitions of growing topics that gain replicas at a time. */
-  public static final int STEP_PARTITIONS_MAX = 100;
-
   private final MetadataImage image;
   private final int replicationFactor;
   private final Set<Integer> live;
   private final Set<Integer> candidates;
 
-  ReplicaGrowth(MetadataImage image, int replicationFactor) {
+  public ReplicaGrowth(MetadataImage image, int replicationFactor) {
     this.image = image;
     this.replicationFactor = replicationFactor;
     this.live = new HashSet<>(image.nodes().keySet());
@@ -40,16 +39,16 @@ public final class ReplicaGrowth {
     candidates.removeIf(node -> CordonedDirs.isNodeCordoned(image, node));
   }
 
-  /** Returns the next step for the growing topics, except for their manually placed partitions. */
-  public static List<Reassignment> ofGrowingTopics(MetadataImage image, int replicationFactor) {
-    ReplicaGrowth growth = new ReplicaGrowth(image, replicationFactor);
-    // Every decision gets here, and there are far fewer sets than partitions.
+  /**
+   * Returns the partitions of growing topics that can gain a replica now, except for those that
+   * were placed manually. There are none while the previous step is still advancing.
+   */
+  public List<TopicPartition> lackingOfGrowingTopics() {
+    // There are far fewer sets than partitions.
     if (image.replicaSets().values().stream()
-        .noneMatch(set -> !image.isEmpty(set) && growth.lacksReplicas(set))) {
+        .noneMatch(set -> !image.isEmpty(set) && lacksReplicas(set))) {
       return List.of();
     }
-    ReplicaCapacity capacity = new ReplicaCapacity(image);
-    growth.candidates.removeIf(node -> capacity.findFull(List.of(List.of(node))).isPresent());
     List<TopicPartition> partitions = new ArrayList<>();
     for (Uuid id : image.balance().growingTopics()) {
       TopicImage topic = Objects.requireNonNull(image.topic(id));
@@ -60,19 +59,21 @@ public final class ReplicaGrowth {
         }
       }
     }
-    return growth.step(partitions, STEP_PARTITIONS_MAX);
+    return lacking(partitions).toList();
   }
 
   /** Returns the reassignments to start now; none while the previous step is still advancing. */
   List<Reassignment> step(List<TopicPartition> partitions, int partitionsMax) {
-    if (partitions.stream().map(this::setOf).anyMatch(this::isAdvancing)) {
-      return List.of();
-    }
-    return partitions.stream()
-        .filter(partition -> lacksReplicas(setOf(partition)))
+    return lacking(partitions)
         .limit(partitionsMax)
-        .map(partition -> new Reassignment(partition, Optional.of(grown(partition))))
+        .map(partition -> new Reassignment(partition, Optional.of(grown(partition, _ -> true))))
         .toList();
+  }
+
+  private Stream<TopicPartition> lacking(List<TopicPartition> partitions) {
+    return partitions.stream().map(this::setOf).anyMatch(this::isAdvancing)
+        ? Stream.empty()
+        : partitions.stream().filter(partition -> lacksReplicas(setOf(partition)));
   }
 
   private boolean isAdvancing(ReplicaSetImage set) {
@@ -90,13 +91,15 @@ public final class ReplicaGrowth {
         && !set.replicas().containsAll(candidates);
   }
 
-  private List<Integer> grown(TopicPartition partition) {
+  /** Returns the replicas of a partition after it has gained those for which nodes have room. */
+  public List<Integer> grown(TopicPartition partition, IntPredicate hasRoom) {
     ReplicaSetImage set = setOf(partition);
     Placement placement =
         new Placement(
             image.nodes().values().stream()
-                .filter(
-                    node -> candidates.contains(node.id()) || set.replicas().contains(node.id()))
+                .filter(node ->
+                    set.replicas().contains(node.id())
+                        || (candidates.contains(node.id()) && hasRoom.test(node.id())))
                 .toList());
     return placement.withMoreLive(
         registered(set), set.leader(), partition.partition(), replicationFactor);
