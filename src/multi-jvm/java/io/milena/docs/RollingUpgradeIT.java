@@ -29,6 +29,8 @@ class RollingUpgradeIT {
   /** The command also warns about this machine's limits, so its exit code is ignored. */
   private static final String CHECK = "milena check || true";
 
+  private static final String UNFINISHED = "The upgrade is not finished";
+
   @TempDir Path shared;
   @TempDir Path outside;
 
@@ -50,32 +52,31 @@ class RollingUpgradeIT {
         Host first = hosts.all().getFirst();
         assertThat(first.run(CHECK))
             .containsPattern("(?m)^(passed|FAILED: \\d+ problems? found)$")
+            .contains(UNFINISHED)
             .doesNotContain("could not be checked");
         assertThat(first.run(page.next("features --upgrade"))).contains("milena.formats.version");
         page.assertNoneRemaining();
         hosts.runOnEach("! grep 'older than the logs' /var/log/milena.log");
         hosts.runOnEach("rm -r /opt/milena-" + previous.version());
         load.verifyAfter("last step");
+        assertThat(first.run(CHECK)).doesNotContain(UNFINISHED);
         load.finish(Duration.ofSeconds(2));
       }
     }
   }
 
-  /**
-   * Installs 0.4.0 as its own pages describe. They leave open whether /opt/milena is a link, so it
-   * is one only on the last host.
-   */
+  /** Installs the previous release in the layout of its own pages. */
   private void install(Hosts hosts, String version, String storeEndpoint) throws Exception {
     Host first = hosts.all().getFirst();
     for (Host host : hosts.all()) {
       host.run(
           """
           tar -xzf milena-%1$s-linux-*.tar.gz --no-same-owner -C /opt
-          cd /opt && %2$s milena-%1$s milena
+          ln -s milena-%1$s /opt/milena
           ln -s /opt/milena/bin/milena /usr/local/bin/
           useradd --system --user-group --home-dir /var/lib/milena --shell /usr/sbin/nologin milena
           """
-              .formatted(version, host == hosts.all().getLast() ? "ln -s" : "mv"));
+              .formatted(version));
     }
     first.run("milena certs init --export /etc/milena/ca && cp -r /etc/milena/ca /mnt/");
     Files.write(shared.resolve("environment"), UpgradeLoad.NODE_VARIABLES);
@@ -126,7 +127,7 @@ class RollingUpgradeIT {
     String text = Files.readString(Path.of(PAGE)).replace("VERSION", release.version());
     PageCommands page = new PageCommands(PAGE, text);
     List<String> steps =
-        Stream.of("tar", "stop", "mv", "ln", "start", "/health/ready").map(page::next).toList();
+        Stream.of("tar", "stop", "ln", "start", "/health/ready").map(page::next).toList();
     for (Host host : hosts.all()) {
       host.run("cp /var/log/milena.log '/var/log/before %s.log'".formatted(name));
       for (String step : steps) {
@@ -137,7 +138,8 @@ class RollingUpgradeIT {
       if (host == hosts.all().getFirst()) {
         load.verifyAfter(name + " of the first node");
         if (name.equals("upgrade")) {
-          assertThat(host.run(CHECK)).contains("could not be checked");
+          assertThat(host.run("! milena features --upgrade milena.formats.version 2>&1"))
+              .contains("some nodes run an older release");
         }
       }
     }

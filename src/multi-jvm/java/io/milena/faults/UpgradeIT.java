@@ -29,7 +29,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Upgrades a secured cluster of the previous release node by node, rolls it back, and upgrades it
- * again, while transactions and a share group run (docs/operations/upgrade.md).
+ * again, enables the new formats and restarts it, while transactions and a share group run
+ * (docs/operations/upgrade.md).
  */
 @Tag(WHOLE_LIST)
 @Timeout(1_200)
@@ -77,6 +78,7 @@ class UpgradeIT {
       if (hasNewLevel) {
         assertRollbackIsRejected(cluster);
         load.awaitRecovery();
+        load.restartWith(NodeProcesses.thisBuild(), 1, 3);
       }
 
       chain.finish();

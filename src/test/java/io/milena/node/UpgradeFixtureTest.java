@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.cli.Commands;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.node.disks.KafkaDirectory;
 import java.io.IOException;
 import java.net.URI;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Starts this build on the data directory and the bucket of each supported release. They are
@@ -107,6 +109,35 @@ class UpgradeFixtureTest {
   void loadsDataDirectoryOfRelease(Path archive) throws Exception {
     try (FileSystem zip = FileSystems.newFileSystem(archive)) {
       copyContents(zip.getPath("/"), data);
+    }
+    verifyNode(SETTINGS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0.4.0", "0.5.0"})
+  void aRestartedNodeKeepsItsFormatsAndNamesTheCommandThatEnablesNewOnes(String release)
+      throws Exception {
+    Path archive = Path.of("src/test/resources/upgrade/data", release + ".zip");
+    try (FileSystem zip = FileSystems.newFileSystem(archive)) {
+      copyContents(zip.getPath("/"), data);
+    }
+    String upgrade = "features --upgrade milena.formats.version";
+    try (TestNode node = TestNode.start(data, SETTINGS)) {
+      String bootstrap = " --bootstrap " + node.bootstrap();
+      assertThat(ClusterFeatures.formats(node.image())).isEqualTo((short) 10);
+      for (String command : List.of("cluster", "check")) {
+        assertThat(Commands.run(0, (command + bootstrap).split(" "))).contains(upgrade);
+      }
+
+      Commands.run(0, (upgrade + " --yes" + bootstrap).split(" "));
+
+      for (String command : List.of("cluster", "check")) {
+        Await.until(
+            () -> !Commands.run(0, (command + bootstrap).split(" ")).contains(upgrade),
+            "the upgrade is finished");
+      }
+      assertThat(node.image().balance().growingTopics())
+          .contains(node.image().topic("orders").id());
     }
     verifyNode(SETTINGS);
   }

@@ -34,7 +34,7 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * Finds what the next failure would break in a cluster that works now. A {@linkplain #isDevelopment
- * development node} has no such findings.
+ * development node} has no such findings, except for an unfinished upgrade.
  */
 public final class RiskDiagnosis {
 
@@ -125,9 +125,10 @@ public final class RiskDiagnosis {
    */
   public static List<Finding> ofMetadata(MetadataImage image, Map<String, String> staticConfig) {
     if (isDevelopment(image)) {
-      return List.of();
+      return FormatsDiagnosis.of(image).stream().toList();
     }
     return Stream.of(
+            FormatsDiagnosis.of(image).stream(),
             topics(image, staticConfig).stream(),
             defaults(image, staticConfig).stream(),
             differences(image),

@@ -126,6 +126,11 @@ public final class ClusterCommand implements Callable<Integer> {
         reachability.lines().forEach(output::line);
       }
       CertificateReport.warning(connection, view.running()).ifPresent(output::warning);
+      view.running().stream()
+          .filter(node -> !diagnostics.unresponsive().contains(node.id()))
+          .findFirst()
+          .flatMap(node -> FormatsReport.warning(admin, node))
+          .ifPresent(output::warning);
       if (view.leaderless().isPresent() || !reachability.reasons().isEmpty()) {
         return ExitCode.UNREACHABLE;
       }

@@ -1,5 +1,6 @@
 package io.milena.node.joining;
 
+import io.milena.broker.monitor.FormatsDiagnosis;
 import io.milena.cluster.DuplicateNodeCheck;
 import io.milena.cluster.MemberIdentity;
 import io.milena.cluster.MetadataMember;
@@ -152,6 +153,10 @@ public final class Registration {
     data.completeRegistration(nodeEpoch, directories);
     warnOfIgnored(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, metadata.image());
     warnOfIgnored("default.replication.factor", metadata.image());
+    if (metadata.image().members().containsKey(self.nodeId())) {
+      FormatsDiagnosis.of(metadata.image())
+          .ifPresent(found -> LOG.warn("{}. {} {}", found.title(), found.cause(), found.remedy()));
+    }
   }
 
   /**
