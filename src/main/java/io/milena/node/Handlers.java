@@ -127,7 +127,10 @@ final class Handlers {
     apis.add(new ControllersApi(services.metadata()));
     apis.add(
         new ReplicaStallsApi(
-            incarnation.nodeId(), services.replicas(), services.replication().links()));
+            incarnation.nodeId(),
+            services.replicas(),
+            services.replication().links(),
+            services.metadata()::image));
     apis.add(services.transactions().report());
     apis.add(new HttpAddressApi(http::address));
     apis.add(new FindingsApi(http::findings));

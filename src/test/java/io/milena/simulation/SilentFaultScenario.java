@@ -263,7 +263,7 @@ final class SilentFaultScenario {
                 });
     try {
       var _ =
-          new ReplicaStallsApi(node.id, serving.replicas, serving.links)
+          new ReplicaStallsApi(node.id, serving.replicas, serving.links, () -> MetadataImage.EMPTY)
               .handle(timers, ReplicaStallsApi.RPC.version(), ByteBuffer.allocate(0))
               .thenAccept(response -> stalls.addAll(decode(response)));
     } catch (MalformedFrameException e) {

@@ -44,18 +44,24 @@ public record PartitionDiagnosis(
     Set<String> stalled =
         stallReasons.stream().map(ReplicaStallReason::topic).collect(Collectors.toSet());
     List<PartitionState> suspects = new ArrayList<>();
-    Map<String, Integer> minInSync = new HashMap<>();
     for (TopicImage topic : topics) {
       for (PartitionImage partition : topic.partitions()) {
         ReplicaSetImage set = image.replicaSetOf(partition);
         if (!isHealthy(set) || stalled.contains(topic.name())) {
           suspects.add(PartitionState.of(topic.name(), partition.partition(), set));
-          minInSync.computeIfAbsent(topic.name(), this::minInSync);
         }
       }
     }
     suspects.sort(Comparator.comparing(PartitionState::topic));
-    return PartitionHealthIssue.find(suspects, nodeStates(), minInSync, stallReasons);
+    Map<String, Integer> configured = new HashMap<>();
+    return PartitionHealthIssue.find(
+        suspects,
+        nodeStates(),
+        each ->
+            Math.min(
+                configured.computeIfAbsent(each.topic(), this::minInSync),
+                setOf(each).interimMinIsr().orElse(Integer.MAX_VALUE)),
+        stallReasons);
   }
 
   /** Returns the state of each registered node, by node ID. */
@@ -71,26 +77,17 @@ public record PartitionDiagnosis(
     return set.leader() != ReplicaSetImage.NO_LEADER && set.isr().size() == set.replicas().size();
   }
 
-  /**
-   * Returns the effective {@code min.insync.replicas} of a topic, which is lower while all of its
-   * partitions are growing.
-   */
+  /** Returns the configured {@code min.insync.replicas} of a topic. */
   public int minInSync(String topic) {
     String value =
         EffectiveConfigs.effectiveTopicValue(
             image, staticConfig, topic, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
-    int configured = value == null ? 1 : Integer.parseInt(value);
-    TopicImage known = image.topic(topic);
-    return known == null
-        ? configured
-        : known.partitions().stream()
-            .map(image::replicaSetOf)
-            .mapToInt(set ->
-                set.configs().containsKey(ReplicaSetImage.INTERIM_MIN_ISR)
-                    ? set.minInSyncReplicas(configured)
-                    : configured)
-            .max()
-            .orElse(configured);
+    return value == null ? 1 : Integer.parseInt(value);
+  }
+
+  private ReplicaSetImage setOf(PartitionState partition) {
+    TopicImage topic = Objects.requireNonNull(image.topic(partition.topic()));
+    return image.replicaSetOf(topic.partitions().get(partition.partition()));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.milena.broker.nodes;
 
 import io.milena.broker.monitor.health.QuarantinedLogs;
 import io.milena.broker.monitor.health.ReplicaStallReason;
+import io.milena.broker.nodes.ReplicaStallsApi.InterimMinimum;
 import io.milena.broker.transaction.LongTransaction;
 import io.milena.broker.transaction.ProducerReport;
 import io.milena.broker.transaction.api.ProducerReportApi;
@@ -27,7 +28,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,11 +49,13 @@ public final class NodeDiagnosticsClient {
    * @param transactions the transactions that block read_committed consumers, longest first
    * @param unresponsive the IDs of the nodes that did not respond within {@value #TIMEOUT_MS} ms,
    *     for example because they are stuck
+   * @param interimMinimums the caps on {@code min.insync.replicas} of growing partitions
    */
   public record Diagnostics(
       List<ReplicaStallReason> stallReasons,
       List<LongTransaction> transactions,
-      Set<Integer> unresponsive) {}
+      Set<Integer> unresponsive,
+      Map<TopicPartition, Integer> interimMinimums) {}
 
   private NodeDiagnosticsClient() {}
 
@@ -63,14 +68,17 @@ public final class NodeDiagnosticsClient {
   public static Diagnostics query(PrivateClient client, Map<Integer, InetSocketAddress> nodes) {
     CompletableFuture<Collection<ProducerReport>> reports =
         CompletableFuture.supplyAsync(() -> producers(client, nodes), THREAD_PER_TASK);
-    Map<Integer, List<ReplicaStallReason>> reported =
-        query(client, nodes, ReplicaStallsApi.RPC, ReplicaStallsApi.Response::stalls);
+    Map<Integer, ReplicaStallsApi.Response> reported =
+        query(client, nodes, ReplicaStallsApi.RPC, response -> response);
     Set<Integer> unresponsive = new TreeSet<>(nodes.keySet());
     unresponsive.removeAll(reported.keySet());
     return new Diagnostics(
-        reported.values().stream().flatMap(List::stream).toList(),
+        reported.values().stream().flatMap(each -> each.stalls().stream()).toList(),
         LongTransaction.find(reports.join()),
-        unresponsive);
+        unresponsive,
+        reported.values().stream()
+            .flatMap(each -> Stream.ofNullable(each.interimMinimums()).flatMap(List::stream))
+            .collect(Collectors.toMap(InterimMinimum::partition, InterimMinimum::size, Math::max)));
   }
 
   /** Runs {@link #query} asynchronously for all unfenced nodes. */

@@ -1,6 +1,10 @@
 package io.milena.broker.nodes;
 
 import io.milena.broker.monitor.health.ReplicaStallReason;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.PartitionImage;
+import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.TopicImage;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateApiKeys;
 import io.milena.network.rpc.Empty;
@@ -17,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,17 +46,30 @@ public final class ReplicaStallsApi extends RpcHandler<Empty, ReplicaStallsApi.R
    */
   private static final long STALL_THRESHOLD_MS = 500;
 
-  public record Response(List<ReplicaStallReason> stalls) {}
+  /**
+   * The response of one node.
+   *
+   * @param interimMinimums those of the partitions that the node leads, which Kafka's APIs cannot
+   *     describe; null in release 0.5.0
+   */
+  public record Response(
+      List<ReplicaStallReason> stalls, @Nullable List<InterimMinimum> interimMinimums) {}
+
+  /** The {@linkplain ReplicaSetImage#INTERIM_MIN_ISR interim minimum ISR size} of a partition. */
+  public record InterimMinimum(TopicPartition partition, int size) {}
 
   private final int nodeId;
   private final ReplicaDirectory replicas;
   private final PeerLinks links;
+  private final Supplier<MetadataImage> image;
 
-  public ReplicaStallsApi(int nodeId, ReplicaDirectory replicas, PeerLinks links) {
+  public ReplicaStallsApi(
+      int nodeId, ReplicaDirectory replicas, PeerLinks links, Supplier<MetadataImage> image) {
     super(RPC);
     this.nodeId = nodeId;
     this.replicas = replicas;
     this.links = links;
+    this.image = image;
   }
 
   @Override
@@ -113,7 +132,26 @@ public final class ReplicaStallsApi extends RpcHandler<Empty, ReplicaStallsApi.R
                 fault));
       }
     }
-    return new Response(found);
+    return new Response(found, interimMinimums(image.get()));
+  }
+
+  private List<InterimMinimum> interimMinimums(MetadataImage current) {
+    if (current.replicaSets().values().stream().allMatch(set -> set.interimMinIsr().isEmpty())) {
+      return List.of();
+    }
+    List<InterimMinimum> minimums = new ArrayList<>();
+    for (TopicImage topic : current.topicsByName().values()) {
+      for (PartitionImage partition : topic.partitions()) {
+        ReplicaSetImage set = current.replicaSetOf(partition);
+        if (set.leader() == nodeId && set.interimMinIsr().isPresent()) {
+          minimums.add(
+              new InterimMinimum(
+                  new TopicPartition(topic.name(), partition.partition()),
+                  set.interimMinIsr().getAsInt()));
+        }
+      }
+    }
+    return minimums;
   }
 
   private @Nullable String fault(Replica replica) {

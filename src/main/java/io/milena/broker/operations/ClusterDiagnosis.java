@@ -14,6 +14,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,9 +73,17 @@ public record ClusterDiagnosis(
         .filter(each -> !each.missing().isEmpty())
         .forEach(each -> suspects.add(each.topic()));
     reported.stallReasons().forEach(each -> suspects.add(each.topic()));
+    Map<String, Integer> configured = access.minInSync(suspects);
+    ToIntFunction<PartitionState> minInSync =
+        each ->
+            Math.min(
+                configured.getOrDefault(each.topic(), 1),
+                reported
+                    .interimMinimums()
+                    .getOrDefault(
+                        new TopicPartition(each.topic(), each.partition()), Integer.MAX_VALUE));
     List<PartitionHealthIssue> issues =
-        PartitionHealthIssue.find(
-            partitions, nodes, access.minInSync(suspects), reported.stallReasons());
+        PartitionHealthIssue.find(partitions, nodes, minInSync, reported.stallReasons());
     return new ClusterDiagnosis(
         issues, reported.transactions(), issues.isEmpty() ? List.of() : findOffline(nodes, access));
   }

@@ -52,7 +52,7 @@ public final class ViewContext implements AutoCloseable {
   private static final int AGES_READ_MAX = 5_000;
 
   private static final NodeDiagnosticsClient.Diagnostics NO_STALLS =
-      new NodeDiagnosticsClient.Diagnostics(List.of(), List.of(), Set.of());
+      new NodeDiagnosticsClient.Diagnostics(List.of(), List.of(), Set.of(), Map.of());
 
   private final HttpNode node;
   private final Function<ViewContext, List<Finding>> featureFindings;

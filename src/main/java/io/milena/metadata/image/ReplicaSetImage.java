@@ -11,6 +11,7 @@ import static io.milena.metadata.image.ReplicaState.RESTARTED;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -163,9 +164,14 @@ public record ReplicaSetImage(
    * @param configured the value of {@code min.insync.replicas}
    */
   public int minInSyncReplicas(int configured) {
-    String interim = configs.get(INTERIM_MIN_ISR);
-    int wanted = interim == null ? configured : Math.min(configured, Integer.parseInt(interim));
+    int wanted = Math.min(configured, interimMinIsr().orElse(configured));
     return Math.clamp(wanted, 1, Math.max(1, replicas().size() - addingReplicas().size()));
+  }
+
+  /** Returns the value of {@link #INTERIM_MIN_ISR}, if this set has one. */
+  public OptionalInt interimMinIsr() {
+    String interim = configs.get(INTERIM_MIN_ISR);
+    return interim == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(interim));
   }
 
   /**

@@ -30,7 +30,7 @@ class NodeDiagnosticsClientTest {
       }
       in.skipNBytes(left);
       byte[] body =
-          ReplicaStallsApi.RPC.encodeResponse(new ReplicaStallsApi.Response(List.of(FULL)));
+          ReplicaStallsApi.RPC.encodeResponse(new ReplicaStallsApi.Response(List.of(FULL), null));
       DataOutputStream out = new DataOutputStream(client.getOutputStream());
       out.writeInt(Integer.BYTES + body.length);
       out.writeInt(0);

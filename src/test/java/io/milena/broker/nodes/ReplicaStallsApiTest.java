@@ -3,6 +3,7 @@ package io.milena.broker.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.broker.monitor.health.ReplicaStallReason;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.ConnectionContext;
 import io.milena.network.handler.PrivateResponse;
 import io.milena.replication.Replica;
@@ -69,7 +70,8 @@ class ReplicaStallsApiTest {
             return replicas;
           }
         };
-    return new ReplicaStallsApi(1, directory, new PeerLinks(Duration.ofSeconds(1)))
+    return new ReplicaStallsApi(
+            1, directory, new PeerLinks(Duration.ofSeconds(1)), () -> MetadataImage.EMPTY)
         .handle(context, ReplicaStallsApi.RPC.version(), ByteBuffer.allocate(0))
         .toCompletableFuture();
   }

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partitions the partition indexes, in ascending order
  * @param state the state of the first partition, which is representative of all
- * @param minInSync the topic's {@code min.insync.replicas}
+ * @param minInSync the {@code min.insync.replicas} that applies to the partitions
  * @param reason a human-readable explanation of which replica is missing and what the effect is
  */
 public record PartitionHealthIssue(
@@ -60,18 +61,19 @@ public record PartitionHealthIssue(
    * Finds the problems of the given partitions.
    *
    * @param nodes the state of every known node
-   * @param minInSync {@code min.insync.replicas} by topic; a missing topic is assumed to have 1
+   * @param minInSync returns the {@code min.insync.replicas} that applies to a partition
    * @param stallReasons the stall reasons that the nodes have reported
    * @return the problems, ordered by severity and then by the order of the partitions
    */
   public static List<PartitionHealthIssue> find(
       List<PartitionState> partitions,
       Map<Integer, NodeState> nodes,
-      Map<String, Integer> minInSync,
+      ToIntFunction<PartitionState> minInSync,
       List<ReplicaStallReason> stallReasons) {
     record IssueGroup(
         Kind kind,
         String topic,
+        int minInSync,
         int leader,
         Set<Integer> inSync,
         Set<Integer> missing,
@@ -81,13 +83,15 @@ public record PartitionHealthIssue(
     Map<IssueGroup, List<PartitionState>> found = new LinkedHashMap<>();
     Nodes known = new Nodes(nodes, stallReasons);
     for (PartitionState partition : partitions) {
-      Kind kind = kind(partition, minInSync.getOrDefault(partition.topic(), 1), known);
+      int min = minInSync.applyAsInt(partition);
+      Kind kind = kind(partition, min, known);
       if (kind != null) {
         found
             .computeIfAbsent(
                 new IssueGroup(
                     kind,
                     partition.topic(),
+                    min,
                     kind == Kind.DISK_FULL ? partition.leader() : PartitionState.NO_LEADER,
                     Set.copyOf(partition.inSync()),
                     Set.copyOf(partition.missing()),
@@ -101,7 +105,7 @@ public record PartitionHealthIssue(
     return found.entrySet().stream()
         .map(entry -> {
           PartitionState first = entry.getValue().getFirst();
-          int min = minInSync.getOrDefault(first.topic(), 1);
+          int min = entry.getKey().minInSync();
           return new PartitionHealthIssue(
               entry.getKey().kind(),
               first.topic(),

@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
 
 class PartitionHealthIssueTest {
 
   private static final Map<Integer, NodeState> NODES =
       Map.of(1, NodeState.LIVE, 2, NodeState.LIVE, 3, NodeState.FENCED);
-  private static final Map<String, Integer> MIN_IN_SYNC = Map.of("t", 2);
+  private static final ToIntFunction<PartitionState> MIN_IN_SYNC =
+      each -> each.topic().equals("t") ? 2 : 1;
 
   @Test
   void healthyPartitionsHaveNoIssues() {
