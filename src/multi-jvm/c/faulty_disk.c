@@ -2,7 +2,8 @@
  * An LD_PRELOAD library that blocks or fails file operations; see io.milena.disks.FaultyDisk.
  *
  * While the file that FAULTY_DISK names exists, its content "OPERATION ERRNO TEXT" applies to every
- * file whose path contains TEXT. OPERATION is write, read, sendfile, map, open or flush. With ERRNO 0
+ * file whose path contains TEXT, or to the one whose inode is N if TEXT is #N.
+ * OPERATION is write, read, sendfile, map, open or flush. With ERRNO 0
  * the call blocks until the control file is removed. Each affected call appends the name of its
  * thread to the file that FAULTY_DISK_HITS names.
  */
@@ -16,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -46,7 +48,9 @@ static int fails(const char *operation, const char *path, int fd) {
     if (readlink(link, target, sizeof target - 1) < 0) return 0;
     path = target;
   }
-  if (!strstr(path, text)) return 0;
+  struct stat status;
+  int matches = text[0] == '#' ? fstat(fd, &status) == 0 && status.st_ino == strtoull(text + 1, NULL, 10) : strstr(path, text) != NULL;
+  if (!matches) return 0;
   record_hit();
   while (!error && access(control, F_OK) == 0) usleep(10000);
   errno = error ? error : saved;

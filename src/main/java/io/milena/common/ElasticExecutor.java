@@ -47,6 +47,9 @@ public class ElasticExecutor extends ThreadPoolExecutor {
   /** Sets whether the pool may add threads, which it may by default. */
   public final void setElastic(boolean elastic) {
     isElastic = elastic;
+    if (elastic && !getQueue().isEmpty()) {
+      growth.arm();
+    }
   }
 
   /** Changes the size that the pool has while no task is blocked. */

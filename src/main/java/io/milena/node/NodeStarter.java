@@ -358,8 +358,8 @@ final class NodeStarter {
       Services services,
       List<Feature.Service> extensions,
       KafkaServer server) {
-    LogRecovery.run(services.replicas(), incarnation.data(), incarnation.starting());
-    threads.onLogsRecovered();
+    LogRecovery.run(
+        services.replicas(), threads.openers(), incarnation.data(), incarnation.starting());
     services.producerIds().exclude(services.replicas().unallocatedProducerIds());
     Executor loader = system.dispatchers().lookup(DispatcherSelector.blocking());
     // Coordinators must not append until the clean shutdown marker has been removed.

@@ -1,10 +1,9 @@
 package io.milena.node;
 
 import io.milena.common.CarrierThread;
-import io.milena.common.ElasticExecutor;
 import io.milena.common.threads.OnDemandExecutor;
 import io.milena.common.threads.PoolSize;
-import io.milena.common.threads.Threads;
+import io.milena.node.disks.LogLoaders;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -21,27 +20,19 @@ import java.util.concurrent.atomic.AtomicInteger;
  * @param openers opens and recovers logs
  * @param flushers flushes logs in fsync mode
  */
-record NodeThreads(ExecutorService io, ElasticExecutor openers, ExecutorService flushers) {
+record NodeThreads(ExecutorService io, LogLoaders openers, ExecutorService flushers) {
 
   /**
    * @param openers the number of logs to open concurrently
    */
   static NodeThreads of(int openers) {
-    ElasticExecutor opening = new ElasticExecutor(openers, Threads.numbered("log-loader"));
-    opening.setElastic(false);
     OnDemandExecutor flushing =
         new OnDemandExecutor(PoolSize.FLUSHES.threads(), carriers("milena-flush"));
     flushing.setElastic(true);
     return new NodeThreads(
-        new OnDemandExecutor(PoolSize.IO.threads(), carriers("milena-io")), opening, flushing);
-  }
-
-  /**
-   * Keeps a log that opens slowly from delaying others from now on. During the startup, {@code
-   * num.recovery.threads.per.data.dir} is a strict limit, because recovery is expected to be slow.
-   */
-  void onLogsRecovered() {
-    openers.setElastic(true);
+        new OnDemandExecutor(PoolSize.IO.threads(), carriers("milena-io")),
+        new LogLoaders(openers),
+        flushing);
   }
 
   /**

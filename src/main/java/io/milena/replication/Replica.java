@@ -3,6 +3,7 @@ package io.milena.replication;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.producer.ActiveProducer;
+import io.milena.storage.segment.ReadWatch;
 import io.milena.storage.segment.RepairOutcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A partition replica on this node. Reads use its published view, and changes are requests to its
  * actor. Implementations are thread-safe.
  */
-public interface Replica {
+public interface Replica extends ReadWatch {
 
   /** Returns the partition. */
   TopicPartition partition();
@@ -146,9 +147,9 @@ public interface Replica {
   }
 
   /**
-   * Reports that a client's read has found a corrupt batch, and starts a {@link #repair}. The
-   * replica leaves the ISR only if enough others are in sync, because an old corrupt batch must not
-   * block producers.
+   * Reports that a client's read has found a corrupt batch or an I/O error, and starts a {@link
+   * #repair}. The replica leaves the ISR only if enough others are in sync, because an old corrupt
+   * batch must not block producers.
    *
    * @return whether the client should retry; false if the batch could not be repaired
    */

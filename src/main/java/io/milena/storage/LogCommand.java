@@ -5,6 +5,7 @@ import io.milena.storage.producer.OpenTransactions;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.ReadWatch;
 import io.milena.storage.segment.RebuiltIndexes;
 import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentSummary;
@@ -29,7 +30,7 @@ public sealed interface LogCommand<R> {
   LogStep<R> execute(PartitionLog log) throws IOException;
 
   /** The only one who may change a log. */
-  interface Owner {
+  interface Owner extends ReadWatch {
     /**
      * Executes a command and waits for its result.
      *

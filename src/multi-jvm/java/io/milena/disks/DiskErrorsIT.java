@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.ClientAccess;
+import io.milena.cli.Commands;
 import io.milena.disks.FaultyDisk.Operation;
 import io.milena.node.Await;
 import io.milena.testing.process.NodeProcess;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -74,6 +76,13 @@ class DiskErrorsIT {
       Future<List<String>> received = broken.receive(1);
       Await.until(() -> node.output().contains("Failed to read broken-0"), "the failure is logged");
       healthy.roundTrip();
+      Await.until(
+          () -> {
+            var output = new StringWriter();
+            var _ = Commands.run(output, "cluster", "--bootstrap", node.bootstrap());
+            return output.toString().contains("broken-0");
+          },
+          "the diagnostics name the partition");
 
       disk.repair();
       assertThat(received.get()).containsExactly("stored");

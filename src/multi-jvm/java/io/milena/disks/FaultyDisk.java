@@ -98,6 +98,11 @@ final class FaultyDisk {
     inject(operation, "/" + topic + "-", errno);
   }
 
+  /** Fails the reads of one file as bad sectors do: a new file with the same name works. */
+  void failReadsOf(Path file) throws IOException {
+    inject(Operation.READ, "#" + Files.getAttribute(file, "unix:ino"), EIO);
+  }
+
   /** Blocks writes to the node's standard output until {@link #repair}. */
   void blockOutput() throws IOException {
     inject(Operation.WRITE, "/" + OUTPUT, 0);

@@ -49,6 +49,11 @@ final class TopicClient implements AutoCloseable {
     return producer.send(new ProducerRecord<>(name, partition, null, value));
   }
 
+  /** Makes the next read start at the beginning. */
+  void rewind() {
+    consumer.seek(new TopicPartition(name, 0), 0);
+  }
+
   /** Starts to read this many records from partition 0. */
   CompletableFuture<List<String>> receive(int count) {
     CompletableFuture<List<String>> result = new CompletableFuture<>();

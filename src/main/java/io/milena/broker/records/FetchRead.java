@@ -4,6 +4,7 @@ import io.milena.broker.AuditLog;
 import io.milena.broker.LeaderLookup;
 import io.milena.broker.monitor.TopicTraffic;
 import io.milena.broker.monitor.TopicTraffic.Measure;
+import io.milena.common.files.OsError;
 import io.milena.common.notation.Excerpts;
 import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.replication.Replica;
@@ -232,6 +233,7 @@ final class FetchRead implements Runnable {
           new EpochEndOffset().setEpoch(end.leaderEpoch()).setEndOffset(end.endOffset()));
       return data;
     }
+    int read = state.hadRecords ? replica.beginRead() : 0;
     try {
       FileRegion region =
           log.readVerified(
@@ -258,7 +260,8 @@ final class FetchRead implements Runnable {
     } catch (IOException | RuntimeException failure) {
       // Fail only this partition. Clients retry constantly, and the repair logs known corruption.
       boolean isCorrupt = failure instanceof CorruptSegmentException;
-      if (!isCorrupt || !replica.hasUnrepairedCorruption()) {
+      boolean isDamage = isCorrupt || OsError.EIO.hasCaused(failure);
+      if (!isDamage || !replica.hasUnrepairedCorruption()) {
         LOG.error(
             "Failed to read {}-{} at offset {}: {}",
             state.topic,
@@ -269,15 +272,17 @@ final class FetchRead implements Runnable {
       counters.add(Measure.FAILED_FETCHES, 1);
 
       boolean isElsewhere =
-          isCorrupt
+          isDamage
               && (replica.onCorruptRead(state.fetchOffset) || view.role() == ReplicaRole.FOLLOWER);
       // CORRUPT_MESSAGE reaches the consumer's application, so return it only if no other replica
-      // can serve the records.
+      // can serve the records. An I/O error may pass, so the consumer keeps trying.
       Errors reportedError =
           isCorrupt && !isElsewhere
               ? Errors.CORRUPT_MESSAGE
               : errorForVersion(Errors.KAFKA_STORAGE_ERROR);
       data.setErrorCode(reportedError.code()).setRecords(MemoryRecords.EMPTY);
+    } finally {
+      replica.endRead(read);
     }
     return data;
   }

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * on the C library. This class therefore calls the same function to get the text of each error.
  */
 public enum OsError {
+  EIO(5, 5, "Input/output error"),
   ENOSPC(28, 28, "No space left on device"),
   EDQUOT(122, 69, "Disk quota exceeded"),
   // ENFILE must precede EMFILE, because its text contains that of EMFILE.
@@ -62,6 +63,12 @@ public enum OsError {
       }
     }
     return null;
+  }
+
+  /** Returns whether this error has caused a failure, or the exception that it wraps. */
+  public boolean hasCaused(Throwable failure) {
+    return (failure instanceof IOException io && of(io) == this)
+        || (failure.getCause() instanceof IOException cause && of(cause) == this);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.milena.http.stream;
 
 import io.milena.common.Clock;
+import io.milena.common.files.OsError;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
@@ -69,8 +70,10 @@ record LocalFeed(Replica replica, ViewHub hub, Clock clock) implements Feed {
     FileRegion region;
     try {
       region = log.readVerified(from, bytes, bound, true, new CheckBudget(clock.monotonicNanos()));
-    } catch (CorruptSegmentException e) {
-      var _ = replica.onCorruptRead(from);
+    } catch (IOException e) {
+      if (e instanceof CorruptSegmentException || OsError.EIO.hasCaused(e)) {
+        var _ = replica.onCorruptRead(from);
+      }
       throw e;
     }
     if (region.isEmpty()) {

@@ -8,13 +8,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for the recovery of a starting node's logs, and reports its progress. There is no timeout,
- * because the duration depends on the amount of data.
+ * Waits for the recovery of a starting node's logs, and reports its progress. The duration depends
+ * on the amount of data, so the wait ends early only if the recovery does no work at all.
  */
 public final class LogRecovery {
 
@@ -25,6 +27,9 @@ public final class LogRecovery {
   /** Progress is logged once per this many checks. */
   private static final int CHECKS_PER_LINE = 10;
 
+  /** After this many checks without work, the remaining logs are taken to hang. */
+  private static final int IDLE_CHECKS_MAX = 4;
+
   private LogRecovery() {}
 
   /**
@@ -33,31 +38,54 @@ public final class LogRecovery {
    *
    * @throws StartupException if the thread is interrupted
    */
-  public static void run(LocalReplicas replicas, DataDirectory data, StartingFile starting) {
+  public static void run(
+      LocalReplicas replicas, LogLoaders openers, DataDirectory data, StartingFile starting) {
     replicas.removeStrays();
-    await(
+    boolean areOpen = awaitOpened(replicas, openers, starting);
+    openers.setElastic(true); // From now on, a log that opens slowly delays no other.
+    if (!areOpen && !awaitOpened(replicas, openers, starting)) {
+      replicas.proceedWithoutUnopened();
+    }
+    replicas.begin();
+    replicas.startCleanerAndScrubber();
+    data.rememberLogDirectories(replicas.hasLostLogs());
+    var _ =
+        await(
+            replicas.reportOffline(),
+            starting,
+            () -> "reporting offline replicas to the metadata quorum",
+            () -> true);
+  }
+
+  /** Returns false if the logs that are not open yet make no progress. */
+  private static boolean awaitOpened(
+      LocalReplicas replicas, LogLoaders openers, StartingFile starting) {
+    var lastWork = new AtomicLong();
+    return await(
         replicas.allOpened(),
         starting,
         () -> {
           LocalReplicas.Progress progress = replicas.openingProgress();
           return "opening the partition logs: " + progress.opened() + " of " + progress.all();
+        },
+        () -> {
+          long work = openers.work();
+          return lastWork.getAndSet(work) != work;
         });
-    replicas.begin();
-    replicas.startCleanerAndScrubber();
-    data.rememberLogDirectories(replicas.hasLostLogs());
-    await(
-        replicas.reportOffline(),
-        starting,
-        () -> "reporting offline replicas to the metadata quorum");
   }
 
-  private static void await(
-      CompletionStage<Void> stage, StartingFile starting, Supplier<String> description) {
+  private static boolean await(
+      CompletionStage<Void> stage,
+      StartingFile starting,
+      Supplier<String> description,
+      BooleanSupplier hasProgressed) {
     CompletableFuture<Void> all = stage.toCompletableFuture();
-    for (int round = 1; !all.isDone(); round++) {
+    int idleChecks = 0;
+    for (int round = 1; !all.isDone() && idleChecks < IDLE_CHECKS_MAX; round++) {
       try {
         all.get(PROGRESS_INTERVAL.toSeconds(), TimeUnit.SECONDS);
       } catch (TimeoutException notYet) {
+        idleChecks = hasProgressed.getAsBoolean() ? 0 : idleChecks + 1;
         starting.write(StartingFile.Awaits.ITSELF, description.get());
         if (round % CHECKS_PER_LINE == 0) {
           LOG.info("{}", description.get());
@@ -70,5 +98,6 @@ public final class LogRecovery {
             "opening the partition logs failed: " + failure.getCause(), failure);
       }
     }
+    return all.isDone();
   }
 }

@@ -123,6 +123,7 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   private @Nullable ActorRef<IsrActor.Command> inSync;
   private volatile @Nullable CorruptionRepairs corruptions;
   private volatile @Nullable LogReports reports;
+  private volatile @Nullable LogFailures failures;
   private volatile ReplicaHandle.@Nullable Services services;
   private volatile @Nullable Scrubber scrubber;
   private volatile @Nullable ReplicaVerifications verifications;
@@ -256,7 +257,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             "in-sync");
     inSync = isrManager;
     this.reports = reports;
-    LogFailures failures = new LogFailures(assigned, directories, opener, reports, tasks, io);
+    LogFailures failures =
+        new LogFailures(assigned, directories, opener, reports, disks, tasks, io);
+    this.failures = failures;
     directories.onFailure(failures::onDirectoryFailed);
     DirectoryQueues ioQueues = new DirectoryQueues(ReplicaThreads.IO_TASKS_PER_DIRECTORY);
     ReplicaActor.Environment environment =
@@ -312,6 +315,11 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
     @Override
     public void leaveInSync() {
       diskSpace.leaveInSync();
+    }
+
+    @Override
+    public void report(ReplicaHandle replica) {
+      requireNonNull(failures).report(replica);
     }
 
     @Override
@@ -692,6 +700,27 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
    */
   public CompletionStage<Void> reportOffline() {
     return requireNonNull(reports).begin();
+  }
+
+  /**
+   * Lets the node start without the logs that are still being opened. Their replicas count as
+   * offline until they are open. Must be called before {@link #reportOffline}.
+   */
+  public void proceedWithoutUnopened() {
+    for (ReplicaHandle handle : assigned.all()) {
+      if (!handle.opened().toCompletableFuture().isDone()) {
+        String cause = "files or a download that do not respond while the log is opened";
+        String remedy = "The replica is offline until they do. Check the disk.";
+        LOG.error("Replica {} waits for {}. {}", handle.partition(), cause, remedy);
+        var _ =
+            tasks.failed(
+                TaskFailures.replica(handle.partition()),
+                cause,
+                remedy,
+                () -> assigned.has(handle) && !handle.isServing());
+        requireNonNull(reports).offline().add(handle);
+      }
+    }
   }
 
   /** Returns the number of quarantined logs at the last retention check. Does not block. */

@@ -2,6 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.common.TaskFailures;
 import io.milena.replication.ReplicaRole;
+import io.milena.replication.actor.liveness.DiskMonitor;
 import io.milena.replication.actor.replica.Damage;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;
@@ -22,6 +23,7 @@ record LogFailures(
     LogDirectories directories,
     LogOpener opener,
     LogReports reports,
+    DiskMonitor disks,
     TaskFailures tasks,
     Executor io)
     implements ReplicaActor.Supervisor {
@@ -42,7 +44,7 @@ record LogFailures(
       return; // The partition may have been assigned to this node again, as another replica.
     }
     switch (replica.state().damage()) {
-      case null -> reports.usable().add(replica);
+      case null -> (disks.isWithdrawn(replica) ? reports.offline() : reports.usable()).add(replica);
       case Damage.LostRecords _ -> reports.corrupt().add(replica);
       default -> reports.offline().add(replica);
     }

@@ -36,7 +36,8 @@ public final class DiskStall {
     }
   }
 
-  private boolean hasHistory() {
+  /** Returns whether a recent stall would make the next one count as repeated. */
+  public boolean hasHistory() {
     return checksSinceStall < avoidChecks + FORGET_AFTER;
   }
 

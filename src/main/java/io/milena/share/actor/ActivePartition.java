@@ -2,6 +2,7 @@ package io.milena.share.actor;
 
 import io.milena.broker.coordinator.Moment;
 import io.milena.broker.monitor.share.SharePartitionStatus;
+import io.milena.common.files.OsError;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
@@ -211,6 +212,9 @@ final class ActivePartition {
         failure instanceof CorruptSegmentException corrupt
             ? Math.max(offset, corrupt.offset())
             : offset;
+    if (OsError.EIO.hasCaused(failure)) {
+      var _ = replica.onCorruptRead(offset);
+    }
     // CORRUPT_MESSAGE reaches the application, so it is used only if no other replica can take
     // over.
     readError =

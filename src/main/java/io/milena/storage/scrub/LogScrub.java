@@ -1,5 +1,6 @@
 package io.milena.storage.scrub;
 
+import io.milena.common.files.OsError;
 import io.milena.storage.LogCommand;
 import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.BatchHeader;
@@ -63,6 +64,7 @@ public final class LogScrub {
       return outcome; // The records have been deleted since they were found to be corrupt.
     }
     for (int index = log.indexOf(offset); ; index++) {
+      SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
       try (SegmentVerifier verifier = SegmentVerifier.cached(log, index)) {
         // Readers reject a whole segment whose header checksum is wrong.
         boolean isLocal = log.reader(index).hasOriginalHeaders();
@@ -70,7 +72,6 @@ public final class LogScrub {
         if (isLocal) {
           verifier.seek(offset);
         }
-        SegmentRepair repair = new SegmentRepair(log, index, owner, sources, listener, isOffline);
         BatchHeader batch;
         do {
           batch = repair.nextBatch(verifier, 0, lastOffset);
@@ -86,6 +87,11 @@ public final class LogScrub {
         if (batch != null || log.isActive(index)) {
           return repairTransactionIndexes(log, log.indexOf(offset));
         }
+      } catch (IOException failure) {
+        if (!OsError.EIO.hasCaused(failure)) {
+          throw failure;
+        }
+        return repair.recopyUnreadable(offset, failure);
       }
     }
   }
@@ -112,7 +118,8 @@ public final class LogScrub {
    * @param pace receives the number of bytes read; if it returns false, the rest is left out
    * @return the base offset of the next segment, or empty if this was the active segment. If the
    *     log has changed so that a fault may be only apparent, the given offset is returned instead.
-   * @throws UnreadableSegmentException if the segment's files cannot be read
+   * @throws UnreadableSegmentException if the segment's files cannot be read, and no other replica
+   *     replaces them
    * @throws IOException if the log is no longer available
    */
   public OptionalLong verifySegment(long offset, CompactionThrottle pace)
@@ -141,6 +148,10 @@ public final class LogScrub {
         return OptionalLong.of(offset);
       }
     } catch (IOException failure) {
+      if (OsError.EIO.hasCaused(failure)
+          && !repair.recopyUnreadable(logStartOffset, failure).isUnresolved()) {
+        return next;
+      }
       if (repair.isCurrent()) {
         throw new UnreadableSegmentException(log.segment(index).file(), next, failure);
       }

@@ -48,6 +48,9 @@ final class SegmentRepair {
   private RepairOutcome outcome = RepairOutcome.VALID;
   private boolean isComplete = true;
 
+  /** The offset after the last valid batch that was read. */
+  private long readOffset;
+
   /** The position that was overwritten last. If it is still corrupt, the disk lost the write. */
   private int overwritten = -1;
 
@@ -72,6 +75,7 @@ final class SegmentRepair {
     this.listener = listener;
     this.isOffline = isOffline;
     this.seenOverwrites = segment.overwrites();
+    this.readOffset = segment.baseOffset();
   }
 
   /** Returns the outcome for the last corruption that was found. */
@@ -94,7 +98,7 @@ final class SegmentRepair {
   @Nullable BatchHeader nextBatch(SegmentVerifier verifier, long firstOffset, long lastOffset)
       throws IOException, InterruptedException {
     while (true) {
-      BatchHeader batch = verifier.next();
+      BatchHeader batch = read(verifier);
       Corruption corruption = verifier.corruption();
       if (corruption == null) {
         return batch;
@@ -132,6 +136,42 @@ final class SegmentRepair {
       }
       verifier.skip(corruption);
     }
+  }
+
+  private @Nullable BatchHeader read(SegmentVerifier verifier) throws IOException {
+    int token = owner.beginRead();
+    try {
+      BatchHeader batch = verifier.next();
+      readOffset = batch == null ? readOffset : batch.nextOffset();
+      return batch;
+    } finally {
+      owner.endRead(token);
+    }
+  }
+
+  /**
+   * Fails a log whose segment returns I/O errors, if another replica verifies its own log. The
+   * bytes are not overwritten, because that would have to read the bad sectors.
+   *
+   * @param firstOffset the first offset of interest
+   */
+  RepairOutcome recopyUnreadable(long firstOffset, IOException failure)
+      throws IOException, InterruptedException {
+    if (!isCurrent()) {
+      return RepairOutcome.POSTPONED;
+    }
+    long endOffset = log.endOffset(index);
+    long offset =
+        Math.max(segment.baseOffset(), Math.min(Math.max(firstOffset, readOffset), endOffset - 1));
+    String description = segment.file() + " cannot be read: " + failure.getMessage();
+    return repairAndReport(new Corruption(0, 0, offset, endOffset, false, false, description));
+  }
+
+  private RepairOutcome repairAndReport(Corruption corruption)
+      throws IOException, InterruptedException {
+    outcome = repair(corruption);
+    listener.accept(corruption, outcome);
+    return outcome;
   }
 
   /** Rebuilds the offset index and the time index of a sealed segment whose batches are valid. */
@@ -182,9 +222,7 @@ final class SegmentRepair {
             false,
             false,
             "a segment file is missing in " + segment.file().getParent());
-    outcome = repair(corruption);
-    listener.accept(corruption, outcome);
-    return outcome;
+    return repairAndReport(corruption);
   }
 
   private Corruption inIndex(String description) {
@@ -201,7 +239,8 @@ final class SegmentRepair {
         isPostponed |= source.isInSync();
         continue;
       }
-      ByteBuffer replacement = replacement(corruption, offer);
+      ByteBuffer replacement =
+          corruption.sizeBytes() == 0 ? ByteBuffer.allocate(0) : replacement(corruption, offer);
       if (replacement.hasRemaining()) {
         return overwrite(corruption.position(), replacement);
       }

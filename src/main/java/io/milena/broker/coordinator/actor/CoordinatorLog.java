@@ -10,6 +10,7 @@ import io.milena.broker.coordinator.Moment;
 import io.milena.common.Clock;
 import io.milena.common.TaskFailures;
 import io.milena.common.budget.NodeMemory;
+import io.milena.common.files.OsError;
 import io.milena.replication.Replica;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
@@ -211,6 +212,11 @@ final class CoordinatorLog {
       return nextOffset;
     } catch (CorruptSegmentException | CorruptRecordException _) {
       throw lostAt(nextOffset);
+    } catch (IOException failure) {
+      if (OsError.EIO.hasCaused(failure)) {
+        var _ = replica.repair(nextOffset);
+      }
+      throw failure;
     }
   }
 

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects stalled log directories, and takes their replicas out of service wherever enough other
- * replicas are in sync. It never waits for a disk or for a replica's actor. It is confined to one
- * actor, except for the findings that it publishes.
+ * Detects stalled log directories and single files that hang, and takes their replicas out of
+ * service wherever enough other replicas are in sync. It never waits for a disk or for a replica's
+ * actor. It is confined to one actor, except for the findings that it publishes.
  */
 public final class DiskMonitor implements ReplicaHandle.Stalls {
 
@@ -53,6 +53,9 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
     /** Requests to leave each ISR that has enough other members. */
     void leaveInSync();
 
+    /** Tells the metadata quorum whether a replica is {@linkplain #isWithdrawn withdrawn}. */
+    void report(ReplicaHandle replica);
+
     /**
      * Disconnects the producers that wait for a {@linkplain ReplicaHandle#isStuck stuck} replica.
      */
@@ -74,6 +77,14 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
   private volatile Map<ReplicaHandle, ReplicaHandle.Pending> pendingEarlier = Map.of();
 
   private volatile Set<ReplicaHandle> suspended = Set.of();
+
+  /** The replicas whose own files have hung lately, although their directories work. */
+  private final Map<ReplicaHandle, DiskStall> fileStalls = new HashMap<>();
+
+  /** The directories whose probe for a hung replica has started at the previous check. */
+  private Set<LogDirectory> probedForFiles = Set.of();
+
+  private volatile Set<ReplicaHandle> withdrawn = Set.of();
 
   private int checksSinceScan;
 
@@ -104,22 +115,21 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
     for (LogDirectory directory : directories) {
       isAnyBusy |= check(directory);
     }
-    if (!isAnyBusy || ++checksSinceScan >= Checks.TIMEOUT) {
+    if (++checksSinceScan >= Checks.TIMEOUT) {
       checksSinceScan = 0;
-      findHungReplicas(isAnyBusy ? node.replicas() : List.of());
+      findHungReplicas(node.replicas());
     }
+    confirmHungReplicas(image);
+    withdrawHungReplicas(image);
     boolean isAnyAvoided = stalls.values().stream().anyMatch(DiskStall::isAvoided);
     if (isAnyAvoided || wasAnyAvoided) {
       updateReplicas(image);
     }
     wasAnyAvoided = isAnyAvoided;
-    return isAnyBusy || isAnyAvoided;
+    return isAnyBusy || isAnyAvoided || !fileStalls.isEmpty() || !probedForFiles.isEmpty();
   }
 
-  /**
-   * Marks the replicas whose own files hang, which a directory that otherwise works would hide.
-   * They are only reported, because the rest of their sets still take writes.
-   */
+  /** Marks the replicas whose own files hang, which a directory that otherwise works would hide. */
   private void findHungReplicas(Collection<ReplicaHandle> replicas) {
     Map<ReplicaHandle, ReplicaHandle.Pending> now = new HashMap<>();
     for (ReplicaHandle replica : replicas) {
@@ -132,6 +142,73 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
     earlier.keySet().retainAll(now.keySet());
     pendingEarlier = Map.copyOf(earlier);
     pending = now;
+  }
+
+  /**
+   * Blames a replica's files only if its directory completes a probe within one check. On a disk
+   * that is slow as a whole, an operation with several flushes takes long too.
+   */
+  private void confirmHungReplicas(MetadataImage image) {
+    Set<LogDirectory> probed = new HashSet<>();
+    for (ReplicaHandle replica : pendingEarlier.keySet()) {
+      LogDirectory directory = replica.directory();
+      ReplicaSetImage set = image.replicaSets().get(replica.replicaSetId());
+      if (directory == null
+          || set == null
+          || probing.contains(directory)
+          || withdrawn.contains(replica)
+          || !replica.isHung()
+          || !hasEnoughOthers(image, set)) {
+        continue;
+      }
+      if (probedForFiles.contains(directory)) {
+        fileStalls.computeIfAbsent(replica, _ -> new DiskStall()).onCheck(Checks.TIMEOUT);
+        LOG.error(
+            "Replica {} goes offline until a hanging operation on its files ends, and another"
+                + " replica takes over. Check the disk of {}",
+            replica.partition(),
+            directory.path());
+      } else {
+        probed.add(directory);
+      }
+    }
+    probed.forEach(directory -> probe(directory, () -> node.probe(directory)));
+    probedForFiles = probed;
+  }
+
+  /** Keeps replicas offline while their files hang, and for longer if that happens repeatedly. */
+  private void withdrawHungReplicas(MetadataImage image) {
+    Set<ReplicaHandle> before = withdrawn;
+    Set<ReplicaHandle> now = new HashSet<>();
+    fileStalls.forEach((replica, stall) -> {
+      stall.onCheck(stall.isStalled() && replica.isHung() ? Checks.TIMEOUT : 0);
+      ReplicaSetImage set = image.replicaSets().get(replica.replicaSetId());
+      // The last replica that can lead is better than none.
+      if (set != null
+          && (stall.isStalled()
+              || (stall.isAvoided() && set.leader() != ReplicaSetImage.NO_LEADER))) {
+        now.add(replica);
+      }
+    });
+    fileStalls.values().removeIf(stall -> !stall.hasHistory());
+    withdrawn = now;
+    before.stream().filter(replica -> !now.contains(replica)).forEach(node::report);
+    for (ReplicaHandle replica : now) {
+      ReplicaSetImage set = image.replicaSets().get(replica.replicaSetId());
+      if (set != null && !set.offline().contains(nodeId)) {
+        node.report(replica);
+      }
+    }
+    if (now.stream().anyMatch(each -> each.isStuck() && each.view().role() == ReplicaRole.LEADER)) {
+      node.disconnectProducers();
+    }
+  }
+
+  /**
+   * Returns whether a replica must be offline, because its files hang or have done so repeatedly.
+   */
+  public boolean isWithdrawn(ReplicaHandle replica) {
+    return withdrawn.contains(replica);
   }
 
   @Override

@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
@@ -100,6 +101,15 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   private volatile int runningFlush;
   private int operations;
+
+  /**
+   * Identifies one of the running reads, or is 0. Watching one at a time is enough, because a read
+   * that hangs keeps the place.
+   */
+  private final AtomicInteger runningRead = new AtomicInteger();
+
+  /** Only makes the tokens of consecutive reads differ, so a lost update does no harm. */
+  private int reads;
 
   private volatile long leaderHighWatermark;
 
@@ -508,7 +518,8 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     return leaderEpoch <= lastDrainedEpoch;
   }
 
-  private boolean isHung() {
+  /** Returns whether an operation on the files has been running for a session timeout or more. */
+  public boolean isHung() {
     Pending earlier = services.stalls().pendingEarlier(this);
     Pending now = earlier == null ? null : pending();
     return earlier != null && now != null && now.continues(earlier);
@@ -524,6 +535,20 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     runningFlush = isRunning ? nextOperation() : 0;
   }
 
+  @Override
+  public int beginRead() {
+    int token = reads % Integer.MAX_VALUE + 1;
+    reads = token;
+    return runningRead.compareAndSet(0, token) ? token : 0;
+  }
+
+  @Override
+  public void endRead(int token) {
+    if (token != 0) {
+      runningRead.set(0);
+    }
+  }
+
   private int nextOperation() {
     operations = operations % Integer.MAX_VALUE + 1;
     return operations;
@@ -534,12 +559,15 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
    *
    * @param command identifies the running command, or is 0
    * @param flush identifies the running flush, or is 0
+   * @param read identifies a running read, or is 0
    */
-  public record Pending(int command, int flush) {
+  public record Pending(int command, int flush, int read) {
 
     /** Returns whether an operation is still the one that an earlier call has found. */
     public boolean continues(Pending earlier) {
-      return (command != 0 && command == earlier.command) || (flush != 0 && flush == earlier.flush);
+      return (command != 0 && command == earlier.command)
+          || (flush != 0 && flush == earlier.flush)
+          || (read != 0 && read == earlier.read);
     }
   }
 
@@ -547,7 +575,8 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   public @Nullable Pending pending() {
     int command = runningCommand;
     int flush = runningFlush;
-    return command == 0 && flush == 0 ? null : new Pending(command, flush);
+    int read = runningRead.get();
+    return command == 0 && flush == 0 && read == 0 ? null : new Pending(command, flush, read);
   }
 
   @Override
