@@ -53,6 +53,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogDirectory implements AutoCloseable {
 
+  /** The empty file in a log for which {@link #isMovedHere} is true. */
+  static final String MOVED_MARKER = "moved";
+
   private static final String LOCK = ".lock";
   static final String PROBE = ".probe";
 
@@ -272,6 +275,23 @@ public final class LogDirectory implements AutoCloseable {
           path.resolve(LogFiles.uniqueName(partition, LogFiles.FUTURE_DIRECTORY)));
     } catch (IOException e) {
       throw LogFailedException.of(path, "recording a pending move", e);
+    }
+  }
+
+  /**
+   * Returns whether a partition's log was moved here, and its original may still exist in another
+   * directory. This log then has all records of the original.
+   */
+  public boolean isMovedHere(TopicPartition partition) {
+    return Files.exists(logPath(partition).resolve(MOVED_MARKER));
+  }
+
+  /** Records that the original of a moved log is gone. Does nothing for any other log. */
+  public void completeMove(TopicPartition partition) {
+    try {
+      Files.deleteIfExists(logPath(partition).resolve(MOVED_MARKER));
+    } catch (IOException e) {
+      throw LogFailedException.of(logPath(partition), "completing its move", e);
     }
   }
 

@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * switches to the copy.
  *
  * <p>A crash before the copy has its final name leaves the log in its original directory. A crash
- * after that, but before the old directory is marked for deletion, leaves two identical logs; see
- * {@link LogDirectory#freshness}. {@link #copy} and {@link #abandon} must be called from a single
- * thread. {@link #finish} runs on the log's owner thread while that thread waits.
+ * after that, but before the old directory is marked for deletion, leaves two logs, of which the
+ * copy is {@linkplain LogDirectory#isMovedHere marked}. {@link #copy} and {@link #abandon} must be
+ * called from a single thread. {@link #finish} runs on the log's owner thread while that thread
+ * waits.
  */
 public final class LogMove {
 
@@ -269,6 +270,8 @@ public final class LogMove {
     to.updateCompaction(from.compaction().withGapsUpTo(gapsUpTo(to))).run();
     to.close();
     to.continueManifestOf(source);
+    Files.write(future.resolve(LogDirectory.MOVED_MARKER), new byte[0]);
+    AtomicFileWriter.syncDirectory(future);
     rename(future, target);
     PartitionLog reopened;
     try {

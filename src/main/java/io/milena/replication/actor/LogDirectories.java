@@ -261,7 +261,8 @@ public final class LogDirectories {
 
   /**
    * Returns the usable directory that holds a partition's log, or null if there is none. If two
-   * directories hold one, the more up-to-date log is used and the other is quarantined.
+   * directories hold one, the original of a move is deleted. Otherwise the more up-to-date log is
+   * used, and the other is quarantined.
    */
   @Nullable LogDirectory find(TopicPartition partition, Uuid topicId) {
     LogDirectory found = null;
@@ -275,6 +276,9 @@ public final class LogDirectories {
         found = better(partition, topicId, found, directory);
       }
     }
+    if (found != null && starting && !anyDeadAtStart && found.isMovedHere(partition)) {
+      found.completeMove(partition);
+    }
     return found;
   }
 
@@ -282,6 +286,12 @@ public final class LogDirectories {
       TopicPartition partition, Uuid topicId, LogDirectory one, LogDirectory other) {
     boolean oneIs = one.topicId(partition).equals(Optional.of(topicId));
     boolean otherIs = other.topicId(partition).equals(Optional.of(topicId));
+    if (oneIs && otherIs && one.isMovedHere(partition) != other.isMovedHere(partition)) {
+      LogDirectory original = one.isMovedHere(partition) ? other : one;
+      original.markForDeletion(partition);
+      original.force();
+      return original.equals(one) ? other : one;
+    }
     boolean takesOne =
         oneIs == otherIs
             ? one.freshness(partition).compareTo(other.freshness(partition)) >= 0

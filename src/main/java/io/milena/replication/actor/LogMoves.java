@@ -328,7 +328,7 @@ final class LogMoves {
     }
     checkpoints.write();
     LOG.info("Moved {} from {} to {}", handle.partition(), pathOf(from), move.target.path());
-    remove(left.get());
+    remove(left.get(), move);
     return true;
   }
 
@@ -336,9 +336,10 @@ final class LogMoves {
     return directory == null ? "its directory" : directory.path().toString();
   }
 
-  private void remove(PartitionLog.OldFiles left) {
+  private void remove(PartitionLog.OldFiles left, Move move) {
     try {
       left.markForDeletion();
+      move.target.completeMove(move.handle.partition());
     } catch (LogFailedException failure) {
       LOG.warn(
           "Failed to rename a moved log's old directory; the next startup removes it: {}",
