@@ -73,6 +73,9 @@ final class SafetyChecker {
    */
   private final Set<Integer> everFaulty = new HashSet<>();
 
+  /** The node whose replicas may go offline although their records are intact, or -1. */
+  int nodeWithHangingFile = -1;
+
   private boolean isLossAccepted;
   long acknowledged;
 
@@ -193,7 +196,8 @@ final class SafetyChecker {
         cluster.settings.isCompacted(copy.partition().topic())
             || last == null
             || history(copy.partition()).endIn(last) <= dispensableTo(copy);
-    if (!everFaulty.contains(copy.nodeId()) && !mayHaveDiscardedLog && !hasLoss()) {
+    boolean isFaulty = everFaulty.contains(copy.nodeId()) || copy.nodeId() == nodeWithHangingFile;
+    if (!isFaulty && !mayHaveDiscardedLog && !hasLoss()) {
       time.violate("undamaged %s is offline: %s", copy, set);
     }
   }

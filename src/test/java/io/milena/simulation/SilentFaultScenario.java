@@ -80,7 +80,10 @@ final class SilentFaultScenario {
     time.trace("the fault ends");
     time.run(isSlow ? AVOIDED_MS_MAX : 0);
     awaitCatchUp();
-    assertThat(set().isr()).as("the ISR after the fault").hasSize(3);
+    for (TopicPartition partition : cluster.settings.allPartitions()) {
+      ReplicaSetImage set = cluster.setOf(cluster.quorum.image(), partition);
+      assertThat(set.isr()).as("the ISR of %s after the fault", partition).hasSize(3);
+    }
   }
 
   /** A seed can limit each fetch to one batch, so the bound starts when the lag stops falling. */
@@ -125,6 +128,9 @@ final class SilentFaultScenario {
     cluster.network.filter = fault.filter(leader, follower);
     for (int id : fault.stalledNodes(set.replicas(), leader, follower)) {
       cluster.node(id).disk.beforeEachChange(this::stall);
+    }
+    if (fault == SilentFault.LEADER_FILE_HANGS) {
+      cluster.checker.nodeWithHangingFile = leader;
     }
     if (changesAddress()) {
       replaceMachine(
@@ -181,14 +187,14 @@ final class SilentFaultScenario {
     lastLeader = set().leader();
     fullIsrAtMs = set().isr().size() == 3 ? time.nowMs() : fullIsrAtMs;
     for (TopicPartition partition : cluster.settings.allPartitions()) {
-      cluster.clients.produce(cluster.node(lastLeader), partition);
+      int leader = cluster.setOf(cluster.quorum.image(), partition).leader();
+      cluster.clients.produce(cluster.node(leader), partition);
       Long end = cluster.checker.history(partition).endOffset();
       if (!end.equals(committed.put(partition, end))) {
         committedAtMs.put(partition, time.nowMs());
       }
       int gapMsMax = fault == SilentFault.ALL_DISKS_ARE_SLOW ? 3 * SLOW_MS + 1_000 : GAP_MS_MAX;
-      boolean mayStop =
-          cluster.settings.minInSyncReplicas() == 3 || fault == SilentFault.LEADER_FILE_HANGS;
+      boolean mayStop = cluster.settings.minInSyncReplicas() == 3;
       if (!mayStop && gapMs(partition) > gapMsMax) {
         time.violate("%s takes no writes for %d ms: %s", partition, gapMs(partition), set());
       }

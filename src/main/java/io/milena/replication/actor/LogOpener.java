@@ -67,6 +67,7 @@ final class LogOpener {
 
   private volatile boolean isStopped;
 
+  private final UnreadableLogs unreadable = new UnreadableLogs();
   private final RecoverySummary recovery = new RecoverySummary();
   private @Nullable ActorRef<ReplicaSupervisor.Command> supervisor;
   private @Nullable CorruptionRepairs corruptions;
@@ -436,7 +437,12 @@ final class LogOpener {
       handle.tell(new ReplicaCommand.OpenPostponed(new IOException(reason)));
     }
 
-    private void onFailure(Throwable failure) {
+    private void onFailure(Throwable cause) {
+      Throwable failure = unreadable.onFailure(handle, state, cause);
+      if (failure == null) {
+        run();
+        return;
+      }
       handle.tell(
           failure instanceof LogFailedException ofLog
                   && ofLog.kind() == LogFailedException.Kind.SHORTAGE

@@ -38,6 +38,8 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
    */
   private static final int PROBE_AFTER_CHECKS = 2;
 
+  private static final int SCANS_PER_TIMEOUT = 2;
+
   /** The parts of the node that the monitor uses. Only {@link #probe} may block. */
   public interface Node {
 
@@ -70,10 +72,13 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
   private final Set<LogDirectory> probing = ConcurrentHashMap.newKeySet();
   private boolean wasAnyAvoided;
 
-  /** The operations that were in progress at the last scan of the replicas. */
-  private Map<ReplicaHandle, ReplicaHandle.Pending> pending = Map.of();
+  /** Operations of a replica, and the number of later scans that have found one of them running. */
+  private record Watched(ReplicaHandle.Pending operations, int scans) {}
 
-  /** The operations of the scan before that, for the replicas that were busy in both. */
+  /** The replicas that were busy at the last scan. */
+  private Map<ReplicaHandle, Watched> pending = Map.of();
+
+  /** The operations that began a session timeout or more before the last scan. */
   private volatile Map<ReplicaHandle, ReplicaHandle.Pending> pendingEarlier = Map.of();
 
   private volatile Set<ReplicaHandle> suspended = Set.of();
@@ -115,7 +120,7 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
     for (LogDirectory directory : directories) {
       isAnyBusy |= check(directory);
     }
-    if (++checksSinceScan >= Checks.TIMEOUT) {
+    if (++checksSinceScan >= Checks.TIMEOUT / SCANS_PER_TIMEOUT) {
       checksSinceScan = 0;
       findHungReplicas(node.replicas());
     }
@@ -131,15 +136,23 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
 
   /** Marks the replicas whose own files hang, which a directory that otherwise works would hide. */
   private void findHungReplicas(Collection<ReplicaHandle> replicas) {
-    Map<ReplicaHandle, ReplicaHandle.Pending> now = new HashMap<>();
+    Map<ReplicaHandle, Watched> now = new HashMap<>();
+    Map<ReplicaHandle, ReplicaHandle.Pending> earlier = new HashMap<>();
     for (ReplicaHandle replica : replicas) {
       ReplicaHandle.Pending operations = replica.pending();
-      if (operations != null) {
-        now.put(replica, operations);
+      if (operations == null) {
+        continue;
+      }
+      Watched before = pending.get(replica);
+      Watched watched =
+          before != null && operations.continues(before.operations())
+              ? new Watched(before.operations(), before.scans() + 1)
+              : new Watched(operations, 0);
+      now.put(replica, watched);
+      if (watched.scans() >= SCANS_PER_TIMEOUT) {
+        earlier.put(replica, watched.operations());
       }
     }
-    Map<ReplicaHandle, ReplicaHandle.Pending> earlier = new HashMap<>(pending);
-    earlier.keySet().retainAll(now.keySet());
     pendingEarlier = Map.copyOf(earlier);
     pending = now;
   }
