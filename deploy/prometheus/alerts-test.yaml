@@ -187,6 +187,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'milena_corruptions_unrepaired{instance="n1"}', values: 1x15}
+      - {series: 'milena_partition_corruptions_unrepaired{instance="n1", topic="t", partition="0"}', values: 1x15}
       - {series: 'milena_scrub_skipped{instance="n2"}', values: 1x15}
       - {series: 'milena_corruptions_unrepaired{instance="n3"}', values: 1x3 0x12}
     alert_rule_test: [{alertname: MilenaCorruptionUnrepaired, eval_time: 9m, exp_alerts: []}]

@@ -298,12 +298,12 @@ groups:
           description: "bin/milena link status shows the reason."
           runbook_url: docs/operations/runbook.md#milenalinkstopped
       - alert: MilenaCorruptionUnrepaired
-        expr: milena_corruptions_unrepaired > 0 or milena_scrub_skipped > 0
+        expr: milena_partition_corruptions_unrepaired > 0 or ignoring (topic, partition) (milena_corruptions_unrepaired > 0 or milena_scrub_skipped > 0)
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has records that are corrupt or could not be verified"
-          description: "The node's log names the partitions, offsets and files."
+          summary: "{{ $labels.instance }} has records{{ if $labels.topic }} of {{ $labels.topic }}-{{ $labels.partition }}{{ end }} that are corrupt, missing or could not be verified"
+          description: "Whatever depends on them waits. Restore them, or accept the loss with 'bin/milena scrub --accept-loss'. 'bin/milena cluster' names the files."
           runbook_url: docs/operations/runbook.md#milenacorruptionunrepaired
       - alert: MilenaCorruptionFound
         expr: increase(milena_corruptions_found_total[1h]) > 0 or increase(milena_tier_corruptions_found_total[1h]) > 0

@@ -5,6 +5,7 @@ import io.milena.cli.cluster.ScrubCommand;
 import io.milena.http.metrics.ScrubCollector;
 import io.milena.http.port.HttpServices;
 import io.milena.network.handler.PrivateApi;
+import io.milena.replication.actor.scrub.Scrubber;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.List;
 
@@ -26,7 +27,9 @@ public final class ScrubFeature implements Feature {
 
       @Override
       public List<MultiCollector> metrics(HttpServices http) {
-        return List.of(new ScrubCollector(node.replicas().scrubber()::status, node.clock()));
+        Scrubber scrubber = node.replicas().scrubber();
+        return List.of(
+            new ScrubCollector(scrubber::status, scrubber.losses()::counts, node.clock()));
       }
     };
   }

@@ -7,6 +7,7 @@ import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
 import io.milena.storage.manifest.ManifestEvent.SegmentFlushed;
 import io.milena.storage.producer.OpenTransactions;
 import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.LostRange.Kind;
 import io.milena.storage.segment.Segment;
@@ -118,6 +119,17 @@ final class LogLosses {
         || List.of(log.segments.array()).stream()
             .flatMap(segment -> segment.damage().stream())
             .anyMatch(range -> range.nextOffset() == loss.nextOffset());
+  }
+
+  /** Returns the event that keeps a gap a loss, if a new compaction state would explain it. */
+  static List<DamageRecorded> recordHiddenBy(LogState log, CompactionState state) {
+    DamageRecorded known = log.manifest.state().damage();
+    return log.losses.stream()
+        .filter(loss -> loss.kind() == Kind.MISSING && loss.nextOffset() <= state.compactedOffset())
+        .filter(loss -> loss.firstOffset() < known.firstLostOffset())
+        .limit(1)
+        .map(loss -> new DamageRecorded(loss.firstOffset(), known.scanOffset()))
+        .toList();
   }
 
   /** See {@link PartitionLog#restoreLostStart}. */

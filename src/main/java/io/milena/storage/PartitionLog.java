@@ -9,6 +9,7 @@ import io.milena.storage.batch.LogConfig;
 import io.milena.storage.compaction.CompactionSource;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.LogStep;
+import io.milena.storage.manifest.ManifestEvent;
 import io.milena.storage.manifest.ManifestEvent.Compacted;
 import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
 import io.milena.storage.manifest.ManifestEvent.EpochConfirmed;
@@ -37,6 +38,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -796,7 +798,9 @@ public final class PartitionLog implements ReplicatedLog {
     if (state.equals(log.compaction())) {
       return LogStep.done();
     }
-    ManifestWrite write = ManifestWrite.required(List.of(new Compacted(state))).synced();
+    List<ManifestEvent> events = new ArrayList<>(LogLosses.recordHiddenBy(log, state));
+    events.add(new Compacted(state));
+    ManifestWrite write = ManifestWrite.required(events).synced();
     return log.operation(
         "recording a compaction", () -> log.manifest.persist(write).thenRun(log::publish));
   }

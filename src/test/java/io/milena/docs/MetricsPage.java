@@ -15,6 +15,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -90,6 +91,10 @@ final class MetricsPage {
                 new StringDeserializer());
         HttpClient http = HttpClient.newHttpClient()) {
       createResources(admin);
+      producer.send(new ProducerRecord<>("corrupt", "value")).get();
+      Path segment = directory.resolve("data/partitions/corrupt-0/%020d.log".formatted(0));
+      Files.write(segment, new byte[(int) Files.size(segment)], StandardOpenOption.WRITE);
+      Commands.run(1, "scrub", "--start", "--wait", "--bootstrap=" + node.bootstrap());
       rows.putAll(clusterMetrics(directory, node));
       worker.subscribe(List.of("orders"));
       HttpRequest scrape = HttpRequest.newBuilder(URI.create(node.http() + "/metrics")).build();
@@ -158,7 +163,10 @@ final class MetricsPage {
   private static void createResources(Admin admin) throws Exception {
     admin
         .createTopics(
-            List.of(new NewTopic("orders", 1, (short) 1), new NewTopic("mirrored", 2, (short) 1)))
+            List.of(
+                new NewTopic("orders", 1, (short) 1),
+                new NewTopic("mirrored", 2, (short) 1),
+                new NewTopic("corrupt", 1, (short) 1)))
         .all()
         .get();
     admin

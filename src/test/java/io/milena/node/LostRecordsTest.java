@@ -114,10 +114,14 @@ class LostRecordsTest {
     start(1);
     assertThatThrownBy(() -> committed(3_000)).hasCauseInstanceOf(TimeoutException.class);
     awaitDiagnosis("__consumer_offsets-0");
+    assertThat(http("GET", "/metrics", "").body())
+        .containsPattern("milena_partition_corruptions_unrepaired.*__consumer_offsets.* 1");
     produce("t", 0, 1);
 
     accept("__consumer_offsets-0");
     assertThat(committed(60_000)).isEqualTo(2);
+    assertThat(http("GET", "/metrics", "").body())
+        .doesNotContain("milena_partition_corruptions_unrepaired{");
   }
 
   @Test

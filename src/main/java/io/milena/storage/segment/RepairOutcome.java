@@ -17,7 +17,7 @@ public enum RepairOutcome {
   UNREPAIRABLE;
 
   /**
-   * Returns the outcome for a reader that skips what cannot be repaired. A replica that is down or
+   * Returns the outcome for a caller that may give the records up. A replica that is down or
    * starting may have the records even if it has left the ISR, so the repair is then only
    * postponed.
    *

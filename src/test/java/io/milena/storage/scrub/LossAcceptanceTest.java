@@ -1,6 +1,7 @@
 package io.milena.storage.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.Seeded;
 import io.milena.Seeds;
@@ -10,6 +11,7 @@ import io.milena.storage.SegmentSnapshot;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.CheckBudget;
+import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.CorruptSegmentException;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogView;
@@ -120,6 +122,22 @@ class LossAcceptanceTest {
         }
       }
     }
+  }
+
+  /** A follower that falls behind inherits the compacted offset of its leader. */
+  @Test
+  void gapOutlastsAnInheritedCompaction() throws Exception {
+    History history = new History(new Random(Seeds.single()));
+    LostRange loss = history.deleteSegment();
+    ScrubbedReplica replica = history.replica;
+    replica.log.acceptLoss().run();
+
+    replica.log.updateCompaction(CompactionState.of(history.endOffset, 0, 0)).run();
+
+    assertThatThrownBy(() -> replica.log.view().read(loss.firstOffset(), 1, Long.MAX_VALUE, true))
+        .isInstanceOf(CorruptSegmentException.class);
+    replica.reopen(new OpenState(history.endOffset, 0, false));
+    assertThat(replica.log.holdLosses()).containsExactly(loss);
   }
 
   /** Returns the offsets that a consumer gets if it seeks past every offset that fails. */

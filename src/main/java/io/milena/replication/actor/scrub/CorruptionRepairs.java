@@ -34,6 +34,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -569,6 +570,14 @@ public final class CorruptionRepairs implements ReplicaHandle.Repairs {
   /** Leaves out replicas that have left the node, whose entries remain until their next retry. */
   synchronized int unrepaired() {
     return (int) unrepaired.keySet().stream().filter(each -> each.replica().isServing()).count();
+  }
+
+  /** Returns the ranges that {@link #unrepaired} counts, by partition. */
+  Map<TopicPartition, Long> unrepairedByPartition() {
+    return unrepaired.keySet().stream()
+        .map(Location::replica)
+        .filter(ReplicaHandle::isServing)
+        .collect(Collectors.groupingBy(ReplicaHandle::partition, Collectors.counting()));
   }
 
   /** Starts no further repairs. */

@@ -8,6 +8,7 @@ import io.milena.storage.scrub.LossAcceptance;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,6 +50,11 @@ public final class Losses {
     this.replicas = replicas;
     this.repairs = repairs;
     this.clock = clock;
+  }
+
+  /** Returns the number of corrupt or missing ranges of each partition that has any. */
+  public Map<TopicPartition, Long> counts() {
+    return repairs.unrepairedByPartition();
   }
 
   /**
