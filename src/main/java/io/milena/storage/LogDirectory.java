@@ -286,7 +286,7 @@ public final class LogDirectory implements AutoCloseable {
     return Files.exists(logPath(partition).resolve(MOVED_MARKER));
   }
 
-  /** Records that the original of a moved log is gone. Does nothing for any other log. */
+  /** Records that the original of a moved log was deleted. Does nothing for any other log. */
   public void completeMove(TopicPartition partition) {
     try {
       Files.deleteIfExists(logPath(partition).resolve(MOVED_MARKER));

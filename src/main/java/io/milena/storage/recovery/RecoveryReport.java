@@ -70,7 +70,7 @@ public record RecoveryReport(
      */
     public boolean mayBeUnwritten() {
       try (FileChannel channel = FileChannel.open(file)) {
-        long end = (long) position + sizeBytes;
+        long end = position + sizeBytes;
         if (end == channel.size()
             && (sizeBytes < BatchLayout.HEADER_BYTES
                 || BatchLayout.sizeBytes(

@@ -55,7 +55,7 @@ public final class DiskMonitor implements ReplicaHandle.Stalls {
     /** Requests to leave each ISR that has enough other members. */
     void leaveInSync();
 
-    /** Tells the metadata quorum whether a replica is {@linkplain #isWithdrawn withdrawn}. */
+    /** Reports to the metadata quorum whether a replica is {@linkplain #isWithdrawn withdrawn}. */
     void report(ReplicaHandle replica);
 
     /**
