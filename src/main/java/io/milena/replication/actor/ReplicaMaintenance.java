@@ -13,16 +13,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The periodic maintenance tasks for all replicas of a node, scheduled by {@link
  * ReplicaSupervisor}.
  */
 final class ReplicaMaintenance {
-
-  private static final Logger LOG = LoggerFactory.getLogger(ReplicaMaintenance.class);
 
   /**
    * The number of replicas of one directory that are maintained at once. A stalled replica occupies
