@@ -11,8 +11,9 @@ import java.util.TreeSet;
  */
 final class Elections {
   /**
-   * The retry interval of vote requests. It is short because a voter that did not yet know of the
-   * leader's crash will know by then.
+   * The first retry interval of vote requests. It is short because a voter that did not yet know of
+   * the leader's crash will know by then. Later retries are as rare as heartbeats, so that they add
+   * little to the load of voters that are too busy to respond.
    */
   private static final int VOTE_RETRY_TICKS = 2;
 
@@ -35,9 +36,15 @@ final class Elections {
     }
     if (server.isElectionDue()) {
       startPreVote();
-    } else if (server.electionElapsedTicks % VOTE_RETRY_TICKS == 0) {
+    } else if (isRetryDue()) {
       resendVoteRequests();
     }
+  }
+
+  private boolean isRetryDue() {
+    int heartbeatTicks = server.config.heartbeatTicks();
+    int elapsedTicks = server.electionElapsedTicks;
+    return elapsedTicks % (elapsedTicks < heartbeatTicks ? VOTE_RETRY_TICKS : heartbeatTicks) == 0;
   }
 
   /**
