@@ -31,6 +31,7 @@ final class Server {
   final FollowerReads reads;
   final SplittableRandom random;
   final PendingWrites writes;
+  private final ElectionBackoff backoff;
   private HardState hardState;
   private Role role = new Follower(NO_NODE);
 
@@ -58,7 +59,10 @@ final class Server {
    */
   int electionElapsedTicks;
 
-  /** The value of the election timer at which a follower campaigns and a leader resigns. */
+  /**
+   * The value of the election timer at which a follower campaigns and a leader resigns, before it
+   * is lengthened.
+   */
   private int electionTimeoutTicks;
 
   /** Whether this server has voted since it last knew a leader. */
@@ -70,6 +74,7 @@ final class Server {
     log = new RaftLog(durable);
     hardState = durable.hardState();
     reads = new FollowerReads(random.nextLong());
+    backoff = new ElectionBackoff(config.electionTicks());
     writes = new PendingWrites(config.diskStallTicks());
     drawElectionTimeout();
   }
@@ -123,6 +128,7 @@ final class Server {
   void tick() {
     nowTick++;
     writes.tick();
+    backoff.tick(leaderId() != NO_NODE, electionElapsedTicks);
   }
 
   /** Returns whether the epoch or the vote is not durable yet. */
@@ -142,7 +148,8 @@ final class Server {
   int ticksToElection() {
     int flushTicks = hasVotedSinceLeader ? ELECTION_FLUSHES * writes.flushTicks() : 0;
     long timeoutTicks =
-        electionTimeoutTicks + (long) electionTimeoutTicks * flushTicks / config.electionTicks();
+        backoff.lengthen(electionTimeoutTicks)
+            + (long) electionTimeoutTicks * flushTicks / config.electionTicks();
     return Math.clamp(timeoutTicks - electionElapsedTicks, 0, Integer.MAX_VALUE);
   }
 
@@ -200,7 +207,7 @@ final class Server {
   /** Enters a new epoch and votes for this server. */
   void becomeCandidate(Candidate candidate) {
     setHardState(new HardState(epoch() + 1, self(), hardState.historyId()));
-    hasVotedSinceLeader = true;
+    onVote();
     role = candidate;
     drawElectionTimeout();
   }
@@ -220,7 +227,7 @@ final class Server {
     // response.
     if (votedFor() != candidate) {
       setHardState(new HardState(epoch(), candidate, hardState.historyId()));
-      hasVotedSinceLeader = true;
+      onVote();
     }
     if (role instanceof PreCandidate) {
       role = new Follower(NO_NODE);
@@ -236,6 +243,11 @@ final class Server {
   void append(Entry entry) {
     log.append(entry);
     out.append(entry);
+  }
+
+  private void onVote() {
+    hasVotedSinceLeader = true;
+    backoff.onVote(epoch(), log.epochAt(log.commitIndex()));
   }
 
   private void setHardState(HardState newHardState) {

@@ -316,6 +316,44 @@ class ElectionTest {
   }
 
   @Test
+  void leaderResignsAfterLengthenedTimeout() {
+    var group = RaftGroup.ofVoters(1, 2);
+    int leader = electAfterTwoFailures(group);
+    group.run(20);
+
+    group.cutOff(leader);
+    group.run(20);
+    assertThat(group.leaders()).containsExactly(leader);
+
+    group.run(20);
+    assertThat(group.leaders()).isEmpty();
+  }
+
+  @Test
+  void timeoutReturnsToNormalWhenTheLeaderIsStable() {
+    var group = RaftGroup.ofVoters(1, 2);
+    int leader = electAfterTwoFailures(group);
+    group.run(250);
+
+    group.cutOff(leader);
+    group.run(20);
+
+    assertThat(group.leaders()).isEmpty();
+  }
+
+  /** Lets two leaders lose their majority before they have committed, and returns the third. */
+  private static int electAfterTwoFailures(RaftGroup group) {
+    for (int failures = 0; failures < 2; failures++) {
+      group.runUntil(() -> !group.leaders().isEmpty());
+      group.cutOff(1);
+      group.runUntil(() -> group.leaders().isEmpty());
+      group.heal();
+    }
+    group.runUntil(() -> group.core(1).isLeaderUpToDate() || group.core(2).isLeaderUpToDate());
+    return group.leaders().getFirst();
+  }
+
+  @Test
   void successfulElectionsDoNotLengthenTimeout() {
     var group = RaftGroup.ofVoters(1, 2, 3);
     group.elect(1);
