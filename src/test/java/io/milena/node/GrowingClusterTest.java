@@ -224,19 +224,21 @@ class GrowingClusterTest {
     return null;
   }
 
-  private void transact(TestNode node) {
+  private Void transact(TestNode node) throws Exception {
     try (KafkaProducer<String, String> producer =
         node.producer(Map.of("transactional.id", "billing"))) {
       producer.initTransactions();
       while (isRunning.get()) {
         ProducerRecord<String, String> record = record("transaction", transactions.get());
         producer.beginTransaction();
-        var _ = producer.send(record);
+        // Otherwise, Kafka's client can send the commit before the transaction's only batch.
+        producer.send(record).get();
         producer.commitTransaction();
         acknowledged.add(record.value());
         transactions.incrementAndGet();
       }
     }
+    return null;
   }
 
   private void commitOffsets(TestNode node) {
