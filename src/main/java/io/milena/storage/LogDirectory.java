@@ -368,7 +368,7 @@ public final class LogDirectory implements AutoCloseable {
     progress.sync(this::writeProbe);
   }
 
-  private synchronized void writeProbe() {
+  private void writeProbe() {
     // Overwrite in place. Changing the directory's modification time would trigger a rescan.
     try (FileChannel probe =
         FileChannel.open(

@@ -6,15 +6,19 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.milena.SmallDisk;
 import io.milena.common.Clock;
+import io.milena.common.files.memory.MemoryDisk;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
@@ -116,5 +120,23 @@ class LogDirectoryTest {
             Clock.system(),
             OpenState.UNKNOWN)
         .log();
+  }
+
+  /** Otherwise the two flushes of a checkpoint would make a slow disk look stalled. */
+  @Test
+  void probeDoesNotWaitForACheckpoint() {
+    MemoryDisk disk = new MemoryDisk();
+    try (LogDirectory directory = LogDirectory.open(disk.root().resolve("logs"))) {
+      var probes = new ArrayList<CompletableFuture<Void>>();
+      disk.beforeEachChange(() -> {
+        disk.beforeEachChange(() -> {});
+        probes.add(CompletableFuture.runAsync(directory::probe, task -> new Thread(task).start()));
+        assertThat(probes.getFirst()).succeedsWithin(Duration.ofSeconds(20));
+      });
+
+      directory.writeCheckpoint(Map.of());
+
+      assertThat(probes).hasSize(1);
+    }
   }
 }

@@ -245,7 +245,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
             clock);
     LinkMonitor links =
         new LinkMonitor(nodeId, proposals.nodeEpoch(), metadata, proposals.links(), tasks);
-    DiskMonitor disks = new DiskMonitor(nodeId, new MonitoredNode(diskSpace), io, tasks);
+    // That pool grows while its threads wait, so a probe does not queue behind slow flushes.
+    DiskMonitor disks =
+        new DiskMonitor(nodeId, new MonitoredNode(diskSpace), threads.flushers().get(), tasks);
     services = new ReplicaHandle.Services(clock, corruptionRepairs, tier, disks);
     ActorRef<IsrActor.Command> isrManager =
         spawner.spawn(
