@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.milena</groupId>
   <artifactId>milena</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>jar</packaging>
   <name>Milena</name>
   <description>An event-streaming platform that speaks the Kafka protocol, built as a clustered actor system.</description>

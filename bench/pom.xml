@@ -18,7 +18,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.milena</groupId>
   <artifactId>milena-bench</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>Milena's measurements: the jars of Apache Kafka</name>
 

@@ -8,7 +8,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <milena.version>0.5.0</milena.version>
+    <milena.version>0.6.0</milena.version>
     <!-- This release of Spring Boot uses kafka-clients 4.4 and JUnit 6. -->
     <spring-boot.version>4.2.1</spring-boot.version>
     <kafka.starter>spring-boot-starter-kafka</kafka.starter>
