@@ -10,6 +10,7 @@ import io.milena.metadata.image.MetadataRecordCodec;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.Mirror;
 import io.milena.metadata.image.Mirror.State;
+import io.milena.metadata.placement.ReplicaGrowth;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,14 +93,18 @@ class LinkRulesTest {
   @Test
   void aMirrorGrowsToTheDefaultReplicationFactor() {
     cluster.start(2, Optional.empty());
-    assertThat(cluster.replicasOf("t").getFirst()).as("the default is 1").hasSize(2);
+    assertThat(new ReplicaGrowth(cluster.image(), 1).lackingOfGrowingTopics()).isEmpty();
 
     MetadataFixture small = MetadataFixture.withNodes(2, Map.of("default.replication.factor", "3"));
     small.submit(new MetadataCommand.PutLink(LINK));
     small.submit(new MetadataCommand.CreateMirror(MetadataFixture.topic("t", 1, 2), MIRROR));
     small.start(2, Optional.empty());
 
-    assertThat(small.setOf("t", 0).addingReplicas()).containsExactly(2);
+    ReplicaGrowth growth = new ReplicaGrowth(small.image(), 3);
+    assertThat(growth.lackingOfGrowingTopics())
+        .singleElement()
+        .satisfies(
+            it -> assertThat(growth.grown(it, _ -> true)).containsExactlyInAnyOrder(0, 1, 2));
   }
 
   @Test

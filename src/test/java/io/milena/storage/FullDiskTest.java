@@ -199,7 +199,8 @@ class FullDiskTest {
     long end = log.logEndOffset();
     disk.fill();
 
-    assertThatThrownBy(() -> log.quarantineAndTruncate(0)).isInstanceOf(LogFailedException.class);
+    assertThatThrownBy(() -> log.quarantineAndTruncate(0).run())
+        .isInstanceOf(LogFailedException.class);
 
     assertThat(log.logEndOffset()).isEqualTo(end);
     assertThat(directory.quarantined()).isEmpty();

@@ -6,19 +6,19 @@ enum ShellFault {
   /** Votes and epochs are not written to disk. */
   FORGETS_VOTES,
   /** Messages are sent before the state that they depend on is durable. */
-  SENDS_BEFORE_PERSISTING(2_195),
+  SENDS_BEFORE_PERSISTING(2_799),
   /** Every vote request is granted. */
   GRANTS_EVERY_VOTE,
   /** Followers acknowledge entries that they rejected. */
   ACKNOWLEDGES_WHAT_IT_REJECTED,
   /** A leader serves reads from its local state without confirming that it is still the leader. */
-  READS_WITHOUT_QUORUM_CHECK(471),
+  READS_WITHOUT_QUORUM_CHECK(6_673),
   /** The server that bootstrapped the quorum does so again whenever its journal is empty. */
   BOOTSTRAPS_ON_EMPTY_JOURNAL,
   /** A server whose journal is damaged starts as if it had merely crashed. */
   TRUSTS_DAMAGED_JOURNAL(253),
   /** A restarted server never waits for absent voters, although its disk may be an old copy. */
-  TRUSTS_OLD_COPY(642);
+  TRUSTS_OLD_COPY(1_008);
 
   /** The seed at which the search starts, which is the last one known to reveal a rare bug. */
   final long firstSeed;
