@@ -536,7 +536,7 @@ public final class PartitionLog implements ReplicatedLog {
       includeLaterAppends();
       try {
         // The kernel reports an error only once. Closing the log must not succeed after a flush
-        // whose result nobody awaits any more has received it.
+        // whose result the replica has discarded has received it.
         synchronized (log) {
           syncUnlessFailed();
         }

@@ -25,7 +25,7 @@ public final class AbsentDisks {
 
   private static final Logger LOG = LoggerFactory.getLogger(AbsentDisks.class);
 
-  /** The interval at which an absent disk is looked for. */
+  /** The interval at which an absent disk is polled. */
   public static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   /** How long a node that has other disks delays its startup. Disks of one boot appear together. */

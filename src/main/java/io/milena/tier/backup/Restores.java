@@ -422,7 +422,7 @@ public final class Restores {
     topic
         .inherited()
         .forEach((setting, value) -> {
-          // Nobody may have chosen this value, which was the default up to release 0.5.0.
+          // The user may not have chosen this value, which was the default up to release 0.5.0.
           boolean isUnflushed =
               setting.equals(ConfigDefinitions.DURABILITY)
                   && value.equals(ConfigDefinitions.DURABILITY_REPLICATED);

@@ -162,19 +162,20 @@ class GroupCoordinatorTest {
   }
 
   @Test
-  void removesOffsetsOfTopicDeletedDuringTheReloadAfterARepair() {
+  void removesOffsetsOfTopicDeletedWhileTheLoadWaitsForARepair() {
     it.metadata.createTopic("deleted", 1);
     assertThat(it.commit("g", "deleted", 7)).isEqualTo(Errors.NONE);
     assertThat(it.commit("g", "topic", 42)).isEqualTo(Errors.NONE);
     FakeReplica replica = it.replicaOf("g");
-    it.duringFailover("g", replica::corruptLastBatch);
-    assertThat(it.committed("g", "topic")).isEqualTo(-1);
-
-    replica.setLagging(true); // This delays the reload.
-    replica.corruptLastBatch(); // This flips the bit back.
+    replica.become(ReplicaRole.FOLLOWER, 1);
     until(() -> !it.isServing("g"));
+    replica.corruptLastBatch();
+    replica.become(ReplicaRole.LEADER, 2);
+    until(it.coordinator::isLoading);
+
     it.metadata.deleteTopic("deleted");
-    replica.setLagging(false);
+    assertThat(it.isServing("g")).isFalse();
+    replica.corruptLastBatch(); // This flips the bit back.
 
     until(() -> it.isServing("g") && it.committed("g", "deleted") == -1);
     assertThat(it.committed("g", "topic")).isEqualTo(42);
