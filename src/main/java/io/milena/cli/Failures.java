@@ -114,7 +114,8 @@ public final class Failures {
           "the topic or partition does not exist and was not created automatically: create it with"
               + " 'bin/milena topics create'";
       case TimeoutException e ->
-          "timed out (" + message(e) + "): check the cluster's health, or increase --timeout";
+          "timed out (%s): check the cluster's health with 'bin/milena cluster', or increase --timeout"
+              .formatted(message(e));
       case UnknownTopicOrPartitionException _ -> "it does not exist: see 'bin/milena topics list'";
       case GroupIdNotFoundException _ -> "it does not exist: see 'bin/milena groups list'";
       case TransactionalIdNotFoundException _ ->

@@ -65,8 +65,9 @@ public record Finding(
 
   /** Capitalizes a clause and appends a period. */
   static String sentence(String words) {
-    return words.startsWith("acks=")
-        ? words + "."
-        : Character.toUpperCase(words.charAt(0)) + words.substring(1) + ".";
+    String ended = words.endsWith(".") ? words : words + ".";
+    return ended.startsWith("acks=")
+        ? ended
+        : Character.toUpperCase(ended.charAt(0)) + ended.substring(1);
   }
 }

@@ -116,7 +116,8 @@ public final class NodeDiagnosis {
               node,
               "has an offline log directory",
               "It cannot use %s, and the replicas there are offline.".formatted(disk.path()),
-              "Repair or replace the disk, then restart the node.",
+              "If the disk is not mounted, mount it. Otherwise repair or replace it, then restart"
+                  + " the node.",
               null));
     }
     if (disk.usableBytes() < disk.totalBytes() / 100 * FREE_PERCENT_MIN) {

@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
       "Repair the log files of partitions. The node must be stopped.",
       "Corrupt indexes and producer snapshots are rebuilt without data loss. Corrupt"
           + " records are left in place unless you specify --truncate. If the partition has another"
-          + " replica, prefer deleting its directory so that it is replicated again. Back up"
+          + " replica, prefer deleting its directory so that it is replicated again. On a running"
+          + " node, 'bin/milena scrub --accept-loss' gives up only the corrupt records. Back up"
           + " important data before a repair."
     },
     footerHeading = "%nExamples:%n",
@@ -100,6 +101,10 @@ final class RepairCommand implements Callable<Integer> {
     }
     if (after.has(Kind.CORRUPT)) {
       output.line(name + ": --truncate would lose " + Findings.losses(after));
+      output.note(
+          "to keep the records after the corruption, start the node instead. It repairs the log"
+              + " from another replica or a backup. Without one, run 'bin/milena scrub"
+              + " --accept-loss %s'".formatted(name));
     } else if (after.isValid()) {
       output.line(name + ": valid, offsets " + after.startOffset() + " to " + after.endOffset());
     } else if (after.has(Kind.LOST)) {

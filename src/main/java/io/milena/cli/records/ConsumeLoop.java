@@ -150,7 +150,7 @@ final class ConsumeLoop {
         if (!isFollowing && !isAssigned && System.nanoTime() > deadline) {
           throw new CliException(
               ExitCode.UNREACHABLE,
-              "the group assigned no partition of '%s' to this member within %d s: other members may own all of them"
+              "the group assigned no partition of '%s' to this member within %d s: other members may own all of them, or its coordinator is unavailable, which 'bin/milena cluster' shows"
                   .formatted(topic, timeout.toSeconds()));
         }
       }

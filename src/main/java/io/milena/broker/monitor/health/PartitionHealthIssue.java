@@ -251,9 +251,9 @@ public record PartitionHealthIssue(
           .formatted(
               nodes(replicas),
               absent.isEmpty()
-                  ? "cannot use its log. If a disk is not mounted, stop the node, mount the disk"
-                      + " and start the node again. Otherwise check the node's log, and see"
-                      + " docs/operations/replace-a-disk.md"
+                  ? "cannot use its log. If its disk is not mounted, mount the disk. If the disk"
+                      + " was replaced, see docs/operations/replace-a-disk.md to accept the loss."
+                      + " Otherwise check the node's log"
                   : state(nodes, absent.getFirst()).asMissingReplica() + ". Start it");
     }
     Map<String, List<Integer>> byState = new LinkedHashMap<>();
