@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A run has several rounds. In each, clients work while nodes restart alone or all together,
  * crash between any two system calls, lose power alone or all at once, have their file systems
- * remounted, fail flushes, pause, are fenced, and lose messages. The files of one node are damaged.
+ * remounted, fail flushes, pause, are fenced, and lose messages. The files of one node are corrupt.
  * The faults then end, and the cluster must become fully replicated and readable without an
  * operator. {@link SafetyChecker} checks the other invariants all the time. The run ends with an
  * {@link Outage}.

@@ -69,7 +69,7 @@ final class Forwarding {
    */
   private static final long NEXT_NODE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What the applied entries show about a bound command. */
+  /** The outcome of a bound command, according to the applied entries. */
   private enum Evidence {
     NOT_APPLIED,
     APPLIED,

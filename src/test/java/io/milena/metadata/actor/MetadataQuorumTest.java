@@ -488,7 +488,7 @@ class MetadataQuorumTest {
     }
   }
 
-  /** What the leader still sends and receives while it fails. */
+  /** The messages that the leader still sends and receives while it fails. */
   private enum Failure {
     BEFORE_THE_COMMAND(_ -> false),
     AFTER_ITS_OWN_APPEND(message -> !(message instanceof MetadataQuorum.Receive)),

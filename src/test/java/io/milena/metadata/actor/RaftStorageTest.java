@@ -118,7 +118,7 @@ class RaftStorageTest {
     }
   }
 
-  /** The process dies at once, so nothing on the disk tells of the failure. */
+  /** The process dies at once, so nothing on the disk records the failure. */
   @Test
   void stateThatAStartHasReadAfterAFailedFlushSurvivesAPowerFailure() {
     int failures = 0;

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The writes that a server has requested and that are not durable yet. It tells a slow disk, which
- * completes its flushes, from a stalled one.
+ * The writes that a server has requested and that are not durable yet. It distinguishes a slow
+ * disk, which completes its flushes, from a stalled one.
  */
 final class PendingWrites {
 
