@@ -218,8 +218,11 @@ final class Forwarding {
    */
   List<Request> onEntryApplied(int epoch, List<MetadataRecord> records, long imageIndex) {
     for (MetadataRecord record : records) {
-      if (record instanceof MetadataRecord.RequestApplied(long requestId)
-          && sent.get(requestId) instanceof Sent each) {
+      if (record instanceof MetadataRecord.RequestApplied(long requestId)) {
+        Sent each = sent.get(requestId);
+        if (each == null) {
+          continue;
+        }
         each.evidence = Evidence.APPLIED;
         if (each.tentative != null) {
           onResponse(new ForwardResponse(requestId, each.tentative, imageIndex), imageIndex);
