@@ -52,8 +52,8 @@ record LossReview(TopicPartition partition, Admin admin, Connection connection, 
         found.isEmpty()
             ? noLoss()
             : "Add --execute to give up the records that no replica has. A transaction whose marker"
-                  + " may be among them is then aborted in this partition. In an internal topic,"
-                  + " groups, transactions and queues return to their preceding state.");
+                + " may be among them is then aborted in this partition. In an internal topic,"
+                + " groups, transactions and queues return to their preceding state.");
     output.either(String.join("\n", lines), json);
     return found.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
   }
