@@ -32,7 +32,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /** Appends batches to a log and rolls the active segment when required. */
-final class LogAppender {
+public final class LogAppender {
 
   /**
    * How often an append verifies that the active segment file still exists. If the file is deleted
@@ -334,7 +334,10 @@ final class LogAppender {
           }
           SegmentIdentified identity = log.newIdentity(log.manifest.state());
           return (identity == null ? LogStep.done() : log.record(identity))
-              .thenRun(() -> log.logEndOffset = batches.lastOffset() + 1);
+              .thenRun(() ->
+                  log.onAppended(
+                      batches.bytes().slice(batches.start(), batches.sizeBytes()),
+                      batches.lastOffset() + 1));
         },
         e -> {
           undoWrite();

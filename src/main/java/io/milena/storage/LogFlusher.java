@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Prepares and completes the flushes of a log. {@link PartitionLog.PendingFlush} does the I/O. */
+/** Prepares and completes the flushes of a log. {@link PendingFlush} does the I/O. */
 final class LogFlusher {
 
   /** The number of completed flushes of all logs. */
@@ -17,7 +17,7 @@ final class LogFlusher {
   private LogFlusher() {}
 
   /** See {@link PartitionLog#prepareFlush}. */
-  static PartitionLog.PendingFlush prepare(LogState log, long upToOffset) {
+  static PendingFlush prepare(LogState log, long upToOffset) {
     long offset = Math.min(upToOffset, log.logEndOffset);
     List<Segment> behind = new ArrayList<>();
     List<Path> snapshots = new ArrayList<>();
@@ -49,11 +49,11 @@ final class LogFlusher {
         }
       }
     }
-    return new PartitionLog.PendingFlush(log, behind, snapshots, offset);
+    return new PendingFlush(log, behind, snapshots, offset);
   }
 
   /** See {@link PartitionLog#completeFlush}. */
-  static LogStep<Void> complete(LogState log, PartitionLog.PendingFlush flush) {
+  static LogStep<Void> complete(LogState log, PendingFlush flush) {
     if (flush.isEmpty() || flush.truncationsBefore != log.truncations) {
       return LogStep.done();
     }

@@ -28,6 +28,7 @@ import io.milena.storage.segment.Segment;
 import io.milena.storage.segment.SegmentIndex;
 import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,6 +114,14 @@ final class LogState {
     this.reloadedOffset = logEndOffset;
     this.manifest = loaded.manifestFile;
     this.view = newView();
+  }
+
+  /**
+   * Advances the log end offset past the batches that now end the active segment. The append must
+   * no longer be able to fail.
+   */
+  void onAppended(ByteBuffer batches, long nextOffset) {
+    logEndOffset = nextOffset;
   }
 
   /** Records that the given range of offsets holds a batch that requires a sync. */

@@ -111,7 +111,7 @@ class LogManifestTest {
 
   @Test
   void lateFlushOfAnAbandonedLogLeavesTheFilesOfItsSuccessorAlone() throws IOException {
-    PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
+    PendingFlush flush = log.prepareFlush(log.logEndOffset());
     log.abandon();
     Files.writeString(manifest(), "new");
 

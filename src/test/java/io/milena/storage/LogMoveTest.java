@@ -110,7 +110,7 @@ class LogMoveTest {
     log.advanceLogStartOffset(1).run();
     List<byte[]> before = content();
     LogView earlier = log.view();
-    PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
+    PendingFlush flush = log.prepareFlush(log.logEndOffset());
 
     LogMove move = move();
     assertThat(move.copy(CompactionThrottle.unlimited())).isTrue();

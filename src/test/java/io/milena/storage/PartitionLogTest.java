@@ -470,7 +470,7 @@ class PartitionLogTest {
   @Test
   void flushesInBackgroundWhileRolling() {
     append(0);
-    PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
+    PendingFlush flush = log.prepareFlush(log.logEndOffset());
     while (log.compactionSources().size() < 2) {
       append(0);
     }
@@ -501,7 +501,7 @@ class PartitionLogTest {
   @Test
   void flushCoversAppendsUntilItRuns() throws Exception {
     appendAt(NOW_MS);
-    PartitionLog.PendingFlush flush = log.prepareFlush(log.logEndOffset());
+    PendingFlush flush = log.prepareFlush(log.logEndOffset());
     appendAt(NOW_MS);
     flush.run();
     appendAt(NOW_MS);
@@ -575,7 +575,7 @@ class PartitionLogTest {
     for (int i = 0; i < 20; i++) {
       appendAt(NOW_MS);
     }
-    PartitionLog.PendingFlush flush = log.prepareFlush(60);
+    PendingFlush flush = log.prepareFlush(60);
     log.advanceLogStartOffset(50).run();
     assertThat(log.enforceRetention(NOW_MS, NOW_MS, 60).run()).isPositive();
     flush.run();

@@ -40,7 +40,7 @@ final class RandomLog {
   /** The checkpoints with which the log is opened next. */
   OpenState state = OpenState.UNKNOWN;
 
-  private PartitionLog.PendingFlush running;
+  private PendingFlush running;
   private int epoch;
   private long nextProducerId;
   private long committed;

@@ -14,6 +14,7 @@ import io.milena.storage.LogCommand;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.PendingFlush;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.manifest.ManifestFile;
@@ -194,7 +195,7 @@ public sealed interface ReplicaCommand {
   record RecordAgreedExpiry() implements ReplicaCommand {}
 
   /** A flush that the actor started has completed. */
-  record Flushed(PartitionLog.PendingFlush flush) implements ReplicaCommand {}
+  record Flushed(PendingFlush flush) implements ReplicaCommand {}
 
   /**
    * A flush failed. Unless the cause is a resource shortage, the state on disk is unknown and the

@@ -3,7 +3,10 @@ package io.milena.replication.actor.replica;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.milena.common.Durations;
+import io.milena.storage.DiskProgress;
+import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.PendingFlush;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.segment.LogFailedException;
 import java.time.Duration;
@@ -21,17 +24,34 @@ final class ReplicaFlushes {
   private final PartitionLog log;
   private final ActorRef<ReplicaCommand> self;
   private final TimerScheduler<ReplicaCommand> timers;
+  private final ReplicaHandle handle;
+  private final Executor flushThreads;
+  private final Executor background;
   private boolean running;
   private boolean wanted;
 
   /** Written under the lock of this object. */
   private volatile boolean isEnded;
 
+  /**
+   * Creates a scheduler.
+   *
+   * @param flushThreads runs the flushes for which acknowledgements wait
+   * @param background runs the other flushes
+   */
   ReplicaFlushes(
-      PartitionLog log, ActorRef<ReplicaCommand> self, TimerScheduler<ReplicaCommand> timers) {
+      PartitionLog log,
+      ReplicaHandle handle,
+      ActorRef<ReplicaCommand> self,
+      TimerScheduler<ReplicaCommand> timers,
+      Executor flushThreads,
+      Executor background) {
     this.log = log;
+    this.handle = handle;
     this.self = self;
     this.timers = timers;
+    this.flushThreads = flushThreads;
+    this.background = background;
   }
 
   boolean isRunning() {
@@ -48,16 +68,17 @@ final class ReplicaFlushes {
    * after it. The actor receives {@link ReplicaCommand.Flushed} or {@link
    * ReplicaCommand.FlushFailed}.
    *
-   * @param threads the executor that runs the flush
+   * @param isAwaited whether acknowledgements wait for it
    */
-  void want(long upToOffset, Executor threads) {
+  void want(long upToOffset, boolean isAwaited) {
     if (running) {
       wanted = true;
       return;
     }
-    PartitionLog.PendingFlush flush = log.prepareFlush(upToOffset);
+    PendingFlush flush = log.prepareFlush(upToOffset);
     running = true;
     wanted = false;
+    Executor threads = isAwaited ? this::runTracked : background;
     threads.execute(() -> {
       if (isEnded) {
         return; // The log has been closed, abandoned or deleted while the flush waited.
@@ -71,6 +92,21 @@ final class ReplicaFlushes {
     });
   }
 
+  private void runTracked(Runnable flush) {
+    LogDirectory directory = handle.directory();
+    DiskProgress.Work work =
+        (directory == null ? new DiskProgress() : directory.progress()).flushes();
+    handle.markFlush(true);
+    work.begin();
+    flushThreads.execute(() -> {
+      try {
+        flush.run();
+      } finally {
+        work.end(true);
+      }
+    });
+  }
+
   private synchronized void report(ReplicaCommand result) {
     if (!isEnded) {
       self.tell(result);
@@ -79,6 +115,7 @@ final class ReplicaFlushes {
 
   /** Discards the result of a running flush, because the actor may have another log by then. */
   synchronized void end() {
+    handle.markFlush(false);
     isEnded = true;
   }
 
@@ -86,15 +123,16 @@ final class ReplicaFlushes {
    * Flushes sealed segments in the background, as Kafka does. Recovery then only has to scan the
    * active segment, and the sealed segments' indexes can leave the heap.
    */
-  void wantSealed(Executor threads) {
+  void wantSealed(boolean isAwaited) {
     if (!running
         && log.recoveryPoint() < log.activeBaseOffset()
         && !timers.isTimerActive(ReplicaCommand.RetryFlush.class)) {
-      want(log.activeBaseOffset(), threads);
+      want(log.activeBaseOffset(), isAwaited);
     }
   }
 
-  LogStep<Void> onFlushed(PartitionLog.PendingFlush flush) {
+  LogStep<Void> onFlushed(PendingFlush flush) {
+    handle.markFlush(false);
     running = false;
     return log.completeFlush(flush);
   }
@@ -106,6 +144,7 @@ final class ReplicaFlushes {
    *     dropped the pages, and the state on disk is unknown
    */
   void onFailed(Throwable cause) {
+    handle.markFlush(false);
     running = false;
     if (cause instanceof LogFailedException failure) {
       retryLater(failure);

@@ -66,7 +66,6 @@ final class ServingReplica {
   private final TimerScheduler<ReplicaCommand> timers;
   private final ReplicaCore core;
   private final ReplicaFlushes flushes;
-  private final Executor flusher;
   private final Executor io = this::runPaced;
   private final ExpiredFiles expiredFiles;
   private final LogHeap heap;
@@ -115,9 +114,9 @@ final class ServingReplica {
             highWatermark,
             environment.inSync().apply(handle));
     this.heap = new LogHeap(environment.producers());
-    Executor flushThreads = environment.flushers().get();
-    this.flusher = flush -> runTracked(flush, flushThreads);
-    this.flushes = new ReplicaFlushes(log, context.getSelf(), timers);
+    this.flushes =
+        new ReplicaFlushes(
+            log, handle, context.getSelf(), timers, environment.flushers().get(), io);
     this.expiredFiles =
         new ExpiredFiles(log, environment.clock(), io, timers, environment.failures());
   }
@@ -135,19 +134,6 @@ final class ServingReplica {
 
   private void runPaced(Runnable task) {
     environment.pacedIo().apply(handle).execute(task);
-  }
-
-  private void runTracked(Runnable flush, Executor threads) {
-    DiskProgress.Work work = disk().flushes();
-    handle.markFlush(true);
-    work.begin();
-    threads.execute(() -> {
-      try {
-        flush.run();
-      } finally {
-        work.end(true);
-      }
-    });
   }
 
   private DiskProgress disk() {
@@ -242,10 +228,7 @@ final class ServingReplica {
       case ReplicaCommand.WakeReaders _ -> publish();
       case ReplicaCommand.DirectoryFailed(LogDirectory directory) ->
           throw LogFailedException.ofDirectory(log.directory(), directory.path());
-      case ReplicaCommand.FlushFailed failed -> {
-        handle.markFlush(false);
-        flushes.onFailed(failed.failure());
-      }
+      case ReplicaCommand.FlushFailed failed -> flushes.onFailed(failed.failure());
       case ReplicaCommand.FlushDue _, ReplicaCommand.RetryFlush _ -> onFlushDue();
       case ReplicaCommand.RemoveFiles _ -> {
         expiredFiles.remove();
@@ -791,21 +774,20 @@ final class ServingReplica {
     if (core.isFsync() || core.awaitsFlush()) {
       flushIfAwaited();
     } else {
-      flushes.wantSealed(io);
+      flushes.wantSealed(false);
     }
   }
 
   /** Starts a flush if acknowledgements, here or on the leader, are waiting for one. */
   private void flushIfAwaited() {
     if (core.awaitsFlush()) {
-      flushes.want(log.logEndOffset(), flusher);
+      flushes.want(log.logEndOffset(), true);
     }
   }
 
   private LogStep<Void> onFlushed(ReplicaCommand.Flushed flushed) {
     boolean wanted = flushes.isWanted();
     boolean wasAwaited = core.isFsync() || core.durableEndOffset() < log.logEndOffset();
-    handle.markFlush(false);
     return flushes.onFlushed(flushed.flush()).thenRun(() -> afterFlush(wanted, wasAwaited));
   }
 
@@ -828,7 +810,7 @@ final class ServingReplica {
 
   private void onFlushDue() {
     if (log.recoveryPoint() < log.logEndOffset()) {
-      flushes.want(log.logEndOffset(), core.isFsync() ? flusher : io);
+      flushes.want(log.logEndOffset(), core.isFsync());
     }
   }
 
@@ -900,7 +882,7 @@ final class ServingReplica {
           if (expiryMs != Clock.NO_EXPIRY) {
             log.removeExpiredProducers(expiryMs);
           }
-          flushes.wantSealed(core.isFsync() ? flusher : io);
+          flushes.wantSealed(core.isFsync());
           publish();
           expiredFiles.schedule();
         });
@@ -988,7 +970,6 @@ final class ServingReplica {
 
   /** Rejects the pending requests. No further command may follow. */
   void end(Errors error, String reason) {
-    handle.markFlush(false);
     flushes.end();
     onSpace();
     core.end(error, reason);
