@@ -1,5 +1,8 @@
 package io.milena.common;
 
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
+
 /**
  * A thread that runs the mailboxes of the actors to which it sends messages. Passing work to
  * another thread accounts for most of the cost of an actor (10 to 14 of 25 CPU seconds per million
@@ -18,6 +21,19 @@ public class CarrierThread extends Thread {
    */
   public CarrierThread(Runnable task, String name, long stackBytes) {
     super(null, task, name, stackBytes, false);
+  }
+
+  /**
+   * Returns a factory of numbered daemon threads, which run the replica actors that they notify of
+   * a flush. This saves a thread handoff in fsync mode.
+   */
+  public static ThreadFactory factory(String name) {
+    AtomicInteger number = new AtomicInteger();
+    return task -> {
+      CarrierThread thread = new CarrierThread(task, name + "-" + number.getAndIncrement());
+      thread.setDaemon(true);
+      return thread;
+    };
   }
 
   /** Returns whether this thread is an event loop, whose {@link #carry} only queues a task. */

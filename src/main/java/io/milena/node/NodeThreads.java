@@ -6,10 +6,8 @@ import io.milena.common.threads.PoolSize;
 import io.milena.node.disks.LogLoaders;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The thread pools for the disk operations of one incarnation of a node. Threads start on demand,
@@ -27,25 +25,12 @@ record NodeThreads(ExecutorService io, LogLoaders openers, ExecutorService flush
    */
   static NodeThreads of(int openers) {
     OnDemandExecutor flushing =
-        new OnDemandExecutor(PoolSize.FLUSHES.threads(), carriers("milena-flush"));
+        new OnDemandExecutor(PoolSize.FLUSHES.threads(), CarrierThread.factory("milena-flush"));
     flushing.setElastic(true);
     return new NodeThreads(
-        new OnDemandExecutor(PoolSize.IO.threads(), carriers("milena-io")),
+        new OnDemandExecutor(PoolSize.IO.threads(), CarrierThread.factory("milena-io")),
         new LogLoaders(openers),
         flushing);
-  }
-
-  /**
-   * Returns a factory of carrier threads, which run the replica actors that they notify of a flush.
-   * This saves a thread handoff in fsync mode.
-   */
-  private static ThreadFactory carriers(String name) {
-    AtomicInteger number = new AtomicInteger();
-    return task -> {
-      CarrierThread thread = new CarrierThread(task, name + "-" + number.getAndIncrement());
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 
   /** Changes the number of logs that are opened concurrently. */

@@ -107,6 +107,17 @@ public final class DiskReserve {
     return neededBytes > 0;
   }
 
+  /** Returns whether a file that is not essential leaves twice the reserve free. */
+  boolean canSpare(long sizeBytes) {
+    Space space = measure();
+    return space.hasRoomFor(sizeBytes + space.reserveBytes());
+  }
+
+  /** Returns the size of the volume, or 0 if it cannot be determined. */
+  long totalBytes() {
+    return measure().totalBytes();
+  }
+
   /** Returns the free space, including the reserve, or 0 if it cannot be determined. */
   long freeBytes() {
     return measure().freeBytes();

@@ -4,6 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.PageCache;
+import io.milena.storage.journal.Journal;
+import io.milena.storage.journal.JournalThreads;
+import io.milena.storage.journal.Replayed;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.LogFailedException;
@@ -41,6 +44,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * meta.properties                    its owner and its last use, see DirectoryOwnership
  * checkpoint                         how the last run ended, and what each log has reached
+ * journal/                           the newest batches of all logs, see Journal
  * .lock                              locked while a node uses the directory
  * topic-0/ ...                       the logs
  * topic-0.<id>-delete/               a log that was deleted or moved elsewhere
@@ -66,6 +70,7 @@ public final class LogDirectory implements AutoCloseable {
   private final Optional<String> cacheId;
   private final DiskProgress progress = new DiskProgress();
   private final DiskReserve reserve;
+  private final Journal journal;
 
   /** The header of the checkpoint, or null until it has been read. Guarded by this. */
   private Checkpoint.@Nullable Run run;
@@ -75,6 +80,7 @@ public final class LogDirectory implements AutoCloseable {
     this.lockFile = lockFile;
     this.cacheId = cacheId;
     this.reserve = new DiskReserve(path);
+    this.journal = new Journal(path);
   }
 
   /**
@@ -158,6 +164,30 @@ public final class LogDirectory implements AutoCloseable {
   /** Returns the progress of the disk. This method is thread-safe. */
   public DiskProgress progress() {
     return progress;
+  }
+
+  public Journal journal() {
+    return journal;
+  }
+
+  /** Lets the logs use the journal, unless they can already. This requires format level 11. */
+  public void startJournal(JournalThreads threads) {
+    if (!journal.isStarted()) {
+      journal.start(threads, reserve.totalBytes(), reserve::canSpare);
+    }
+  }
+
+  /**
+   * Completes the segments of a log that is not open; see {@link Journal#restore}. Thread-safe.
+   *
+   * @throws LogFailedException if they cannot be written
+   */
+  public Replayed restore(TopicPartition partition) {
+    try {
+      return journal.restore(logPath(partition));
+    } catch (IOException e) {
+      throw LogFailedException.of(logPath(partition), "replaying the journal", e);
+    }
   }
 
   /** Returns the path of a partition's log. */
@@ -265,6 +295,11 @@ public final class LogDirectory implements AutoCloseable {
    * @return the new path
    */
   public Path quarantine(TopicPartition partition) {
+    try {
+      var _ = restore(partition);
+    } catch (LogFailedException failure) {
+      LOG.warn("A quarantined log may lack its newest records: {}", failure.getMessage());
+    }
     return rename(partition, LogFiles.uniqueName(partition, LogFiles.STRAY_DIRECTORY));
   }
 
@@ -342,6 +377,7 @@ public final class LogDirectory implements AutoCloseable {
   /** Determines how up to date a partition's log is. The log must not be open. */
   public Freshness freshness(TopicPartition partition) {
     Path directory = logPath(partition);
+    var _ = restore(partition);
     try {
       int epoch = manifest(partition).map(stored -> stored.epochs().latestEpoch()).orElse(-1);
       long lastBase = -1;
@@ -488,6 +524,7 @@ public final class LogDirectory implements AutoCloseable {
   public synchronized void markCleanShutdown() {
     try {
       writeRun(true);
+      journal.delete();
     } catch (IOException e) {
       throw LogFailedException.of(path, "writing its checkpoint", e);
     }
@@ -534,8 +571,8 @@ public final class LogDirectory implements AutoCloseable {
   /** Releases the lock, so that another process can use the directory. */
   @Override
   public void close() {
-    try {
-      lockFile.close();
+    try (lockFile) {
+      journal.close();
     } catch (IOException e) {
       throw LogFailedException.of(path, "releasing its lock", e);
     }

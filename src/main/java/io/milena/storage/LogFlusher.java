@@ -1,12 +1,16 @@
 package io.milena.storage;
 
+import io.milena.storage.journal.JournalWriter;
 import io.milena.storage.manifest.LogStep;
+import io.milena.storage.manifest.ManifestEvent;
+import io.milena.storage.manifest.ManifestWrite;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /** Prepares and completes the flushes of a log. {@link PendingFlush} does the I/O. */
 final class LogFlusher {
@@ -52,12 +56,28 @@ final class LogFlusher {
     return new PendingFlush(log, behind, snapshots, offset);
   }
 
+  /** See {@link PartitionLog#flushWithJournal}. */
+  static boolean flushWithJournal(LogState log, Consumer<PendingFlush> onSynced) {
+    JournalWriter writer = LogJournaling.writer(log);
+    if (writer == null
+        || !writer.covers(log.recoveryPoint)
+        || log.recoveryPoint >= log.logEndOffset) {
+      return false;
+    }
+    PendingFlush withoutFiles = new PendingFlush(log, List.of(), List.of(), log.recoveryPoint);
+    writer.whenSynced(log.recoveryPoint, () -> onSynced.accept(withoutFiles));
+    return true;
+  }
+
   /** See {@link PartitionLog#completeFlush}. */
   static LogStep<Void> complete(LogState log, PendingFlush flush) {
-    if (flush.isEmpty() || flush.truncationsBefore != log.truncations) {
+    if (flush.truncationsBefore != log.truncations) {
       return LogStep.done();
     }
-    COMPLETED.increment();
+    if (flush.isEmpty()) {
+      advanceTo(log, log.recoveryPoint);
+      return LogStep.done();
+    }
     long reached = flush.offset();
     if (flush.unsealed != null && flush.unsealed != log.segments.active()) {
       // The segment was rolled during the flush, so its indexes are not on disk yet. The next flush
@@ -65,13 +85,25 @@ final class LogFlusher {
       reached = Math.min(reached, flush.unsealed.baseOffset());
     }
     log.directoryChangesForced = flush.directoryChanges;
-    log.recoveryPoint = Math.max(log.recoveryPoint, reached);
-    if (!log.hasNewSummary) {
+    advanceTo(log, Math.max(log.recoveryPoint, reached));
+    List<ManifestEvent> events = new ArrayList<>(LogJournaling.joining(log));
+    if (!log.hasNewSummary && events.isEmpty()) {
       return LogStep.done();
     }
+    events.addAll(log.unlistedSegments(log.manifest.state(), flush.activeBaseOffset));
     // The next flush syncs this entry. Until then, a power failure only causes a longer scan.
-    return LogState.unlessShortage(() -> log.manifest.persist(log.listing(flush.activeBaseOffset)))
+    return LogState.unlessShortage(() -> log.manifest.persist(ManifestWrite.required(events)))
         .thenAccept(isListed ->
             log.hasNewSummary = !isListed || flush.directoryChanges != log.directoryChanges);
+  }
+
+  /** Advances the recovery point to an offset, and past the later records in the journal. */
+  private static void advanceTo(LogState log, long flushedOffset) {
+    JournalWriter writer = LogJournaling.writer(log);
+    long reached = writer == null ? flushedOffset : writer.onFlushed(flushedOffset);
+    if (reached > log.recoveryPoint) {
+      COMPLETED.increment();
+      log.recoveryPoint = reached;
+    }
   }
 }

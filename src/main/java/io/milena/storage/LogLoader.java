@@ -188,6 +188,7 @@ final class LogLoader implements LogScan.Listener {
       resolve(finding);
     }
     openActive();
+    compareWithJournal();
     report.corruptRanges.removeIf(range -> range.nextOffset() <= logStartOffset);
     LogState log = new LogState(directory, partition, config, this);
     log.recoveryPoint =
@@ -204,6 +205,19 @@ final class LogLoader implements LogScan.Listener {
     record(scan, log);
     log.publish();
     return log;
+  }
+
+  /** The manifest must record such a loss, because the journal is deleted soon. */
+  private void compareWithJournal() {
+    long end = segments.lastEntry().getValue().nextOffset();
+    if (end < state.replayed().flushedOffset()) {
+      report.onLoss(
+          end,
+          "the journal shows that the log had records up to offset "
+              + state.replayed().flushedOffset());
+    } else if (state.replayed().mayLackEnd() && state.mayHaveLostUnflushed()) {
+      report.onLoss(end, "the corrupt journal may have had later records");
+    }
   }
 
   /**
@@ -549,6 +563,8 @@ final class LogLoader implements LogScan.Listener {
       log.unlistedSegments(manifest, Long.MAX_VALUE).forEach(this::decide);
     }
     boolean isSynced = !events.isEmpty();
+    // The log may now continue with other batches than the journal has. Its next flush syncs this.
+    LogJournaling.leaving(log).forEach(this::decide);
     boolean mayHaveLostIdentity =
         manifest.identified() != null
             && (state.mayHaveLostUnflushed() || report.truncatedBytes > 0);

@@ -4,6 +4,7 @@ import io.milena.common.Clock;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.compaction.CompactionThrottle;
+import io.milena.storage.journal.Journal;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.LogFailedException;
@@ -47,6 +48,7 @@ public final class LogMove {
   private final Path future;
   private final Path target;
   private final DiskReserve reserve;
+  private final Journal journal;
   private final Clock clock;
   private volatile @Nullable PartitionLog copy;
 
@@ -68,6 +70,7 @@ public final class LogMove {
         target.path().resolve(LogFiles.uniqueName(source.partition(), LogFiles.FUTURE_DIRECTORY));
     this.target = target.logPath(source.partition());
     this.reserve = target.reserve();
+    this.journal = target.journal();
     this.clock = clock;
     this.truncations = source.truncations();
     // Otherwise the copy could get a record and miss the tombstone that was purged meanwhile.
@@ -272,6 +275,7 @@ public final class LogMove {
     to.continueManifestOf(source);
     Files.write(future.resolve(LogDirectory.MOVED_MARKER), new byte[0]);
     AtomicFileWriter.syncDirectory(future);
+    var _ = journal.restore(target); // The log may have been here before.
     rename(future, target);
     PartitionLog reopened;
     try {
@@ -290,6 +294,7 @@ public final class LogMove {
       throw failure;
     }
     reopened.keepFree(reserve);
+    reopened.useJournal(journal);
     PartitionLog.OldFiles old = owned.switchTo(reopened, highWatermark);
     source.setMoving(false);
     return Optional.of(old);

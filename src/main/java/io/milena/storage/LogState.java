@@ -4,6 +4,9 @@ import io.milena.common.Clock;
 import io.milena.common.Durations;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.journal.Journal;
+import io.milena.storage.journal.JournalWriter;
+import io.milena.storage.journal.LogSyncs;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.manifest.ManifestEvent;
@@ -91,8 +94,14 @@ final class LogState {
 
   volatile PublishedView view;
 
-  /** The sync of a flush that has failed, or null. Guarded by this, which a flush holds. */
-  @Nullable ForceFailedException failedSync;
+  /** Every sync of a segment runs here. */
+  final LogSyncs syncs = new LogSyncs();
+
+  /** The journal of the log's directory, or null if the log syncs only its own files. */
+  @Nullable Journal journal;
+
+  /** See {@link LogJournaling}. */
+  @Nullable JournalWriter journalWriter;
 
   final ManifestFile manifest;
 
@@ -121,6 +130,7 @@ final class LogState {
    * no longer be able to fail.
    */
   void onAppended(ByteBuffer batches, long nextOffset) {
+    LogJournaling.onAppended(this, batches, nextOffset);
     logEndOffset = nextOffset;
   }
 
@@ -275,22 +285,25 @@ final class LogState {
   /** Flushes the segments that have a new summary, and durably lists all segments. */
   LogStep<Void> listSegments() throws IOException {
     flushSummaries();
-    return manifest.persist(listing(Long.MAX_VALUE).synced());
-  }
-
-  /** Returns the write that lists the {@link #unlistedSegments}. */
-  ManifestWrite listing(long lastBaseOffset) {
-    return ManifestWrite.required(unlistedSegments(manifest.state(), lastBaseOffset));
+    return manifest.persist(
+        ManifestWrite.required(unlistedSegments(manifest.state(), Long.MAX_VALUE)).synced());
   }
 
   /** Flushes the segments that have a new summary, and the directory. */
   void flushSummaries() throws IOException {
-    forceDirectory();
-    for (Segment segment : segments.array()) {
-      if (segment.hasUnflushedSummary()) {
-        segment.flush();
+    syncs.run(() -> {
+      forceDirectory();
+      for (Segment segment : segments.array()) {
+        if (segment.hasUnflushedSummary()) {
+          segment.flush();
+        }
       }
-    }
+    });
+  }
+
+  /** Flushes the active segment, even if it has no unflushed record. */
+  void flushActive() throws IOException {
+    syncs.run(segments.active()::flush);
   }
 
   /**

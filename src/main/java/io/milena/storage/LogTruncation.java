@@ -35,7 +35,7 @@ final class LogTruncation {
     if (damage.firstLostOffset() == LogManifest.NONE || offset > damage.firstLostOffset()) {
       return LogStep.done();
     }
-    log.segments.active().flush(); // A power failure must not undo the truncation.
+    log.flushActive(); // A power failure must not undo the truncation.
     return log.commit(new DamageRecorded(LogManifest.NONE, damage.scanOffset()))
         .thenRun(log::publish);
   }
@@ -78,10 +78,13 @@ final class LogTruncation {
         });
   }
 
-  /** A leader change normally removes no listed bytes, and then waits for no sync. */
+  /** The truncation is durable at once if a crash could otherwise restore or miss its bytes. */
   private static LogStep<Void> begin(LogState log, TruncationStarted truncation)
       throws IOException {
-    return log.manifest.state().listsBytesOf(truncation) || log.manifest.mayLoseInheritedEntries()
+    LogJournaling.syncSegments(log);
+    return LogJournaling.hasId(log)
+            || log.manifest.state().listsBytesOf(truncation)
+            || log.manifest.mayLoseInheritedEntries()
         ? log.commit(truncation)
         : log.record(truncation);
   }
@@ -105,7 +108,9 @@ final class LogTruncation {
     return log.operation(
         "truncating fully and restarting at offset " + offset,
         () ->
-            log.commit(new ManifestEvent.RestartPrepared())
+            LogStep.done()
+                .thenRun(() -> LogJournaling.syncSegments(log))
+                .then(() -> log.commit(new ManifestEvent.RestartPrepared()))
                 .thenRun(() -> removeAllFiles(log))
                 .then(() -> log.commit(new Restarted(offset)))
                 .thenRun(() -> startEmpty(log, offset)));

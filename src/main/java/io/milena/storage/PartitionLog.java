@@ -7,6 +7,7 @@ import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.compaction.CompactionSource;
+import io.milena.storage.journal.Journal;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.manifest.ManifestEvent;
@@ -42,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -285,7 +287,10 @@ public final class PartitionLog implements ReplicatedLog {
     return log.manifest.syncedNumber();
   }
 
-  /** Returns the offset below which all records are flushed. Any thread may call this. */
+  /**
+   * Returns the offset below which all records are flushed, to their segments or to the journal.
+   * Any thread may call this.
+   */
   @Override
   public long recoveryPoint() {
     return log.recoveryPoint;
@@ -349,13 +354,14 @@ public final class PartitionLog implements ReplicatedLog {
   }
 
   /**
-   * Verifies that the files of all segments still exist. Flushes check the files that they touch,
-   * and appends do so once per second.
+   * Verifies that the files of all segments still exist, and that no sync has failed in the
+   * background. Flushes check the files that they touch, and appends do so once per second.
    *
    * @throws LogFailedException if a file was deleted or replaced externally; the message names it
    */
   public void checkFiles() {
     try {
+      log.syncs.check();
       for (Segment segment : log.segments.array()) {
         segment.checkFileExists();
       }
@@ -414,6 +420,14 @@ public final class PartitionLog implements ReplicatedLog {
   /** Makes appends leave the reserve of the log's disk free. Maintenance can still use it. */
   public void keepFree(DiskReserve reserve) {
     log.reserve = reserve;
+  }
+
+  /**
+   * Lets the log use the journal of its directory, which has {@linkplain Journal#restore restored}
+   * it.
+   */
+  public void useJournal(Journal journal) {
+    log.journal = journal;
   }
 
   // ---- appending
@@ -500,6 +514,17 @@ public final class PartitionLog implements ReplicatedLog {
    */
   public PendingFlush prepareFlush(long upToOffset) {
     return LogFlusher.prepare(log, upToOffset);
+  }
+
+  /**
+   * Waits for the journal instead of a flush, if the journal has all unflushed records.
+   *
+   * @param onSynced receives a flush to complete, on any thread, once some of them are durable or
+   *     the journal has failed
+   * @return false if the caller must {@linkplain #prepareFlush flush} the log's own files
+   */
+  public boolean flushWithJournal(Consumer<PendingFlush> onSynced) {
+    return LogFlusher.flushWithJournal(log, onSynced);
   }
 
   /** Advances the recovery point after a prepared flush has run. */
@@ -899,12 +924,13 @@ public final class PartitionLog implements ReplicatedLog {
       if (active.sizeBytes() > 0) {
         active.beforeClosing();
       }
+      log.journal = null;
       log.hasNewSummary = false; // The segments are listed below, after their indexes are written.
       flush(log.logEndOffset);
       if (log.truncations > 0) {
         // A truncation may leave no record to flush, but a power failure must not undo it after a
         // clean shutdown. Recovery would take the restored batches for corruption.
-        active.flush();
+        log.flushActive();
       }
       boolean hasData = log.logEndOffset > 0 || log.manifest.number() > 1;
       if (hasData) {
@@ -917,11 +943,13 @@ public final class PartitionLog implements ReplicatedLog {
         segment.close();
       }
       if (hasData) {
+        List<ManifestEvent> events = new ArrayList<>(LogJournaling.leaving(log));
+        events.addAll(log.unlistedSegments(log.manifest.state(), Long.MAX_VALUE));
         log.operation(
                 "closing it",
                 () ->
                     LogState.unlessShortage(
-                        () -> log.manifest.persist(log.listing(Long.MAX_VALUE))))
+                        () -> log.manifest.persist(ManifestWrite.required(events))))
             .run();
         log.manifest.close();
       }

@@ -1,6 +1,5 @@
 package io.milena.storage;
 
-import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.Segment;
@@ -51,34 +50,22 @@ public final class PendingFlush {
   public void run() {
     includeLaterAppends();
     try {
-      // The kernel reports an error only once. Closing the log must not succeed after a flush
-      // whose result the replica has discarded has received it.
-      synchronized (log) {
-        syncUnlessFailed();
-      }
+      log.syncs.run(this::sync);
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "flushing", e);
     }
   }
 
-  private void syncUnlessFailed() throws IOException {
-    if (log.failedSync != null) {
-      throw log.failedSync;
+  private void sync() throws IOException {
+    log.manifest.sync();
+    for (Segment segment : flushed) {
+      segment.flush();
     }
-    try {
-      log.manifest.sync();
-      for (Segment segment : flushed) {
-        segment.flush();
-      }
-      for (Path snapshot : snapshots) {
-        LogFiles.force(snapshot);
-      }
-      if (forceDirectory) {
-        log.forceDirectory();
-      }
-    } catch (ForceFailedException e) {
-      log.failedSync = e;
-      throw e;
+    for (Path snapshot : snapshots) {
+      LogFiles.force(snapshot);
+    }
+    if (forceDirectory) {
+      log.forceDirectory();
     }
   }
 

@@ -11,6 +11,7 @@ import io.milena.common.files.memory.MemoryDisk;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.ReplicaThreads;
 import io.milena.replication.actor.replica.SimulatedPersistence;
+import io.milena.storage.journal.JournalThreads;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -125,7 +126,12 @@ public final class SimulatedProcess implements Clock, LocalReplicas.Spawner {
 
   ReplicaThreads threads() {
     return new ReplicaThreads(
-        this::execute, this::execute, () -> this::execute, this::executeRepair, this::execute);
+        this::execute,
+        this::execute,
+        () -> this::execute,
+        new JournalThreads(this::execute, this::execute, this),
+        this::executeRepair,
+        this::execute);
   }
 
   /** A repair waits for actors. One that is blocked on its disk is further down on this stack. */

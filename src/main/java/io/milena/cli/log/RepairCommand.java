@@ -60,6 +60,7 @@ final class RepairCommand implements Callable<Integer> {
   }
 
   private int repair(List<Path> logs) {
+    LogRepair.replayJournals(logs);
     var report = Output.array();
     boolean isValid = true;
     for (Path directory : logs) {

@@ -11,6 +11,7 @@ import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.command.TopicPartitions;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
@@ -69,6 +70,9 @@ import org.slf4j.LoggerFactory;
 public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
+
+  /** The format level from which no node can return to a release that ignores the journal. */
+  private static final int JOURNAL_LEVEL = 11;
 
   /**
    * The intervals of the periodic maintenance tasks.
@@ -463,6 +467,9 @@ public final class LocalReplicas implements ReplicaDirectory, MetadataListener {
   }
 
   private void follow(MetadataDelta delta, MetadataImage image) {
+    if (ClusterFeatures.formats(image) >= JOURNAL_LEVEL) {
+      directories.usable().forEach(directory -> directory.startJournal(threads.journals()));
+    }
     tier.onImage(image.tier());
     ActorRef<IsrActor.Command> isrManager = inSync;
     if (isrManager != null) {

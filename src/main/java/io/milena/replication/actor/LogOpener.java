@@ -232,7 +232,9 @@ final class LogOpener {
     }
 
     private void scan(LogDirectory directory, ReplayedManifest manifest) {
-      OpenState expected = losses.openState(directories.checkpoints(directory));
+      OpenState expected =
+          losses.openState(
+              directories.checkpoints(directory), directory.restore(handle.partition()));
       losses.onReplayed(manifest);
       PartitionLog.Opened opened =
           PartitionLog.open(
@@ -243,6 +245,7 @@ final class LogOpener {
               clock,
               expected);
       opened.log().keepFree(directory.reserve());
+      opened.log().useJournal(directory.journal());
       recovery.add(opened.report());
       RemoteLogs remote = handle.remote();
       TierPointer backup = handle.tierPointer();

@@ -10,6 +10,7 @@ import io.milena.replication.actor.scrub.BackupRepair;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.LogConfig;
+import io.milena.storage.journal.Replayed;
 import io.milena.storage.manifest.ReplayedManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
@@ -56,6 +57,9 @@ final class LossHandling {
   /** The end of the records that the manifest listed as flushed before the log was opened. */
   private long listedEndOffset = Long.MAX_VALUE;
 
+  /** The end of the records that the journal has shown to be flushed. */
+  private long journaledEndOffset;
+
   /** The faults that were found before the log was opened again to restore its start. */
   private List<String> earlierFaults = List.of();
 
@@ -79,18 +83,19 @@ final class LossHandling {
   /**
    * Returns the state to open a log with. A log under repair is validated from its corruption on.
    */
-  OpenState openState(StartCheckpoints atStart) {
-
+  OpenState openState(StartCheckpoints atStart, Replayed replayed) {
+    journaledEndOffset = Math.max(journaledEndOffset, replayed.flushedOffset());
     Checkpoint.Entry last = expectedOffsets(atStart);
     // The checkpoint describes the end of the last run, and not a log that was opened or added
     // since.
     boolean isFirstOpen = repair == null && !handle.hasHadLog();
     return new OpenState(
-        Math.min(last.recoveryPoint(), firstLostOffset),
-        last.manifestNumber(),
-        isFirstOpen && atStart.cleanShutdown() && atStart.lists(handle),
-        isFirstOpen && atStart.mayHaveLostUnflushed(),
-        handle.maxUnrecordedEpoch());
+            Math.min(last.recoveryPoint(), firstLostOffset),
+            last.manifestNumber(),
+            isFirstOpen && atStart.cleanShutdown() && atStart.lists(handle),
+            isFirstOpen && atStart.mayHaveLostUnflushed(),
+            handle.maxUnrecordedEpoch())
+        .after(replayed);
   }
 
   /**
@@ -182,7 +187,8 @@ final class LossHandling {
         || report.isManifestRebuilt()) {
       return false;
     }
-    long flushedEnd = Math.max(listedEndOffset, handle.offsets().recoveryPoint());
+    long flushedEnd =
+        Math.max(Math.max(listedEndOffset, journaledEndOffset), handle.offsets().recoveryPoint());
     long hole =
         LongStream.concat(
                 report.firstMissingOffset().stream(),
@@ -347,7 +353,8 @@ final class LossHandling {
   private void skipLostEnd(PartitionLog.Opened opened, StartCheckpoints atStart) {
     PartitionLog log = opened.log();
     Checkpoint.Entry known = handle.offsets();
-    long knownEnd = Math.max(known.recoveryPoint(), known.highWatermark());
+    long knownEnd =
+        Math.max(Math.max(known.recoveryPoint(), journaledEndOffset), known.highWatermark());
     long end = log.logEndOffset();
     long missing = opened.report().firstMissingOffset().orElse(-1);
     boolean hasLostFiles =

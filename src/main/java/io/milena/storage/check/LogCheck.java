@@ -4,6 +4,7 @@ import io.milena.storage.Checkpoint;
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
+import io.milena.storage.journal.Journal;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.producer.ProducerSnapshots;
@@ -44,6 +45,7 @@ public final class LogCheck implements LogScan.Listener {
   private final OpenState state;
   private final Checkpoint.Entry checkpointed;
   private final boolean hasManifest;
+  private final boolean awaitsReplay;
   private final LogManifest manifest;
   private final List<Finding> findings = new ArrayList<>();
   private long batches;
@@ -62,7 +64,10 @@ public final class LogCheck implements LogScan.Listener {
     LogManifest found = stored == null ? empty : stored.manifest();
     Checkpoint checkpoint = Checkpoint.read(directory.resolve("..").normalize());
     this.checkpointed = checkpoint.logs().getOrDefault(keyOf(found), Checkpoint.Entry.NONE);
-    this.state = checkpoint.openState(keyOf(found), directory);
+    OpenState known = checkpoint.openState(keyOf(found), directory);
+    this.awaitsReplay = known.mayHaveLostUnflushed() && Journal.mayHaveRecordsOf(directory, found);
+    // The recovery point includes the records that only the journal has.
+    this.state = awaitsReplay ? new OpenState(0, known.manifestNumber(), false) : known;
     ManifestStatus status =
         RecoveryTable.classify(
             stored, found.topicId(), found.partition(), LogListing.isUsed(directory, names), state);
@@ -161,6 +166,9 @@ public final class LogCheck implements LogScan.Listener {
       lost(endOffset, knownEnd, "they were flushed or committed, but the log ends before them");
     }
     scan.findings().forEach(this::add);
+    if (awaitsReplay) {
+      note("", "the journal may have later records: the next startup or 'log repair' adds them");
+    }
     long sizeBytes = 0;
     for (Map.Entry<Long, Path> file : files.entrySet()) {
       sizeBytes += Files.size(file.getValue());

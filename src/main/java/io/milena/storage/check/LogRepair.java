@@ -9,6 +9,7 @@ import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.check.LogCondition.Finding;
 import io.milena.storage.check.LogCondition.Kind;
+import io.milena.storage.journal.Journal;
 import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.segment.LogFailedException;
@@ -37,6 +38,24 @@ public final class LogRepair {
       LogConfig.of(Map.of(LogConfig.PRODUCER_EXPIRATION_CONFIG, String.valueOf(Long.MAX_VALUE)));
 
   private LogRepair() {}
+
+  /**
+   * Adds the records that only the journals of their log directories have to logs. This must
+   * precede the check for a {@link #repair}.
+   *
+   * @throws LogFailedException if a segment cannot be written
+   */
+  public static void replayJournals(List<Path> logs) {
+    Map<Path, Journal> journals = new HashMap<>();
+    for (Path log : logs) {
+      try {
+        var _ =
+            journals.computeIfAbsent(log.toAbsolutePath().getParent(), Journal::new).restore(log);
+      } catch (IOException e) {
+        throw LogFailedException.of(log, "replaying the journal", e);
+      }
+    }
+  }
 
   /**
    * Repairs the problems that a check has found.

@@ -7,6 +7,7 @@ import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
 import io.milena.storage.manifest.ManifestEvent.DeletionRecorded;
 import io.milena.storage.manifest.ManifestEvent.EpochConfirmed;
 import io.milena.storage.manifest.ManifestEvent.EpochStarted;
+import io.milena.storage.manifest.ManifestEvent.JournalIdChanged;
 import io.milena.storage.manifest.ManifestEvent.RestartPrepared;
 import io.milena.storage.manifest.ManifestEvent.Restarted;
 import io.milena.storage.manifest.ManifestEvent.SegmentFlushed;
@@ -43,6 +44,9 @@ public final class LogManifest {
   /** The offset of damage that does not exist. */
   public static final long NONE = Long.MAX_VALUE;
 
+  /** The journal ID of a log whose records are not in a journal. */
+  public static final long NO_JOURNAL_ID = 0;
+
   private static final DamageRecorded UNDAMAGED = new DamageRecorded(NONE, NONE);
 
   private final Uuid topicId;
@@ -58,6 +62,7 @@ public final class LogManifest {
   private @Nullable SegmentIdentified identified;
   private @Nullable SwapStarted swap;
   private boolean isRestarting;
+  private long journalId = NO_JOURNAL_ID;
 
   /** Creates the manifest of an empty log that starts at offset 0. */
   public LogManifest(Uuid topicId, int partition) {
@@ -79,6 +84,7 @@ public final class LogManifest {
     copy.identified = identified;
     copy.swap = swap;
     copy.isRestarting = isRestarting;
+    copy.journalId = journalId;
     return copy;
   }
 
@@ -91,6 +97,7 @@ public final class LogManifest {
       case SegmentFlushed flushed -> listed.put(flushed.summary().baseOffset(), flushed);
       case TruncationStarted truncation -> {
         isRestarting = false;
+        journalId = NO_JOURNAL_ID;
         identified = null;
         listed.tailMap(truncation.baseOffset(), false).clear();
         if (listsBytesOf(truncation)) {
@@ -101,7 +108,10 @@ public final class LogManifest {
         identified = null;
         epochs = epochs.truncatedToEnd(endOffset);
       }
-      case RestartPrepared() -> isRestarting = true;
+      case RestartPrepared() -> {
+        isRestarting = true;
+        journalId = NO_JOURNAL_ID;
+      }
       case Restarted(long offset) -> {
         apply(TruncationStarted.EVERYTHING);
         restartOffset = offset;
@@ -133,6 +143,7 @@ public final class LogManifest {
         swap = null;
       }
       case DamageRecorded recorded -> damage = recorded;
+      case JournalIdChanged(long id) -> journalId = id;
     }
     Long first = listed.floorKey(startOffset);
     if (first != null) {
@@ -176,6 +187,9 @@ public final class LogManifest {
     }
     if (isRestarting) {
       events.add(new RestartPrepared());
+    }
+    if (journalId != NO_JOURNAL_ID) {
+      events.add(new JournalIdChanged(journalId));
     }
     return events;
   }
@@ -248,6 +262,14 @@ public final class LogManifest {
   /** Returns whether the deletion of all segments is in progress. */
   public boolean isRestarting() {
     return isRestarting;
+  }
+
+  /**
+   * Returns the ID of the log's entries in the journal of its directory, or {@link #NO_JOURNAL_ID}.
+   * Every truncation removes it, and thereby invalidates those entries.
+   */
+  public long journalId() {
+    return journalId;
   }
 
   /** Returns a read-only view of the base offsets of the listed segments. */

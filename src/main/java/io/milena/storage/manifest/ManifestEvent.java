@@ -156,6 +156,19 @@ public sealed interface ManifestEvent {
   }
 
   /**
+   * The entries of the directory's journal that have this ID, and no others, belong to the log.
+   * This event requires format level 11.
+   *
+   * @param journalId a new ID, or {@link LogManifest#NO_JOURNAL_ID}
+   */
+  record JournalIdChanged(long journalId) implements ManifestEvent {
+    @Override
+    public void write(BytesWriter out) {
+      numbers(out, 13, journalId);
+    }
+  }
+
+  /**
    * Decodes an event.
    *
    * @throws io.milena.common.UnreadableBytesException if a later release has written it
@@ -182,6 +195,7 @@ public sealed interface ManifestEvent {
       case 10 -> new DamageRecorded(in.number(), in.number());
       case 11 -> new RestartPrepared();
       case 12 -> new DeletionRecorded(in.number());
+      case 13 -> new JournalIdChanged(in.number());
       default -> throw in.corrupt("has an event of the unknown type " + type);
     };
   }

@@ -248,6 +248,11 @@ public final class ManifestFile {
     return syncedNumber;
   }
 
+  /** Returns whether the current state survives a power failure. */
+  public boolean isDurable() {
+    return !isOutdated && syncedNumber >= number;
+  }
+
   /**
    * Returns whether the entries that existed when the log was opened may not be durable. The
    * previous process may have been killed between an append and its sync.

@@ -1,5 +1,7 @@
 package io.milena.storage.recovery;
 
+import io.milena.storage.journal.Replayed;
+
 /**
  * The facts from outside its directory with which a log is opened. They decide what is verified and
  * reported, and never justify the deletion of a valid batch.
@@ -11,13 +13,15 @@ package io.milena.storage.recovery;
  * @param mayHaveLostUnflushed false if the machine has kept running since the log was last written
  * @param maxUnrecordedEpoch the highest leader epoch that is accepted although the manifest lacks
  *     it. This is the partition's epoch if the log is its only replica, and otherwise -1.
+ * @param replayed what the journal has shown
  */
 public record OpenState(
     long recoveryPoint,
     long manifestNumber,
     boolean cleanShutdown,
     boolean mayHaveLostUnflushed,
-    int maxUnrecordedEpoch) {
+    int maxUnrecordedEpoch,
+    Replayed replayed) {
 
   /** The manifest number of a log whose topic ID and partition are not in the checkpoint. */
   public static final long NOT_CHECKPOINTED = -1;
@@ -28,5 +32,32 @@ public record OpenState(
   /** Creates a state that assumes a machine crash unless the log was closed cleanly. */
   public OpenState(long recoveryPoint, long manifestNumber, boolean cleanShutdown) {
     this(recoveryPoint, manifestNumber, cleanShutdown, !cleanShutdown, -1);
+  }
+
+  /** Creates the state of a log that has no entries in a journal. */
+  public OpenState(
+      long recoveryPoint,
+      long manifestNumber,
+      boolean cleanShutdown,
+      boolean mayHaveLostUnflushed,
+      int maxUnrecordedEpoch) {
+    this(
+        recoveryPoint,
+        manifestNumber,
+        cleanShutdown,
+        mayHaveLostUnflushed,
+        maxUnrecordedEpoch,
+        Replayed.NOTHING);
+  }
+
+  /** Returns this state with the result of a replay, which is more recent than any checkpoint. */
+  public OpenState after(Replayed journal) {
+    return new OpenState(
+        Math.max(recoveryPoint, journal.flushedOffset()),
+        manifestNumber,
+        cleanShutdown,
+        mayHaveLostUnflushed,
+        maxUnrecordedEpoch,
+        journal);
   }
 }

@@ -11,6 +11,7 @@ import io.milena.storage.manifest.LogStep;
 import io.milena.storage.segment.LogFailedException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * Schedules the flushes of a {@link ReplicaActor}. At most one flush runs at a time, and the
@@ -75,36 +76,38 @@ final class ReplicaFlushes {
       wanted = true;
       return;
     }
-    PendingFlush flush = log.prepareFlush(upToOffset);
     running = true;
     wanted = false;
-    Executor threads = isAwaited ? this::runTracked : background;
-    threads.execute(() -> {
-      if (isEnded) {
-        return; // The log has been closed, abandoned or deleted while the flush waited.
-      }
-      try {
-        flush.run();
-        report(new ReplicaCommand.Flushed(flush));
-      } catch (RuntimeException | Error failure) {
-        report(new ReplicaCommand.FlushFailed(failure));
-      }
-    });
-  }
-
-  private void runTracked(Runnable flush) {
+    if (!isAwaited) {
+      PendingFlush flush = log.prepareFlush(upToOffset);
+      background.execute(() -> report(run(flush)));
+      return;
+    }
     LogDirectory directory = handle.directory();
     DiskProgress.Work work =
         (directory == null ? new DiskProgress() : directory.progress()).flushes();
+    Consumer<ReplicaCommand> onResult =
+        result -> {
+          work.end(true);
+          report(result);
+        };
     handle.markFlush(true);
     work.begin();
-    flushThreads.execute(() -> {
-      try {
+    if (!log.flushWithJournal(flush -> onResult.accept(new ReplicaCommand.Flushed(flush)))) {
+      PendingFlush flush = log.prepareFlush(upToOffset);
+      flushThreads.execute(() -> onResult.accept(run(flush)));
+    }
+  }
+
+  private ReplicaCommand run(PendingFlush flush) {
+    try {
+      if (!isEnded) { // The log may have been closed, abandoned or deleted while the flush waited.
         flush.run();
-      } finally {
-        work.end(true);
       }
-    });
+      return new ReplicaCommand.Flushed(flush);
+    } catch (RuntimeException | Error failure) {
+      return new ReplicaCommand.FlushFailed(failure);
+    }
   }
 
   private synchronized void report(ReplicaCommand result) {

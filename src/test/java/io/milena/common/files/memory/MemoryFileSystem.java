@@ -95,7 +95,8 @@ final class MemoryFileSystem extends FileSystem {
 
   /** A store with constant free space. It has no block size, which rules out direct I/O. */
   private static final class Store extends FileStore {
-    private static final long BYTES = 1L << 40;
+    /** So small that the journal of a log directory fills and is reused within a short run. */
+    private static final long BYTES = 16 << 20;
 
     @Override
     public String name() {

@@ -1,0 +1,106 @@
+package io.milena.storage.journal;
+
+import io.milena.storage.segment.ForceFailedException;
+import io.milena.storage.segment.LogFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The segments whose newest batches are durable only in the journal, ordered by the first group
+ * that each of them needs. The entries of the journal bound their number. This class is
+ * thread-safe.
+ */
+final class DirtySegments {
+
+  /**
+   * A segment of a log.
+   *
+   * @param log the directory of the log
+   */
+  record SegmentFile(Path log, long baseOffset, LogSyncs syncs) {
+
+    /** A file that no longer exists was deleted, or was synced before it was renamed. */
+    void sync() throws IOException {
+      Path path = LogFiles.file(log, baseOffset, LogFiles.LOG);
+      syncs.runUnlessReplaced(() -> {
+        try {
+          LogFiles.force(path);
+        } catch (IOException e) {
+          throw ForceFailedException.of(path, e);
+        }
+      });
+    }
+  }
+
+  /** A sync that has begun, which covers the entries of a segment from a group on. */
+  record Sync(SegmentFile segment, long firstSequence) {}
+
+  private final LinkedHashMap<SegmentFile, Long> waiting = new LinkedHashMap<>();
+
+  /** The syncs that are running or have failed. */
+  private final List<Sync> begun = new ArrayList<>();
+
+  private final List<Sync> postponed = new ArrayList<>();
+
+  /** Records an entry whose batches have been written to their segment. */
+  synchronized void add(SegmentFile segment, long sequence) {
+    waiting.putIfAbsent(segment, sequence);
+  }
+
+  /**
+   * Begins the sync of the oldest segment, or returns null if none needs a group up to this one.
+   */
+  synchronized @Nullable Sync begin(long upToSequence) {
+    Map.Entry<SegmentFile, Long> oldest = waiting.firstEntry();
+    if (oldest == null || oldest.getValue() > upToSequence) {
+      return null;
+    }
+    waiting.remove(oldest.getKey());
+    begun.add(new Sync(oldest.getKey(), oldest.getValue()));
+    return begun.getLast();
+  }
+
+  synchronized void onSynced(Sync sync) {
+    begun.remove(sync);
+  }
+
+  /** Records a sync whose file could not be opened. */
+  synchronized void postpone(Sync sync) {
+    postponed.add(sync);
+  }
+
+  /** Returns the postponed syncs, which count as running again. */
+  synchronized List<Sync> takePostponed() {
+    List<Sync> taken = List.copyOf(postponed);
+    postponed.clear();
+    return taken;
+  }
+
+  /** Returns the first group that a segment needs, or {@code Long.MAX_VALUE} if there is none. */
+  synchronized long firstNeededSequence() {
+    long first = waiting.isEmpty() ? Long.MAX_VALUE : waiting.firstEntry().getValue();
+    for (Sync sync : begun) {
+      first = Math.min(first, sync.firstSequence());
+    }
+    return first;
+  }
+
+  /** Forgets a segment that has been synced or deleted, and that nobody writes to. */
+  synchronized void remove(SegmentFile segment) {
+    waiting.remove(segment);
+    begun.removeIf(sync -> sync.segment().equals(segment));
+  }
+
+  /** Returns the segments of one log. */
+  synchronized List<SegmentFile> of(Path log) {
+    return Stream.concat(begun.stream().map(Sync::segment), waiting.keySet().stream())
+        .filter(segment -> segment.log().equals(log))
+        .toList();
+  }
+}

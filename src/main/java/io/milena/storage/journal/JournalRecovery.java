@@ -1,0 +1,150 @@
+package io.milena.storage.journal;
+
+import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestFile;
+import io.milena.storage.segment.LogFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The journal that a previous process has left. Each log is replayed when it is opened, so a file
+ * that hangs or fails delays no other log. This class is thread-safe.
+ */
+final class JournalRecovery {
+
+  private static final Logger LOG = LoggerFactory.getLogger(JournalRecovery.class);
+
+  /** The replay of one log. It runs once, because the log may change as soon as it is open. */
+  private static final class Once {
+    private volatile LogReplay.@Nullable Result result;
+
+    synchronized LogReplay.Result run(Path log, LogManifest manifest, StoredJournal journal)
+        throws IOException {
+      LogReplay.Result known = result;
+      if (known == null) {
+        known = LogReplay.run(log, manifest, journal);
+        if (known.hasCorruptEntry()) {
+          LOG.warn("The journal has corrupt batches of {}. Check the disk", log);
+        }
+        result = known;
+      }
+      return known;
+    }
+
+    boolean isComplete() {
+      LogReplay.Result known = result;
+      return known != null && !known.hasCorruptEntry() && !known.replayed().mayLackEnd();
+    }
+  }
+
+  private final Path logDirectory;
+  private final Path directory;
+  private final Map<Long, Once> replays = new ConcurrentHashMap<>();
+
+  /** Guarded by this, like the next field. */
+  private boolean isRead;
+
+  /** Null if there is no journal of a previous process. */
+  private @Nullable StoredJournal stored;
+
+  private volatile boolean isClosed;
+
+  JournalRecovery(Path logDirectory) {
+    this.logDirectory = logDirectory;
+    this.directory = logDirectory.resolve(Journal.NAME);
+  }
+
+  boolean hasJournal() throws IOException {
+    return journal() != null;
+  }
+
+  private synchronized @Nullable StoredJournal journal() throws IOException {
+    if (!isRead && !Files.notExists(directory)) {
+      stored = StoredJournal.read(directory);
+      if (stored.fault() != null) {
+        LOG.error(
+            "The journal in {} is corrupt: {}. A log that has lost records with it is repaired from"
+                + " another replica, or reported. Check the disk",
+            directory,
+            stored.fault());
+      }
+    }
+    isRead = true;
+    return stored;
+  }
+
+  /** Replays a log whose manifest has a journal ID. */
+  Replayed replay(Path log, LogManifest manifest) throws IOException {
+    StoredJournal journal = journal();
+    return journal == null || !concerns(journal, manifest.journalId())
+        ? Replayed.NOTHING
+        : replayOf(manifest).run(log, manifest, journal).replayed();
+  }
+
+  private static boolean concerns(StoredJournal journal, long journalId) {
+    return journalId != LogManifest.NO_JOURNAL_ID
+        && (journal.unknownSequence() > 0 || journal.entries().containsKey(journalId));
+  }
+
+  private Once replayOf(LogManifest manifest) {
+    return replays.computeIfAbsent(manifest.journalId(), _ -> new Once());
+  }
+
+  /**
+   * Replays the logs that have not been opened, and deletes the journal.
+   *
+   * @return false if it must remain as the only evidence of what such a log has lost
+   */
+  boolean deleteJournal() throws IOException {
+    StoredJournal journal = journal();
+    if (journal == null) {
+      return true;
+    }
+    boolean isReplayed =
+        journal.unknownSequence() == 0
+            && journal.entries().keySet().stream()
+                .allMatch(id -> replays.containsKey(id) && replays.get(id).isComplete());
+    if (!isReplayed && !replayRemaining(journal)) {
+      return false;
+    }
+    synchronized (this) {
+      if (stored != null && !isClosed) {
+        JournalFiles.delete(directory);
+        stored = null;
+      }
+      return stored == null;
+    }
+  }
+
+  /** A log that has been opened has recorded its loss, and given up its journal ID. */
+  private boolean replayRemaining(StoredJournal journal) throws IOException {
+    boolean isComplete = true;
+    for (String name : LogFiles.names(logDirectory).stream().sorted().toList()) {
+      Path log = logDirectory.resolve(name);
+      ManifestFile.Content content =
+          LogFiles.partitionOf(name) == null || !Files.isDirectory(log)
+              ? null
+              : ManifestFile.read(log);
+      if (isClosed) {
+        return false;
+      }
+      if (content != null && concerns(journal, content.manifest().journalId())) {
+        Once replay = replayOf(content.manifest());
+        var _ = replay.run(log, content.manifest(), journal);
+        isComplete &= replay.isComplete();
+      }
+    }
+    return isComplete;
+  }
+
+  /** Changes no more files, because another process may use the directory next. */
+  synchronized void close() {
+    isClosed = true;
+  }
+}
