@@ -66,10 +66,10 @@ final class LogJournaling {
   static List<ManifestEvent> joining(LogState log) {
     boolean joins =
         log.journal != null
-            && log.journal.isStarted()
             && isFsync(log)
             && !hasId(log)
-            && log.logEndOffset > log.reloadedOffset;
+            && log.logEndOffset > log.reloadedOffset
+            && log.journal.prepare();
     return joins ? List.of(new JournalIdChanged(Journal.newId())) : List.of();
   }
 

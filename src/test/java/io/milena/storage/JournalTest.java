@@ -10,6 +10,7 @@ import io.milena.storage.manifest.LogManifest;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.recovery.RecoveryReport;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,7 +36,7 @@ class JournalTest {
 
   @BeforeEach
   void joinTheJournal() {
-    for (int round = 0; round < 4; round++) {
+    for (int round = 0; round < 5; round++) {
       appendToAll();
     }
     logs.disk.flushAll();
@@ -72,7 +73,6 @@ class JournalTest {
 
   @Test
   void oneSyncAcknowledgesAllLogs() throws Exception {
-    appendToAll(); // This round also creates a file.
     List<String> synced = recordSyncs();
     appendToAll();
 
@@ -114,6 +114,22 @@ class JournalTest {
 
     assertThat(logs.directFlushes).isEqualTo(8);
     assertThat(logs.logs).allMatch(log -> log.acknowledged == log.values.size());
+    losePower();
+    verifyAll();
+  }
+
+  @Test
+  void aFileThatTheStateMayListIsNotWrittenAgain() throws Exception {
+    logs.disk.failNextFlush(path -> path.endsWith("/state"));
+    List<String> synced = new ArrayList<>();
+    while (logs.disk.failedFlushes() == 0) {
+      appendToAll();
+    }
+    List<Path> complete = journalFiles();
+    logs.disk.failNextFlush(path -> !synced.add(path));
+    appendToAll();
+
+    assertThat(synced).contains(journal + "/state").doesNotContain(complete.getLast().toString());
     losePower();
     verifyAll();
   }
@@ -167,7 +183,7 @@ class JournalTest {
     logs.shutDown();
     losePower();
 
-    assertThat(Files.exists(journal)).isFalse();
+    assertThat(journalFiles()).isEmpty();
     assertThat(ManifestFile.read(journal.resolveSibling("t-0")).manifest().journalId())
         .isEqualTo(LogManifest.NO_JOURNAL_ID);
     verifyAll();
@@ -260,7 +276,17 @@ class JournalTest {
     losePower();
     first.verify(first.open(false));
     RecoveryReport unopened = logs.logs.getLast().open(false);
-    assertThat(unopened.faults()).containsExactly("the corrupt journal may have had later records");
+    assertThat(unopened.faults())
+        .containsExactly("the journal is corrupt or missing, and may have had later records");
+  }
+
+  @Test
+  void aDeletedJournalIsALoss() throws Exception {
+    appendTo(first);
+    losePower();
+    LogFiles.deleteRecursively(journal);
+
+    assertThat(first.open(false).firstMissingOffset()).hasValue(first.acknowledged - 1);
   }
 
   @Test

@@ -82,6 +82,12 @@ final class GroupCommit {
     return sequence;
   }
 
+  /** See {@link Journal#prepare}. */
+  boolean prepare() {
+    upkeep.review();
+    return space.hasFiles() && !isEnded;
+  }
+
   /** Returns the last group that is durable, as are all earlier ones. */
   long syncedSequence() {
     return syncedSequence;

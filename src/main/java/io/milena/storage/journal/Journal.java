@@ -1,7 +1,6 @@
 package io.milena.storage.journal;
 
 import io.milena.storage.manifest.LogManifest;
-import io.milena.storage.manifest.ManifestFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,6 +72,15 @@ public final class Journal {
   }
 
   /**
+   * Returns whether a log may take a journal ID, because the journal is on disk. Otherwise this
+   * begins to create it. Does not block.
+   */
+  public boolean prepare() {
+    Started running = started;
+    return running != null && running.groups().prepare();
+  }
+
+  /**
    * Returns a writer for a log, or null if the journal has not been started.
    *
    * @param log the directory of the log
@@ -100,8 +108,7 @@ public final class Journal {
    */
   public Replayed restore(Path log) throws IOException {
     releaseSegments(log);
-    ManifestFile.Content stored = recovery.hasJournal() ? ManifestFile.read(log) : null;
-    return stored == null ? Replayed.NOTHING : recovery.replay(log, stored.manifest());
+    return recovery.replay(log);
   }
 
   /** Ends the journal's work for the logs that this process has had in a directory. */

@@ -1,5 +1,7 @@
 package io.milena.storage.journal;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.OpenFiles;
 import io.milena.storage.segment.LogFiles;
@@ -13,6 +15,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the files of a journal. They are filled with zeros when they are created, so the sync of a
@@ -24,7 +27,7 @@ import java.util.regex.Pattern;
 final class JournalFiles {
 
   /** The name of a file is the salt of its groups, a dot, and its number. */
-  static final Pattern NAME = Pattern.compile("\\d{19}\\.\\d{1,2}");
+  private static final Pattern NAME = Pattern.compile("\\d{19}\\.\\d{1,2}");
 
   private static final int ZEROS_BYTES = 256 << 10;
 
@@ -33,7 +36,8 @@ final class JournalFiles {
   private final Path directory;
   private final int fileBytes;
   private final List<FileChannel> files = new CopyOnWriteArrayList<>();
-  private JournalState state = JournalState.EMPTY;
+  private @Nullable JournalState state;
+  private int prewrittenFiles;
   private boolean isClosed;
 
   JournalFiles(Path directory, int fileBytes) {
@@ -56,11 +60,23 @@ final class JournalFiles {
     checkOpen();
     if (files.isEmpty()) {
       Files.createDirectories(directory);
-      state.write(directory); // A file without a state would count as corruption.
+      // A file without a state would count as corruption.
+      store(JournalState.readOrEmpty(directory).restarted());
       AtomicFileWriter.syncDirectory(directory);
       AtomicFileWriter.syncDirectory(directory.getParent());
     }
     Path file = directory.resolve(salt + "." + files.size());
+    // A write of the state that has failed may be on disk, so the file must then stay complete.
+    if (prewrittenFiles == files.size()) {
+      prewrite(file);
+      prewrittenFiles++;
+    }
+    AtomicFileWriter.syncDirectory(directory);
+    store(requireNonNull(state).withAnotherFile(fileBytes));
+    files.add(OpenFiles.ofProcess().file(() -> FileChannel.open(file, StandardOpenOption.WRITE)));
+  }
+
+  private void prewrite(Path file) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       ByteBuffer zeros = ByteBuffer.allocate(Math.min(fileBytes, ZEROS_BYTES));
@@ -72,9 +88,6 @@ final class JournalFiles {
       Files.deleteIfExists(file);
       throw e;
     }
-    AtomicFileWriter.syncDirectory(directory);
-    store(state.withAnotherFile(fileBytes));
-    files.add(OpenFiles.ofProcess().file(() -> FileChannel.open(file, StandardOpenOption.WRITE)));
   }
 
   /** Durably writes a group. Calls must not be concurrent. */
@@ -89,7 +102,7 @@ final class JournalFiles {
   /** Durably gives up the groups up to a sequence number, which may then be overwritten. */
   synchronized void release(long sequence) throws IOException {
     checkOpen();
-    store(state.withReleased(sequence));
+    store(requireNonNull(state).withReleased(sequence));
   }
 
   private void store(JournalState next) throws IOException {
@@ -111,23 +124,23 @@ final class JournalFiles {
     }
   }
 
-  /** Durably deletes a journal that nobody writes to, if it exists. */
+  /** Returns the sorted names of the files with groups in the directory of a journal, if any. */
+  static List<String> names(Path directory) throws IOException {
+    return Files.notExists(directory)
+        ? List.of()
+        : LogFiles.names(directory).stream().filter(NAME.asMatchPredicate()).sorted().toList();
+  }
+
+  /** Durably deletes the files of a journal that nobody writes to. Its state remains. */
   static void delete(Path directory) throws IOException {
-    if (!Files.exists(directory)) {
-      return;
-    }
-    List<String> names =
-        LogFiles.names(directory).stream().filter(NAME.asMatchPredicate()).sorted().toList();
-    if (!names.isEmpty()) {
+    List<String> names = names(directory);
+    if (!names.isEmpty() || JournalState.readOrEmpty(directory).fileCount() > 0) {
       // Otherwise a crash would leave what looks like a journal that has lost files.
-      JournalState state = JournalState.read(directory);
-      (state == null ? JournalState.EMPTY : state).ended().write(directory);
+      JournalState.readOrEmpty(directory).ended().write(directory);
       for (String name : names) {
         Files.delete(directory.resolve(name));
       }
       AtomicFileWriter.syncDirectory(directory);
     }
-    LogFiles.deleteRecursively(directory);
-    AtomicFileWriter.syncDirectory(directory.getParent());
   }
 }

@@ -47,8 +47,11 @@ final class JournalRecovery {
   private final Path directory;
   private final Map<Long, Once> replays = new ConcurrentHashMap<>();
 
-  /** Guarded by this, like the next field. */
+  /** Guarded by this, like the next two fields. */
   private boolean isRead;
+
+  /** Whether the directory has never had a journal, or has lost all of it. */
+  private boolean isMissing;
 
   /** Null if there is no journal of a previous process. */
   private @Nullable StoredJournal stored;
@@ -60,14 +63,15 @@ final class JournalRecovery {
     this.directory = logDirectory.resolve(Journal.NAME);
   }
 
-  boolean hasJournal() throws IOException {
-    return journal() != null;
+  private synchronized boolean isMissing() {
+    return isMissing;
   }
 
   private synchronized @Nullable StoredJournal journal() throws IOException {
-    if (!isRead && !Files.notExists(directory)) {
+    if (!isRead) {
       stored = StoredJournal.read(directory);
-      if (stored.fault() != null) {
+      isMissing = stored == null && JournalState.read(directory) == null;
+      if (stored != null && stored.fault() != null) {
         LOG.error(
             "The journal in {} is corrupt: {}. A log that has lost records with it is repaired from"
                 + " another replica, or reported. Check the disk",
@@ -79,12 +83,16 @@ final class JournalRecovery {
     return stored;
   }
 
-  /** Replays a log whose manifest has a journal ID. */
-  Replayed replay(Path log, LogManifest manifest) throws IOException {
+  /** Replays the entries of a log, if there are any. */
+  Replayed replay(Path log) throws IOException {
     StoredJournal journal = journal();
-    return journal == null || !concerns(journal, manifest.journalId())
+    if (journal == null) {
+      return new Replayed(0, isMissing());
+    }
+    ManifestFile.Content content = ManifestFile.read(log);
+    return content == null || !concerns(journal, content.manifest().journalId())
         ? Replayed.NOTHING
-        : replayOf(manifest).run(log, manifest, journal).replayed();
+        : replayOf(content.manifest()).run(log, content.manifest(), journal).replayed();
   }
 
   private static boolean concerns(StoredJournal journal, long journalId) {

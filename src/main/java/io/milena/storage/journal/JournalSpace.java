@@ -107,6 +107,10 @@ final class JournalSpace {
     return fileCount < JournalLimits.FILES_MAX && free.size() < wanted;
   }
 
+  synchronized boolean hasFiles() {
+    return fileCount > 0;
+  }
+
   synchronized void onFileCreated() {
     free.addLast(fileCount++);
     canGrow = true;

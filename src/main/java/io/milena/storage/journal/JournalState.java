@@ -8,10 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a journal that recovery needs. With it, a missing file or group is known to be lost.
+ * It remains when the journal is deleted, so its absence shows that the whole journal is lost.
  *
  * <pre>
  * file = slot slot
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 record JournalState(long version, long releasedSequence, int fileCount, int fileBytes) {
 
   static final String NAME = "state";
-  static final JournalState EMPTY = new JournalState(0, 0, 0, 0);
+  private static final JournalState EMPTY = new JournalState(0, 0, 0, 0);
 
   private static final int CONTENT_BYTES = 24;
 
@@ -45,6 +47,11 @@ record JournalState(long version, long releasedSequence, int fileCount, int file
     return new JournalState(version + 1, Long.MAX_VALUE, 0, 0);
   }
 
+  /** Returns the state of the next journal in the same directory. */
+  JournalState restarted() {
+    return new JournalState(version + 1, 0, 0, 0);
+  }
+
   /** Durably stores this state in the directory of a journal. */
   void write(Path directory) throws IOException {
     ByteBuffer slot = ByteBuffer.allocate(StoredGroup.BLOCK_BYTES);
@@ -56,6 +63,11 @@ record JournalState(long version, long releasedSequence, int fileCount, int file
       LogFiles.writeFully(file.position(version % 2 * StoredGroup.BLOCK_BYTES), slot.clear());
       file.force(false);
     }
+  }
+
+  /** Like {@link #read}, but returns a state that any other one supersedes if there is none. */
+  static JournalState readOrEmpty(Path directory) throws IOException {
+    return Objects.requireNonNullElse(read(directory), EMPTY);
   }
 
   /** Returns the latest valid state in the directory of a journal, or null if there is none. */

@@ -5,7 +5,8 @@ package io.milena.storage.journal;
  *
  * @param flushedOffset the offset below which records may have been acknowledged. They are on disk,
  *     unless the disk has lost them from both the segments and the journal.
- * @param mayLackEnd whether corrupt parts of the journal may have had later records of the log
+ * @param mayLackEnd whether lost parts of the journal may have had later records of the log, if
+ *     that has a journal ID
  */
 public record Replayed(long flushedOffset, boolean mayLackEnd) {
 

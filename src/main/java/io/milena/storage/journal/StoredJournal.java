@@ -1,7 +1,6 @@
 package io.milena.storage.journal;
 
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +37,14 @@ record StoredJournal(Map<Long, List<Entry>> entries, long unknownSequence, @Null
 
   private record Found(StoredGroup group, Path file) {}
 
-  /** Reads the directory of a journal. A file that cannot be read counts as corrupt. */
-  static StoredJournal read(Path directory) throws IOException {
+  /**
+   * Reads the directory of a journal, if it has files. One that cannot be read counts as corrupt.
+   */
+  static @Nullable StoredJournal read(Path directory) throws IOException {
+    if (JournalFiles.names(directory).isEmpty()
+        && JournalState.readOrEmpty(directory).fileCount() == 0) {
+      return null;
+    }
     Reader reader = new Reader(directory);
     reader.readFiles();
     return reader.index();
@@ -59,13 +63,10 @@ record StoredJournal(Map<Long, List<Entry>> entries, long unknownSequence, @Null
     }
 
     void readFiles() throws IOException {
-      TreeSet<String> names = new TreeSet<>(LogFiles.names(directory));
-      names.removeIf(JournalFiles.NAME.asMatchPredicate().negate());
+      List<String> names = new ArrayList<>(JournalFiles.names(directory));
       JournalState state = readState();
       if (state == null) {
-        if (!names.isEmpty()) {
-          onUnknown(Long.MAX_VALUE, "its file '" + JournalState.NAME + "' is missing or corrupt");
-        }
+        onUnknown(Long.MAX_VALUE, "its file '" + JournalState.NAME + "' is missing or corrupt");
       } else {
         releasedSequence = state.releasedSequence();
         names.removeIf(name -> JournalFiles.numberOf(name) >= state.fileCount());
