@@ -20,6 +20,7 @@ sys.dont_write_bytecode = True
 
 import aged
 import busy
+import durability
 import expiry
 import faults
 import groups
@@ -53,13 +54,13 @@ def numbers(text):
 def names(scale, quick):
     known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
     return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', aged.NAME, expiry.NAME,
-            scaling.NAME, *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
+            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "expiry", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "durability", "expiry", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
@@ -69,8 +70,8 @@ def arguments():
     parser.add_argument('--previous', metavar='VERSION', help='compare with an earlier release of Milena instead of Kafka, by default in four workloads')
     parser.add_argument('--monitored', action='store_true', help='compare Milena with JMX and scrubbing to Milena without them, by default in four workloads')
     parser.add_argument('--scale', type=float, help='length factor for the workloads; default 1, with --quick %s' % QUICK_SCALE)
-    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, outages run once for each victim, scaling once, and the others 3 times')
-    parser.add_argument('--sides', default='milena,kafka,rabbitmq,floor', help='systems to measure (default milena,kafka,rabbitmq,floor; only %s uses RabbitMQ, and only the busy workloads use the floor)' % groups.SINGLE_JOBS)
+    parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, outages run once for each victim, durability and scaling once, and the others 3 times')
+    parser.add_argument('--sides', help='systems to measure (default milena,kafka,rabbitmq,floor; only %s and durability use RabbitMQ, only the busy workloads use the floor, and durability adds replicated and kafka-flush)' % groups.SINGLE_JOBS)
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
@@ -81,6 +82,10 @@ def arguments():
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     options = parser.parse_args()
+    options.durability = []
+    if durability.NAME in options.only:
+        select_durability(parser, options)
+    options.sides = options.sides or 'milena,kafka,rabbitmq,floor'
     options.outages = [row for row in outages.ROWS if 'outages' in options.only and re.search(options.only, row.name)]
     if 'outages' in options.only:
         if not options.outages or any(re.search(options.only, name) for name in names(1, False) if not name.startswith('outages')) or options.secure or options.monitored or options.rtt:
@@ -144,13 +149,37 @@ def arguments():
             parser.error('the tier workloads need MinIO: put minio on the PATH, or run src/multi-jvm/tier/install')
         options.sides = ['milena']
     if 'rabbitmq' in options.sides and groups.SINGLE_JOBS in options.groups:
-        found = shutil.which(options.rabbitmq) if options.rabbitmq else shutil.which(DEBIAN_RABBITMQ) or shutil.which('rabbitmq-server')
+        found = find_rabbitmq(options.rabbitmq)
         if not found:
             parser.error('%s needs RabbitMQ: install it (see bench/README.md) and pass --rabbitmq, or use --sides milena,kafka' % groups.SINGLE_JOBS)
-        options.rabbitmq = os.path.abspath(found)
+        options.rabbitmq = found
+    elif options.durability and 'rabbitmq' in options.sides:
+        options.rabbitmq = find_rabbitmq(options.rabbitmq)
     else:
         options.rabbitmq = None
     return options
+
+
+def select_durability(parser: argparse.ArgumentParser, options: argparse.Namespace) -> None:
+    """Sets `durability` to the selected pairs of a workload and a variant, and `sides` to their systems."""
+    if options.nodes > 1 or options.secure or options.unflushed or options.previous or options.monitored or options.rtt:
+        parser.error('the durability workloads cannot be combined with --nodes 3, --secure, --unflushed, --previous, --monitored or --rtt')
+    known = [variant.name for variant in durability.VARIANTS]
+    sides = options.sides.split(',') if options.sides else known
+    if not set(sides) <= set(known):
+        parser.error(f'for the durability workloads, --sides must be one or more of {",".join(known)}')
+    if options.rabbitmq and not find_rabbitmq(options.rabbitmq):
+        parser.error(f'--rabbitmq: {options.rabbitmq} is not an executable file')
+    options.durability = [(workload, variant) for workload in durability.WORKLOADS for variant in durability.VARIANTS
+                          if re.search(options.only, workload.name) and variant.name in sides and workload.applies_to(variant)]
+    if not options.durability or any(re.search(options.only, name) for name in names(1, False) if not name.startswith(durability.NAME)):
+        parser.error('--only must select some of the durability workloads in --list that --sides can run, and no others')
+    options.sides, options.passes = ','.join(dict.fromkeys(variant.system for _, variant in options.durability)), options.passes or 1
+
+
+def find_rabbitmq(script: str | None) -> str | None:
+    found = shutil.which(script) if script else shutil.which(DEBIAN_RABBITMQ) or shutil.which('rabbitmq-server')
+    return found and os.path.abspath(found)
 
 
 def free_gib():
@@ -182,7 +211,7 @@ class Bench:
         if options.rabbitmq:
             self.all_sides.append(RabbitMq(options.rabbitmq, os.path.join(self.directory, 'data', 'rabbitmq'), self.tools, options.port + 4, False, 1))
         for side in self.sides:
-            if options.http and isinstance(side, Milena):
+            if (options.http or options.durability) and isinstance(side, Milena):
                 side.serve_http(options.port + 1)
             if options.unflushed and isinstance(side, Milena):
                 side.common_settings = ['log.durability=replicated']
@@ -206,6 +235,9 @@ class Bench:
             if self.options.only == 'link':
                 self._link()
                 return 0
+            if self.options.durability:
+                self._durability()
+                return 1 if self.failures else 0
             if self.options.rtt:
                 self._zones()
                 return 0
@@ -318,6 +350,31 @@ class Bench:
         self.tools.stop()  # the next cluster must not inherit a warm load generator
         for side in sides:
             side.stop()
+
+    def _durability(self) -> None:
+        sides = {side.name: side for side in self.all_sides}
+        for system, file_system in itertools.product(self.options.sides, durability.FILE_SYSTEMS):
+            runs = [(workload, variant) for workload, variant in self.options.durability if (variant.system, workload.file_system) == (system, file_system)]
+            if not runs:
+                continue
+            name = f'{durability.NAME}-{file_system}'
+            try:
+                if system not in sides:
+                    raise machine.Unavailable('RabbitMQ was not found: install it (see bench/README.md) and pass --rabbitmq')
+                if system == 'rabbitmq':
+                    self.tools.stop()  # it needs another load generator
+                node = durability.Node(sides[system], self.directory, self.options.scale)
+                with self._locked(), contextlib.closing(node.measure(runs, self.options.passes)) as results:
+                    for number, workload, variant, figures in results:
+                        self._write_durability(number, variant.name, workload.name, figures)
+            except machine.Unavailable as reason:
+                self._write_durability(1, system, name, {'skipped': str(reason)})
+            except (faults.FaultFailed, SideFailed, ToolFailed, wire.WireError, OSError, subprocess.CalledProcessError) as failure:
+                self._record_failure(sides[system], name, 1, f'{failure} (the logs were saved in {self.directory}/data/{system}-logs)')
+
+    def _write_durability(self, number: int, side: str, workload: str, figures: durability.Figures) -> None:
+        self._write({'kind': durability.NAME, 'pass': number, 'side': side, 'workload': workload, **figures})
+        progress(f'bench: pass {number}  {side:11} {workload:36} ' + ', '.join(f'{name} {value}' for name, value in figures.items()))
 
     def _link(self):
         with self._locked():

@@ -1,8 +1,12 @@
 """Suspends processes, stalls disks and limits CPU time. Each fault verifies its effect, and ends even if this process is killed."""
 import contextlib
+import fcntl
 import os
+import shutil
+import struct
 import subprocess
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from machine import Unavailable
@@ -10,6 +14,9 @@ from wire import WireError
 
 DISK_SIZE = '8G'  # of a sparse file
 CPU_PERIOD_US = 100_000
+FS_IOC_SHUTDOWN, SHUTDOWN_WITHOUT_FLUSH = 0x8004587D, 2  # the same for ext4 and XFS
+MKFS_OPTIONS = {'ext4': '-E lazy_journal_init', 'xfs': ''}
+MOUNT_OPTIONS = {'ext4': 'noinit_itable', 'xfs': 'defaults'}
 
 
 class FaultFailed(Exception):
@@ -59,6 +66,63 @@ def own_disk(directory):
     mount = ('truncate -s $2 "$1.img" && mkfs.ext4 -q -E lazy_journal_init "$1.img" && mount -o loop,noinit_itable "$1.img" "$1"; rm "$1.img"; '
              'rmdir "$1/lost+found" 2> /dev/null')  # Kafka rejects unknown directories
     return _applied(mount, 'umount --lazy "$1"', directory, DISK_SIZE, error=Unavailable)
+
+
+class LoopDisk:
+    """A mounted file system that can lose power."""
+
+    def __init__(self, directory: Path, file_system: str) -> None:
+        self._directory, self._file_system, self._number = directory, file_system, directory.stat().st_dev
+        device = Path(f'/sys/dev/block/{os.major(self._number)}:{os.minor(self._number)}').resolve()
+        self._device = f'/dev/{device.name}'
+        self.is_direct = (device / 'loop' / 'dio').read_text().strip() == '1'
+
+    def cut_power(self) -> None:
+        """Discards everything that has not been flushed. All further I/O fails."""
+        descriptor = os.open(self._directory, os.O_RDONLY)
+        try:
+            if os.fstat(descriptor).st_dev != self._number:  # the call would shut down the machine's own disk
+                raise FaultFailed(f'{self._device} is no longer mounted on {self._directory}')
+            fcntl.ioctl(descriptor, FS_IOC_SHUTDOWN, struct.pack('I', SHUTDOWN_WITHOUT_FLUSH))
+        finally:
+            os.close(descriptor)
+        if self._is_writable():
+            raise FaultFailed(f'{self._directory} is still writable after its power was cut')
+
+    def restore_power(self) -> None:
+        """Mounts the file system again, as soon as no process uses it."""
+        await_condition(lambda: not subprocess.run(['umount', self._directory], capture_output=True, check=False).returncode,
+                        f'{self._directory} is unmounted')
+        subprocess.run(['mount', '-o', MOUNT_OPTIONS[self._file_system], self._device, self._directory], check=True)
+        if not self._is_writable():
+            raise FaultFailed(f'{self._directory} is still shut down: another mount namespace probably holds it')
+
+    def _is_writable(self) -> bool:
+        try:
+            (self._directory / 'probe').write_text('probe')
+        except OSError:
+            return False
+        return True
+
+
+@contextlib.contextmanager
+def loop_disk(directory: Path, file_system: str, size_gib: int) -> Iterator[LoopDisk]:
+    """Mounts an empty file system on a sparse file, with direct I/O if possible. Unlike own_disk, it can be mounted again."""
+    if not shutil.which(f'mkfs.{file_system}'):
+        raise Unavailable(f'mkfs.{file_system} is not installed')
+    directory.mkdir(parents=True, exist_ok=True)
+    # The kernel detaches the device when its last user has gone. The shell's descriptor keeps it while it is not mounted.
+    mount = ('truncate -s $2G "$1.img" && device=$(losetup --find --show "$1.img"); rm "$1.img"; '
+             'test -n "$device" && exec 3< $device && losetup --detach $device && { losetup --direct-io=on $device; '
+             'mkfs.$3 -q $4 $device && mount -o $5 $device "$1"; }')
+    with _applied(mount, '! mountpoint -q "$1" || umount --lazy "$1"', directory, size_gib, file_system, MKFS_OPTIONS[file_system],
+                  MOUNT_OPTIONS[file_system], error=Unavailable):
+        yield LoopDisk(directory, file_system)
+
+
+def killed_afterwards(processes: list[int]) -> contextlib.AbstractContextManager[None]:
+    """Kills processes after the block. A negative ID stands for a process group."""
+    return _applied('true', 'kill -s KILL -- "$@"; true', *processes)
 
 
 @contextlib.contextmanager

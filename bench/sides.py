@@ -42,6 +42,7 @@ class Side:
         self.network = None  # a zones.Network, or None for the loopback interface
         self.has_log_disks = False  # whether the records are in log_directory instead of data_directory
         self.settings, self.environment = [], {}  # additions for the next start of a single node
+        self.on_launch = lambda processes: None  # `start` calls it with process IDs, which are negative for process groups
 
     def set_controllers(self, count):
         """Sets the number of dedicated controllers before a first start. It requires a `network`."""
@@ -123,6 +124,7 @@ class Side:
             raise SideFailed('%s cannot start: port %d is in use (choose other ports with --port)' % (self.name, taken[0]))
         started_at = time.monotonic()
         self.launch(self.nodes)
+        self.on_launch(self.pids)
         try:
             wire.first_record(self.endpoint, topic, started_at + timeout_s, new_topic)
         except wire.WireError as failure:
@@ -475,6 +477,7 @@ class RabbitMq(Side):
     def start(self, topic, new_topic=True):
         """Starts the node and waits until it accepts connections. The arguments are ignored."""
         self.launch(self.nodes)
+        self.on_launch([-process.pid for process in self._processes])
         pid_file, deadline = Path(self.directory, 'rabbitmq.pid'), time.monotonic() + READY_TIMEOUT_S
         while time.monotonic() < deadline and all(process.poll() is None for process in self._processes):
             with contextlib.suppress(OSError, ValueError):
@@ -489,7 +492,7 @@ class RabbitMq(Side):
         files = {'CONF_ENV_FILE': 'rabbitmq-env.conf', 'CONFIG_FILE': 'rabbitmq.conf', 'ENABLED_PLUGINS_FILE': 'plugins',
                  'MNESIA_BASE': 'data', 'LOG_BASE': 'log', 'PID_FILE': 'rabbitmq.pid'}
         environment = {
-            **os.environ, **{'RABBITMQ_' + name: os.path.join(self.directory, file) for name, file in files.items()},
+            **os.environ, **self.environment, **{'RABBITMQ_' + name: os.path.join(self.directory, file) for name, file in files.items()},
             'PATH': os.path.dirname(self._server) + os.pathsep + os.environ['PATH'],  # a conda environment has its own Erlang
             'HOME': self.directory, 'ERL_EPMD_ADDRESS': '127.0.0.1', 'ERL_EPMD_PORT': port_mapper, 'RABBITMQ_DIST_PORT': distribution,
             'RABBITMQ_NODENAME': 'bench@localhost', 'RABBITMQ_NODE_IP_ADDRESS': '127.0.0.1', 'RABBITMQ_NODE_PORT': amqp,

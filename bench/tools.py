@@ -18,7 +18,7 @@ KAFKA_JVM_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20', '-XX:In
                '-XX:+ExplicitGCInvokesConcurrent', '-Djava.awt.headless=true']
 LIGHT_RECORDS_PER_S = 1000
 TOOL_HEAP = '-Xmx512M'
-LOAD_PROFILES = {'RabbitLoad': 'rabbitmq', 'SqlLoad': 'streams'}  # the other programs use the jars of the profile "broker"
+LOAD_PROFILES = {'RabbitLoad': 'rabbitmq', 'TimedRabbitLoad': 'rabbitmq', 'SqlLoad': 'streams'}  # the other programs use the jars of the profile "broker"
 
 _PRODUCED = re.compile(
     r'records sent, ([\d.]+) records/sec \(([\d.]+) MB/sec\), ([\d.]+) ms avg latency, ([\d.]+) ms max latency, '

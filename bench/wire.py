@@ -6,6 +6,7 @@ import contextlib
 import socket
 import struct
 import time
+from collections.abc import Sequence
 from typing import NamedTuple, Optional
 
 import login
@@ -151,11 +152,7 @@ class Connection:
 
     def produce(self, topic, indexes, value):
         """Produces one record to each partition with acks=all, and returns the error code and the offset by partition."""
-        records = single_record_batch(value)
-        body = _Writer().text(None).put('hi', -1, 10_000).put('i', 1).text(topic).put('i', len(indexes))
-        for index in indexes:
-            body.put('ii%ds' % len(records), index, len(records), records)
-        reader = _Reader(self.exchange(_frame(PRODUCE, 3, body.bytes())))
+        reader = _Reader(self.exchange(produce_request(topic, indexes, single_record_batch(value), 10_000)))
         reader.take('i'), reader.text()
         return {reader.take('i'): reader.take('hq8x') for _ in reader.each()}
 
@@ -176,6 +173,14 @@ def _exchange(endpoint, request, timeout_s):
 
 def _request(endpoint, api_key, version, body, timeout_s):
     return _Reader(_exchange(endpoint, _frame(api_key, version, body), timeout_s))
+
+
+def produce_request(topic: str, indexes: Sequence[int], batch: bytes, timeout_ms: int) -> bytes:
+    """Builds a request that sends the same batch to each partition with acks=all."""
+    body = _Writer().text(None).put('hi', -1, timeout_ms).put('i', 1).text(topic).put('i', len(indexes))
+    for index in indexes:
+        body.put(f'ii{len(batch)}s', index, len(batch), batch)
+    return _frame(PRODUCE, 3, body.bytes())
 
 
 def fetch_request(topic, index, offset, max_bytes, wait_ms):
@@ -404,11 +409,24 @@ def _crc32c(data):
 
 def single_record_batch(value, offset=0, timestamp_ms=None):
     """Builds a magic 2 batch with one record, without key or headers. The value must be under 64 bytes, so that every varint is one byte."""
-    zigzag = lambda number: bytes([number * 2])
-    body = b'\0' + zigzag(0) + zigzag(0) + b'\x01' + zigzag(len(value)) + value + zigzag(0)
-    record = zigzag(len(body)) + body
+    return record_batch(value, 1, offset, timestamp_ms)
+
+
+def _varint(number: int) -> bytes:
+    """Encodes a number that is not negative."""
+    rest, encoded = number * 2, bytearray()
+    while rest > 0x7F:
+        encoded.append(rest & 0x7F | 0x80)
+        rest >>= 7
+    return bytes([*encoded, rest])
+
+
+def record_batch(value: bytes, count: int, offset: int = 0, timestamp_ms: int | None = None) -> bytes:
+    """Builds a magic 2 batch whose records all have the same value, and no key or headers."""
+    bodies = (b'\0' + _varint(0) + _varint(delta) + b'\x01' + _varint(len(value)) + value + _varint(0) for delta in range(count))
+    records = b''.join(_varint(len(body)) + body for body in bodies)
     timestamp_ms = timestamp_ms or int(time.time() * 1000)
-    checked = struct.pack('>hiqqqhii', 0, 0, timestamp_ms, timestamp_ms, -1, -1, -1, 1) + record
+    checked = struct.pack('>hiqqqhii', 0, count - 1, timestamp_ms, timestamp_ms, -1, -1, -1, count) + records
     rest = struct.pack('>iBI', 0, 2, _crc32c(checked)) + checked
     return struct.pack('>qi', offset, len(rest)) + rest
 
