@@ -122,14 +122,18 @@ class JournalTest {
   void aFileThatTheStateMayListIsNotWrittenAgain() throws Exception {
     logs.disk.failNextFlush(path -> path.endsWith("/state"));
     List<String> synced = new ArrayList<>();
-    while (logs.disk.failedFlushes() == 0) {
+    logs.disk.beforeEachChange(() -> {
+      if (logs.disk.failedFlushes() > 0) {
+        logs.disk.failNextFlush(path -> !synced.add(path));
+      }
+    });
+    for (int round = 0; round < 4; round++) {
       appendToAll();
     }
-    List<Path> complete = journalFiles();
-    logs.disk.failNextFlush(path -> !synced.add(path));
-    appendToAll();
 
-    assertThat(synced).contains(journal + "/state").doesNotContain(complete.getLast().toString());
+    assertThat(synced).contains(journal + "/state");
+    assertThat(synced.subList(0, synced.indexOf(journal + "/state")))
+        .allMatch(path -> path.endsWith(".0") || path.equals(journal.toString()));
     losePower();
     verifyAll();
   }
