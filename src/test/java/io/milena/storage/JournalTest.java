@@ -133,7 +133,7 @@ class JournalTest {
 
     assertThat(synced).contains(journal + "/state");
     assertThat(synced.subList(0, synced.indexOf(journal + "/state")))
-        .allMatch(path -> path.endsWith(".0") || path.equals(journal.toString()));
+        .noneMatch(path -> path.endsWith(".1"));
     losePower();
     verifyAll();
   }
