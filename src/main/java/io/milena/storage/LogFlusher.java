@@ -59,9 +59,7 @@ final class LogFlusher {
   /** See {@link PartitionLog#flushWithJournal}. */
   static boolean flushWithJournal(LogState log, Consumer<PendingFlush> onSynced) {
     JournalWriter writer = LogJournaling.writer(log);
-    if (writer == null
-        || !writer.covers(log.recoveryPoint)
-        || log.recoveryPoint >= log.logEndOffset) {
+    if (writer == null || !writer.covers(log.recoveryPoint, log.logEndOffset)) {
       return false;
     }
     PendingFlush withoutFiles = new PendingFlush(log, List.of(), List.of(), log.recoveryPoint);

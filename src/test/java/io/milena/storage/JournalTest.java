@@ -182,6 +182,14 @@ class JournalTest {
   }
 
   @Test
+  void aGapIsFlushedWithoutTheJournal() {
+    appendTo(first);
+    first.log.skipTo(first.log.logEndOffset() + 5).run();
+
+    assertThat(first.log.flushWithJournal(_ -> {})).isFalse();
+  }
+
+  @Test
   void aCleanShutdownLeavesNoJournal() throws Exception {
     appendToAll();
     logs.shutDown();

@@ -29,9 +29,10 @@ public final class JournalWriter {
   /** The groups that may not be synced yet. There are at most two. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>(2);
 
-  /** The journal has all appends from this offset to the end of the log. */
+  /** The journal has all appends from this offset up to {@link #nextOffset}. */
   private long firstOffset = NO_OFFSET;
 
+  private long nextOffset;
   private long syncedOffset;
   private DirtySegments.@Nullable SegmentFile segment;
   private long bytesSinceFlush;
@@ -62,6 +63,7 @@ public final class JournalWriter {
       return;
     }
     firstOffset = Math.min(firstOffset, entry.firstOffset());
+    nextOffset = entry.nextOffset();
     removeSynced();
     if (!pending.isEmpty() && pending.getLast().sequence() == sequence) {
       pending.removeLast();
@@ -82,9 +84,9 @@ public final class JournalWriter {
     pending.clear();
   }
 
-  /** Returns whether the journal can make all records from an offset on durable. */
-  public boolean covers(long offset) {
-    return firstOffset <= offset && !groups.isEnded();
+  /** Returns whether the journal can make a range of offsets durable. The end is exclusive. */
+  public boolean covers(long from, long to) {
+    return firstOffset <= from && from < to && to <= nextOffset && !groups.isEnded();
   }
 
   /**
