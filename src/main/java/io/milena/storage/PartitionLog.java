@@ -1,7 +1,6 @@
 package io.milena.storage;
 
 import io.milena.common.Clock;
-import io.milena.common.files.AtomicFileWriter;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
@@ -16,7 +15,6 @@ import io.milena.storage.manifest.ManifestEvent.DamageRecorded;
 import io.milena.storage.manifest.ManifestEvent.EpochConfirmed;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.manifest.ManifestWrite;
-import io.milena.storage.manifest.ManifestWrite.Postponed;
 import io.milena.storage.manifest.ReplayedManifest;
 import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.producer.OpenTransactions;
@@ -27,7 +25,6 @@ import io.milena.storage.segment.BatchScanner;
 import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
-import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
@@ -37,7 +34,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -560,11 +556,8 @@ public final class PartitionLog implements ReplicatedLog {
    * @return the number of segments deleted
    */
   public LogStep<Integer> enforceRetention(long nowMs, long expiryMs, long highWatermark) {
-    LogConfig config = log.config;
-    return config.delete()
-        ? deleteOldSegments(
-            false, config.retentionMs(), config.retentionBytes(), nowMs, expiryMs, highWatermark)
-        : deleteOldSegments(false, -1, -1, nowMs, expiryMs, highWatermark);
+    deleteExpiredFiles(nowMs);
+    return LogExpiry.enforce(log, this::appender, false, nowMs, expiryMs, highWatermark);
   }
 
   /**
@@ -573,44 +566,8 @@ public final class PartitionLog implements ReplicatedLog {
    * @param endOffset the exclusive end of the records that are both committed and in the bucket
    */
   public LogStep<Integer> enforceLocalRetention(long nowMs, long expiryMs, long endOffset) {
-    return deleteOldSegments(
-        true,
-        log.config.localRetentionMs(),
-        log.config.localRetentionBytes(),
-        nowMs,
-        expiryMs,
-        endOffset);
-  }
-
-  private LogStep<Integer> deleteOldSegments(
-      boolean isUploaded,
-      long retentionMs,
-      long retentionBytes,
-      long nowMs,
-      long expiryMs,
-      long endOffset) {
     deleteExpiredFiles(nowMs);
-    return log.operation(
-        "deleting old segments",
-        () -> {
-          LogFailedException.unlessShortage(log.manifest::maintain);
-          int count =
-              Retention.deletable(
-                  log.view, retentionMs, retentionBytes, expiryMs, endOffset, isUploaded);
-          long oldStart = log.logStartOffset;
-          return SegmentDeletion.delete(log, this::appender, count, isUploaded, nowMs)
-              .thenCompose(deleted -> {
-                String prefix = isUploaded ? "local." : "";
-                Retention.logDeletion(
-                    partition(),
-                    oldStart,
-                    log.logStartOffset,
-                    retentionBytes >= 0 && log.view.sizeBytes() >= retentionBytes
-                        ? prefix + "retention.bytes=" + retentionBytes
-                        : prefix + "retention.ms=" + retentionMs);
-                return LogStep.of(deleted);
-              });
-        });
+    return LogExpiry.enforce(log, this::appender, true, nowMs, expiryMs, endOffset);
   }
 
   /**
@@ -633,36 +590,17 @@ public final class PartitionLog implements ReplicatedLog {
    */
   @Override
   public LogStep<Void> advanceLogStartOffset(long offset) {
-    return advanceStart(offset, true);
+    return LogExpiry.advanceStart(log, offset, true);
   }
 
   @Override
   public LogStep<Void> expireBelow(long offset) {
-    return advanceStart(offset, false);
+    return LogExpiry.advanceStart(log, offset, false);
   }
 
   @Override
   public boolean isExpiredBelow(long offset, long nowMs) {
     return Retention.allows(log.view, log.config, offset, nowMs);
-  }
-
-  private LogStep<Void> advanceStart(long offset, boolean isBinding) {
-    if (offset > log.logEndOffset) {
-      throw new IllegalArgumentException(
-          "log start offset " + offset + " is beyond the log end offset " + log.logEndOffset);
-    }
-    boolean isDurable = log.config.durability() == LogConfig.Durability.FSYNC;
-    boolean isAdvanced = offset > (isBinding ? log.view.deletedOffset() : log.logStartOffset);
-    if (!isAdvanced && !isDurable) {
-      return LogStep.done();
-    }
-    Postponed postponed = isDurable ? Postponed.NEVER : Postponed.ON_FULL_DISK;
-    return log.operation(
-        "deleting the records before offset " + offset,
-        () ->
-            isAdvanced
-                ? log.moveLogStart(offset, isBinding, postponed, isDurable)
-                : LogStep.done().thenRun(log.manifest::sync)); // An earlier sync may have failed.
   }
 
   /**
@@ -869,7 +807,6 @@ public final class PartitionLog implements ReplicatedLog {
    */
   OldFiles switchTo(PartitionLog other, long highWatermark) {
     LogState old = log;
-
     other.updateConfig(old.config);
     other.log.manifest.writeWith(old.manifest.writer());
     other.log.producers = old.producers;
@@ -899,8 +836,8 @@ public final class PartitionLog implements ReplicatedLog {
 
     /** Durably renames the directory to mark it for deletion, so that a crash cannot restore it. */
     public void markForDeletion() {
-      rename(old);
-      forceParent(old);
+      LogClosing.rename(old);
+      LogClosing.forceParent(old);
       for (Segment segment : old.segments.array()) {
         segment.movedTo(old.directory);
       }
@@ -908,7 +845,7 @@ public final class PartitionLog implements ReplicatedLog {
 
     /** Closes the files and deletes the directory. */
     public void delete() {
-      PartitionLog.delete(old);
+      LogClosing.delete(old);
     }
   }
 
@@ -916,51 +853,14 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Flushes the log and closes its files. The log cannot be used afterwards. */
   public void close() {
-    try {
-      if (appender != null) {
-        appender.discardPartialWrite();
-      }
-      Segment active = log.segments.active();
-      if (active.sizeBytes() > 0) {
-        active.beforeClosing();
-      }
-      log.journal = null;
-      log.hasNewSummary = false; // The segments are listed below, after their indexes are written.
-      flush(log.logEndOffset);
-      if (log.truncations > 0) {
-        // A truncation may leave no record to flush, but a power failure must not undo it after a
-        // clean shutdown. Recovery would take the restored batches for corruption.
-        log.flushActive();
-      }
-      boolean hasData = log.logEndOffset > 0 || log.manifest.number() > 1;
-      if (hasData) {
-        log.flushSummaries();
-      }
-      log.takeSnapshot(true);
-      log.snapshots.retain(log.segments.baseOffsets());
-      deleteExpiredFiles(Long.MAX_VALUE);
-      for (Segment segment : log.segments.array()) {
-        segment.close();
-      }
-      if (hasData) {
-        List<ManifestEvent> events = new ArrayList<>(LogJournaling.leaving(log));
-        events.addAll(log.unlistedSegments(log.manifest.state(), Long.MAX_VALUE));
-        log.operation(
-                "closing it",
-                () ->
-                    LogState.unlessShortage(
-                        () -> log.manifest.persist(ManifestWrite.required(events))))
-            .run();
-        log.manifest.close();
-      }
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "closing it", e);
+    if (appender != null) {
+      appender.discardPartialWrite();
     }
+    LogClosing.close(this, log);
   }
 
   /** Stops writing to the files and leaves them unchanged, so that the log can be reopened. */
   public void abandon() {
-
     for (Segment segment : log.segments.array()) {
       segment.retire();
     }
@@ -968,7 +868,6 @@ public final class PartitionLog implements ReplicatedLog {
 
   /** Closes the files without flushing. The log must not have been read or written. */
   public void discard() {
-
     try {
       log.segments.closeQuietly();
     } catch (IOException e) {
@@ -982,42 +881,12 @@ public final class PartitionLog implements ReplicatedLog {
    * but reads continue to work until {@link #delete()}.
    */
   public void renameForDeletion() {
-    rename(log);
-  }
-
-  private static void rename(LogState log) {
-
-    String name = LogFiles.deletedName(log.partition);
-    Path target = log.directory.resolveSibling(name);
-    try {
-      Files.move(log.directory, target, StandardCopyOption.ATOMIC_MOVE);
-      log.directory = target;
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "renaming it to " + name, e);
-    }
-  }
-
-  private static void forceParent(LogState log) {
-    try {
-      AtomicFileWriter.syncDirectory(log.directory.toAbsolutePath().getParent());
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "syncing its parent directory", e);
-    }
+    LogClosing.rename(log);
   }
 
   /** Closes the files and deletes the directory recursively. */
   public void delete() {
-    delete(log);
-  }
-
-  private static void delete(LogState log) {
-
-    try {
-      log.segments.closeQuietly();
-      LogFiles.deleteRecursively(log.directory);
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "deleting it", e);
-    }
+    LogClosing.delete(log);
   }
 
   /**
