@@ -146,7 +146,7 @@ final class LeaderRules {
     continueTransfer(leader);
   }
 
-  void leaveInSync(Leader leader, int from, Message.AppendRejected rejected) {
+  void onAppendRejected(Leader leader, int from, Message.AppendRejected rejected) {
     Progress peer = leader.peers.get(from);
     if (peer == null) {
       return;

@@ -446,7 +446,7 @@ public final class RaftCore {
       }
       case Message.AppendRejected rejected -> {
         if (server.role() instanceof Leader leader) {
-          leaderRules.leaveInSync(leader, from, rejected);
+          leaderRules.onAppendRejected(leader, from, rejected);
         }
       }
       case Message.HeartbeatResponse response -> {
