@@ -8,6 +8,7 @@ import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.batch.BatchValidation;
 import io.milena.storage.batch.BatchValidation.Valid;
 import io.milena.storage.batch.BatchValidator;
+import io.milena.storage.batch.CopiedBatches;
 import io.milena.storage.batch.Fillers;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.manifest.LogStep;
@@ -16,6 +17,7 @@ import io.milena.storage.manifest.ManifestEvent.SegmentIdentified;
 import io.milena.storage.manifest.ManifestEvent.Truncated;
 import io.milena.storage.manifest.ManifestWrite;
 import io.milena.storage.producer.ProducerReplay;
+import io.milena.storage.segment.LeaderEpochHistory;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
@@ -31,7 +33,14 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Appends batches to a log and rolls the active segment when required. */
+/**
+ * Appends batches to a log, and rolls the active segment when required. It is confined to the log's
+ * owner thread.
+ *
+ * <p>An append first asks whether it {@linkplain #needsEvents needs events} in the manifest. Only
+ * the first batch of a segment or of a leader epoch does, and takes {@link #appendWithEvents}. All
+ * others take {@link #append}, which is complete when it returns.
+ */
 public final class LogAppender {
 
   /**
@@ -39,6 +48,8 @@ public final class LogAppender {
    * externally and nothing is flushed, writes can be acknowledged and lost for this long.
    */
   static final long CHECK_INTERVAL_MS = 1_000;
+
+  private static final ManifestWrite NO_EVENTS = ManifestWrite.required(List.of());
 
   private final LogState log;
   private BatchValidator validator;
@@ -76,6 +87,40 @@ public final class LogAppender {
         Math.min(rollJitterMs, Math.min(log.config.segmentJitterMs(), log.config.rollMs()));
   }
 
+  // ---- the leader's append
+
+  /**
+   * Like {@link PartitionLog#appendAsLeader}, for an append that needs no event.
+   *
+   * @return null if it needs one. Nothing has been appended, and the caller must call that method.
+   * @throws LogFailedException if the write fails; the log is unchanged
+   */
+  public @Nullable AppendOutcome tryAppendAsLeader(
+      MemoryRecords records, int leaderEpoch, AppendOrigin origin, long nowMs) {
+    return switch (validator.validate(records, origin, nowMs)) {
+      case BatchValidation.Invalid(AppendOutcome.Rejected rejection) -> rejection;
+      case Valid valid -> tryAppendValid(valid, leaderEpoch, origin, nowMs);
+    };
+  }
+
+  private @Nullable AppendOutcome tryAppendValid(
+      Valid valid, int leaderEpoch, AppendOrigin origin, long nowMs) {
+    Batches batches = atLogEnd(valid, leaderEpoch);
+    if (needsEvents(batches, nowMs)) {
+      return null;
+    }
+    AppendOutcome declined = assignOffsets(batches, origin, nowMs);
+    if (declined != null) {
+      return declined;
+    }
+    try {
+      append(batches, nowMs);
+    } catch (LogFailedException failure) {
+      throw expectRetry(batches, failure, nowMs);
+    }
+    return publish(valid);
+  }
+
   /** See {@link PartitionLog#appendAsLeader}. */
   LogStep<AppendOutcome> appendAsLeader(
       MemoryRecords records, int leaderEpoch, AppendOrigin origin, long nowMs) {
@@ -87,76 +132,140 @@ public final class LogAppender {
 
   private LogStep<AppendOutcome> appendValid(
       Valid valid, int leaderEpoch, AppendOrigin origin, long nowMs) {
-    ByteBuffer bytes = valid.records().buffer();
-    int start = bytes.position();
-    int end = bytes.limit();
-    if (end - start > log.config.segmentBytes()) {
-      return LogStep.of(
-          new AppendOutcome.Rejected(
-              Errors.RECORD_LIST_TOO_LARGE,
-              "the batches total "
-                  + (end - start)
-                  + " bytes, which exceeds segment.bytes ("
-                  + log.config.segmentBytes()
-                  + ")"));
+    AppendOutcome outcome = tryAppendValid(valid, leaderEpoch, origin, nowMs);
+    if (outcome != null) {
+      return LogStep.of(outcome);
     }
-    long baseOffset = log.logEndOffset;
-    long next = baseOffset;
-    // Metadata that was restored from a backup can have an older epoch, which readers would reject.
-    int batchEpoch = Math.max(leaderEpoch, log.epochs().latestEpoch());
-    for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
-      AppendOutcome rejection = log.producers.check(bytes, at, origin);
-      if (rejection != null) {
-        return LogStep.of(rejection);
+    Batches batches = atLogEnd(valid, leaderEpoch);
+    AppendOutcome declined = assignOffsets(batches, origin, nowMs);
+    if (declined != null) {
+      return LogStep.of(declined);
+    }
+    return LogStep.catching(
+            LogFailedException.class,
+            () -> appendWithEvents(batches, nowMs),
+            failure -> {
+              throw expectRetry(batches, failure, nowMs);
+            })
+        .thenReturn(() -> publish(valid));
+  }
+
+  private Batches atLogEnd(Valid valid, int leaderEpoch) {
+    ByteBuffer bytes = valid.records().buffer();
+    return new Batches(
+        bytes,
+        bytes.position(),
+        bytes.limit(),
+        log.logEndOffset + valid.offsetCount() - 1,
+        // Metadata that was restored from a backup can have an older epoch, which readers reject.
+        Math.max(leaderEpoch, log.epochs().latestEpoch()),
+        valid.maxTimestampMs());
+  }
+
+  /**
+   * Checks the batches against the state of their producers, and writes their offsets and their
+   * epoch into them.
+   *
+   * @return the outcome if they must not be appended, or else null
+   */
+  private @Nullable AppendOutcome assignOffsets(Batches batches, AppendOrigin origin, long nowMs) {
+    if (batches.sizeBytes() > log.config.segmentBytes()) {
+      return new AppendOutcome.Rejected(
+          Errors.RECORD_LIST_TOO_LARGE,
+          "the batches total "
+              + batches.sizeBytes()
+              + " bytes, which exceeds segment.bytes ("
+              + log.config.segmentBytes()
+              + ")");
+    }
+    ByteBuffer bytes = batches.bytes();
+    long next = log.logEndOffset;
+    for (int at = batches.start(); at < batches.end(); at += BatchLayout.sizeBytes(bytes, at)) {
+      AppendOutcome declined = log.producers.check(bytes, at, origin);
+      if (declined != null) {
+        return declined;
       }
       bytes.putLong(at, next);
-      bytes.putInt(at + BatchLayout.LEADER_EPOCH, batchEpoch);
+      bytes.putInt(at + BatchLayout.LEADER_EPOCH, batches.lastEpoch());
       next += BatchLayout.lastOffsetDelta(bytes, at) + 1L;
     }
     AppendOutcome.Rejected rejected = origin.rejection();
-    if (rejected != null) {
-      if (rejected.error().exception() instanceof RetriableException) {
-        log.producers.expectRetry(bytes, start, nowMs);
-      }
-      return LogStep.of(rejected);
+    if (rejected != null && rejected.error().exception() instanceof RetriableException) {
+      log.producers.expectRetry(bytes, batches.start(), nowMs);
     }
-    Batches batches = new Batches(bytes, start, end, next - 1, valid.maxTimestampMs());
-    return LogStep.catching(
-            LogFailedException.class,
-            () -> append(batches, nowMs),
-            failure -> {
-              if (failure.kind() == LogFailedException.Kind.SHORTAGE) {
-                log.producers.expectRetry(bytes, start, nowMs);
-              }
-              throw failure;
-            })
-        .thenReturn(() -> {
-          log.publish();
-          return new AppendOutcome.Appended(
-              baseOffset, batches.lastOffset(), valid.logAppendTimeMs());
-        });
+    return rejected;
+  }
+
+  private LogFailedException expectRetry(Batches batches, LogFailedException failure, long nowMs) {
+    if (failure.kind() == LogFailedException.Kind.SHORTAGE) {
+      log.producers.expectRetry(batches.bytes(), batches.start(), nowMs);
+    }
+    return failure;
+  }
+
+  private AppendOutcome publish(Valid appended) {
+    log.publish();
+    return new AppendOutcome.Appended(
+        log.logEndOffset - appended.offsetCount(),
+        log.logEndOffset - 1,
+        appended.logAppendTimeMs());
+  }
+
+  // ---- the follower's append
+
+  /**
+   * Like {@link PartitionLog#appendAsFollower}, for valid batches that need no event.
+   *
+   * @return false for other batches. Nothing has been appended, and the caller must call that
+   *     method.
+   * @throws LogFailedException if the write fails; the log is unchanged
+   */
+  public boolean tryAppendAsFollower(MemoryRecords records, long nowMs) {
+    FollowerAppend copy = new FollowerAppend(records.buffer(), nowMs);
+    Batches batches = copy.nextBatches();
+    if (!copy.isAtEnd || copy.gap != null || copy.rejection != null) {
+      return false;
+    }
+    if (batches.sizeBytes() == 0) {
+      return true;
+    }
+    if (needsEvents(batches, nowMs)) {
+      return false;
+    }
+    try {
+      append(batches, nowMs);
+      removeExpiredProducers(batches, nowMs);
+    } finally {
+      log.publish();
+    }
+    return true;
   }
 
   /** See {@link PartitionLog#appendAsFollower}. */
   LogStep<AppendOutcome> appendAsFollower(MemoryRecords records, long nowMs) {
     long baseOffset = log.logEndOffset;
-    FollowerAppend append = new FollowerAppend(records.buffer(), nowMs);
+    FollowerAppend copy = new FollowerAppend(records.buffer(), nowMs);
     // The batches that were appended before a failure are part of the log.
     return LogStep.withFinally(
-            () -> LogStep.repeat(() -> !append.isAtEnd, append::appendNext), log::publish)
+            () -> LogStep.repeat(() -> !copy.isAtEnd, copy::appendNext), log::publish)
         .thenReturn(() ->
-            append.rejection != null
-                ? append.rejection
+            copy.rejection != null
+                ? copy.rejection
                 : new AppendOutcome.Appended(baseOffset, log.logEndOffset - 1, -1));
   }
 
-  /** Appends the valid batches of a leader, with one write for each segment. */
+  private void removeExpiredProducers(Batches copied, long nowMs) {
+    log.producers.removeExpiredIfGrown(
+        copied.maxTimestampMs(), nowMs, log.config.producerExpirationMs());
+  }
+
+  /** Divides the valid batches of a leader into one write for each segment. */
   private final class FollowerAppend {
     private final ByteBuffer bytes;
     private final long nowMs;
     private int at;
     boolean isAtEnd;
-    private @Nullable BatchHeader gap;
+    @Nullable BatchHeader gap;
     AppendOutcome.@Nullable Rejected rejection;
 
     FollowerAppend(ByteBuffer bytes, long nowMs) {
@@ -170,13 +279,16 @@ public final class LogAppender {
       if (batches.sizeBytes() == 0) {
         return gap == null ? LogStep.done() : leaveGap(gap);
       }
-      return append(batches, nowMs)
-          .thenRun(() ->
-              log.producers.removeExpiredIfGrown(
-                  batches.maxTimestampMs(), nowMs, log.config.producerExpirationMs()));
+      if (needsEvents(batches, nowMs)) {
+        return appendWithEvents(batches, nowMs)
+            .thenRun(() -> removeExpiredProducers(batches, nowMs));
+      }
+      append(batches, nowMs);
+      removeExpiredProducers(batches, nowMs);
+      return LogStep.done();
     }
 
-    private Batches nextBatches() {
+    Batches nextBatches() {
       int start = at;
       long last = log.logEndOffset - 1;
       int epoch = log.epochs().latestEpoch();
@@ -187,7 +299,15 @@ public final class LogAppender {
         if (batch.sizeBytes() > bytes.limit() - at) {
           break;
         }
-        rejection = validateFollowerBatch(bytes, at, batch, last + 1, epoch);
+        rejection =
+            CopiedBatches.check(
+                log.partition,
+                bytes,
+                at,
+                batch,
+                last + 1,
+                epoch,
+                log.compaction().compactedOffset());
         if (rejection != null) {
           break;
         }
@@ -207,67 +327,65 @@ public final class LogAppender {
         maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
         at += batch.sizeBytes();
       }
-      return new Batches(bytes, start, at, last, maxTimestamp);
+      return new Batches(bytes, start, at, last, epoch, maxTimestamp);
     }
   }
 
-  private AppendOutcome.@Nullable Rejected validateFollowerBatch(
-      ByteBuffer bytes, int at, BatchHeader batch, long expectedOffset, int latestEpoch) {
-    if (batch.sizeBytes() < BatchLayout.HEADER_BYTES
-        || batch.magic() != BatchLayout.CURRENT_MAGIC
-        || batch.lastOffsetDelta() < 0
-        || BatchLayout.computedCrc(bytes, at, batch.sizeBytes()) != batch.crc()) {
-      return new AppendOutcome.Rejected(
-          Errors.CORRUPT_MESSAGE,
-          "the batch received for "
-              + log.partition
-              + " at offset "
-              + expectedOffset
-              + " is corrupt");
-    }
-    if (batch.baseOffset() < expectedOffset) {
-      return new AppendOutcome.Rejected(
-          Errors.OFFSET_OUT_OF_RANGE,
-          "the batch received for "
-              + log.partition
-              + " starts at offset "
-              + batch.baseOffset()
-              + ", but the log ends at "
-              + expectedOffset);
-    }
-    if (batch.baseOffset() > Math.max(expectedOffset, log.compaction().compactedOffset())) {
-      // The checksum does not cover the base offset.
-      return new AppendOutcome.Rejected(
-          Errors.CORRUPT_MESSAGE,
-          "the batch received for %s starts at offset %d instead of %d, and compaction does not explain the gap"
-              .formatted(log.partition, batch.baseOffset(), expectedOffset));
-    }
-    if (batch.leaderEpoch() < latestEpoch) {
-      return new AppendOutcome.Rejected(
-          Errors.CORRUPT_MESSAGE,
-          "the batch received for %s at offset %d has leader epoch %d, but follows epoch %d"
-              .formatted(log.partition, batch.baseOffset(), batch.leaderEpoch(), latestEpoch));
-    }
-    return null;
-  }
+  // ---- writing
 
   /**
-   * Complete batches whose offsets are assigned.
+   * Complete batches for one segment.
    *
    * @param end the exclusive end of their bytes
+   * @param lastOffset the offset of their last record
    */
   private record Batches(
-      ByteBuffer bytes, int start, int end, long lastOffset, long maxTimestampMs) {
+      ByteBuffer bytes, int start, int end, long lastOffset, int lastEpoch, long maxTimestampMs) {
     int sizeBytes() {
       return end - start;
     }
   }
 
+  /** Returns whether batches start a segment or a leader epoch, or may identify their segment. */
+  private boolean needsEvents(Batches batches, long nowMs) {
+    try {
+      return batches.lastEpoch() > log.epochs().latestEpoch()
+          || hasUnusedEpochs()
+          || !log.segments.active().identity().isFinal()
+          || log.newIdentity(log.manifest.state()) != null
+          || mustRoll(batches, nowMs);
+    } catch (IOException _) {
+      return true; // The append with events repeats the read, and handles its failure.
+    }
+  }
+
   /**
-   * Writes batches, and updates the leader epochs, the indexes and the producer state. Only the
-   * first batch of an epoch or of a segment has an event. Does not publish a new view.
+   * Writes batches that need no event, and updates the indexes and the producer state. Does not
+   * publish a new view.
    */
-  private LogStep<Void> append(Batches batches, long nowMs) {
+  private void append(Batches batches, long nowMs) {
+    log.reserve.admit(log.directory, batches.sizeBytes());
+    try {
+      truncatePartialWrite();
+      checkFileExists(nowMs);
+      log.manifest.prepare(NO_EVENTS).store(List.of()); // This stores any postponed events.
+      write(batches);
+    } catch (IOException e) {
+      throw onWriteFailed(batches, e);
+    }
+    try {
+      index(batches);
+    } catch (IOException e) {
+      throw onIndexFailed(e);
+    }
+    onAppended(batches);
+  }
+
+  /**
+   * Like {@link #append}, with a roll and new epochs before the write. The identity of the segment
+   * follows the write, because recovery takes a file that lacks the recorded batch for another one.
+   */
+  private LogStep<Void> appendWithEvents(Batches batches, long nowMs) {
     log.reserve.admit(log.directory, batches.sizeBytes());
     return LogStep.catching(
             IOException.class,
@@ -275,20 +393,16 @@ public final class LogAppender {
                 rollIfRequired(batches, nowMs)
                     .then(() -> startEpochs(batches, nowMs))
                     .thenRun(() -> write(batches)),
-            e -> {
-              log.reserve.onWriteFailed();
-              discardPartialWrite();
-              return fail("appending " + batches.sizeBytes() + " bytes", e);
-            })
-        .then(() -> index(batches));
+            e -> fail(onWriteFailed(batches, e)))
+        .then(() ->
+            LogStep.catching(
+                IOException.class, () -> indexAndIdentify(batches), e -> fail(onIndexFailed(e))))
+        .thenRun(() -> onAppended(batches));
   }
 
   private LogStep<Void> rollIfRequired(Batches batches, long nowMs) throws IOException {
-    if (partialWrite) {
-      log.segments.active().discardPartialWrite();
-      partialWrite = false;
-    }
-    if (!mustRoll(batches.sizeBytes(), batches.lastOffset(), batches.maxTimestampMs(), nowMs)) {
+    truncatePartialWrite();
+    if (!mustRoll(batches, nowMs)) {
       return LogStep.done();
     }
     // A gap before the batches becomes part of the new segment, so that the roll needs no sync.
@@ -300,12 +414,22 @@ public final class LogAppender {
   }
 
   private LogStep<Void> startEpochs(Batches batches, long nowMs) throws IOException {
+    checkFileExists(nowMs);
+    return log.manifest.persist(
+        ManifestWrite.required(epochsStartedIn(batches.bytes(), batches.start(), batches.end())));
+  }
+
+  private LogStep<Void> indexAndIdentify(Batches batches) throws IOException {
+    index(batches);
+    SegmentIdentified identity = log.newIdentity(log.manifest.state());
+    return identity == null ? LogStep.done() : log.record(identity);
+  }
+
+  private void checkFileExists(long nowMs) throws IOException {
     if (Math.abs(nowMs - checkedMs) >= CHECK_INTERVAL_MS) {
       log.segments.active().checkFileExists();
       checkedMs = nowMs;
     }
-    return log.manifest.persist(
-        ManifestWrite.required(epochsStartedIn(batches.bytes(), batches.start(), batches.end())));
   }
 
   private void write(Batches batches) throws IOException {
@@ -317,42 +441,32 @@ public final class LogAppender {
     partialWrite = false;
   }
 
-  private LogStep<Void> index(Batches batches) {
-    return LogStep.catching(
-        IOException.class,
-        () -> {
-          Segment active = log.segments.active();
-          for (int at = batches.start(); at < batches.end(); ) {
-            BatchHeader batch = BatchHeader.read(batches.bytes(), at);
-            active.indexBatch(batch, log.config.indexIntervalBytes());
-            ProducerReplay.applyBatch(log.producers, active, batches.bytes(), at);
-            if (batch.requiresSync()
-                || batch.nextOffset() - log.recoveryPoint >= log.config.flushMessages()) {
-              log.requireSync(batch.baseOffset(), batch.nextOffset());
-            }
-            at += batch.sizeBytes();
-          }
-          SegmentIdentified identity = log.newIdentity(log.manifest.state());
-          return (identity == null ? LogStep.done() : log.record(identity))
-              .thenRun(() ->
-                  log.onAppended(
-                      batches.bytes().slice(batches.start(), batches.sizeBytes()),
-                      batches.lastOffset() + 1));
-        },
-        e -> {
-          undoWrite();
-          return fail("indexing appended batches", e);
-        });
+  private void index(Batches batches) throws IOException {
+    Segment active = log.segments.active();
+    for (int at = batches.start(); at < batches.end(); ) {
+      BatchHeader batch = BatchHeader.read(batches.bytes(), at);
+      active.indexBatch(batch, log.config.indexIntervalBytes());
+      ProducerReplay.applyBatch(log.producers, active, batches.bytes(), at);
+      if (batch.requiresSync()
+          || batch.nextOffset() - log.recoveryPoint >= log.config.flushMessages()) {
+        log.requireSync(batch.baseOffset(), batch.nextOffset());
+      }
+      at += batch.sizeBytes();
+    }
   }
 
-  /** Returns the leader epochs that begin in the given batches, of which there are usually none. */
+  private void onAppended(Batches batches) {
+    log.onAppended(
+        batches.bytes().slice(batches.start(), batches.sizeBytes()), batches.lastOffset() + 1);
+  }
+
+  /** Returns the leader epochs that begin in the given batches. */
   private List<EpochStarted> epochsStartedIn(ByteBuffer bytes, int start, int end) {
-    List<EpochStarted> started = List.of();
+    List<EpochStarted> started = new ArrayList<>();
     int latest = log.epochs().latestEpoch();
     for (int at = start; at < end; at += BatchLayout.sizeBytes(bytes, at)) {
       int epoch = bytes.getInt(at + BatchLayout.LEADER_EPOCH);
       if (epoch > latest) {
-        started = started.isEmpty() ? new ArrayList<>() : started;
         started.add(new EpochStarted(epoch, BatchLayout.baseOffset(bytes, at)));
         latest = epoch;
       }
@@ -360,31 +474,17 @@ public final class LogAppender {
     return started;
   }
 
-  /** Removes the leader epochs that a failed append has started, and reports its failure. */
-  private LogStep<Void> fail(String operation, IOException cause) {
-    boolean hasUnusedEpochs = !log.epochs().truncatedToEnd(log.logEndOffset).equals(log.epochs());
-    return LogStep.catching(
-            IOException.class,
-            () -> hasUnusedEpochs ? log.record(new Truncated(log.logEndOffset)) : LogStep.done(),
-            _ -> LogStep.done()) // The first failure is the cause.
-        .thenRun(() -> {
-          throw LogFailedException.of(log.directory, operation, cause);
-        });
+  // ---- failed writes
+
+  private LogFailedException onWriteFailed(Batches batches, IOException cause) {
+    log.reserve.onWriteFailed();
+    discardPartialWrite();
+    return LogFailedException.of(
+        log.directory, "appending " + batches.sizeBytes() + " bytes", cause);
   }
 
-  /** Tries to truncate the bytes that a failed write left behind. */
-  void discardPartialWrite() {
-    try {
-      if (partialWrite) {
-        log.segments.active().discardPartialWrite();
-        partialWrite = false;
-      }
-    } catch (IOException e) {
-      // The next append retries this. Until then, no reader reads past the end of the segment.
-    }
-  }
-
-  private void undoWrite() {
+  /** Undoes the write, and returns the failure to report. */
+  private LogFailedException onIndexFailed(IOException cause) {
     try {
       log.segments
           .active()
@@ -393,26 +493,60 @@ public final class LogAppender {
     } catch (IOException e) {
       throw LogFailedException.of(log.directory, "undoing a failed append", e);
     }
+    return LogFailedException.of(log.directory, "indexing appended batches", cause);
   }
 
-  private boolean mustRoll(int appendBytes, long lastOffset, long maxTimestamp, long nowMs)
-      throws IOException {
+  /** Removes the leader epochs that a failed append has started, and throws its failure. */
+  private LogStep<Void> fail(LogFailedException failure) {
+    return LogStep.catching(
+            IOException.class,
+            () -> hasUnusedEpochs() ? log.record(new Truncated(log.logEndOffset)) : LogStep.done(),
+            _ -> LogStep.done()) // The first failure is the cause.
+        .thenRun(() -> {
+          throw failure;
+        });
+  }
+
+  private boolean hasUnusedEpochs() {
+    List<LeaderEpochHistory.Entry> epochs = log.epochs().entries();
+    return !epochs.isEmpty() && epochs.getLast().startOffset() >= log.logEndOffset;
+  }
+
+  /** Tries to truncate the bytes that a failed write left behind. */
+  void discardPartialWrite() {
+    try {
+      truncatePartialWrite();
+    } catch (IOException e) {
+      // The next append retries this. Until then, no reader reads past the end of the segment.
+    }
+  }
+
+  private void truncatePartialWrite() throws IOException {
+    if (partialWrite) {
+      log.segments.active().discardPartialWrite();
+      partialWrite = false;
+    }
+  }
+
+  // ---- rolling
+
+  private boolean mustRoll(Batches batches, long nowMs) throws IOException {
     Segment active = log.segments.active();
     int size = active.sizeBytes();
-    if (!fitsSegment(active.baseOffset(), lastOffset)) {
+    if (!fitsSegment(active.baseOffset(), batches.lastOffset())) {
       return true;
     }
     if (size == 0) {
       return false;
     }
-    if (size > log.config.segmentBytes() - appendBytes
+    if (size > log.config.segmentBytes() - batches.sizeBytes()
         || full(active.currentIndex(SegmentIndex.Kind.OFFSET))
         || full(active.currentIndex(SegmentIndex.Kind.TIME))) {
       return true;
     }
     long first = active.firstTimestamp();
-    long waited =
-        first >= 0 && maxTimestamp >= 0 ? maxTimestamp - first : nowMs - active.createdMs();
+    long last = batches.maxTimestampMs();
+    long waited = first >= 0 && last >= 0 ? last - first : nowMs - active.createdMs();
     return waited > log.config.rollMs() - rollJitterMs;
   }
 

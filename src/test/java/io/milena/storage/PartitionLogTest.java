@@ -79,6 +79,54 @@ class PartitionLogTest {
         .run();
   }
 
+  private boolean appendsWithoutEvents(int epoch) {
+    long endOffset = log.logEndOffset();
+    AppendOutcome outcome =
+        log.appender()
+            .tryAppendAsLeader(
+                LogFixtures.batch(NOW_MS, 3, 50), epoch, AppendOrigin.CLIENT, NOW_MS);
+    assertThat(log.view().logEndOffset()).isEqualTo(outcome == null ? endOffset : endOffset + 3);
+    return outcome != null;
+  }
+
+  @Test
+  void onlyTheFirstBatchOfAnEpochOrOfASegmentNeedsEvents() {
+    assertThat(appendsWithoutEvents(0)).isFalse();
+    append(0);
+    assertThat(appendsWithoutEvents(0)).isTrue();
+    assertThat(appendsWithoutEvents(1)).isFalse();
+    append(1);
+    long manifestNumber = log.manifest().number();
+    while (appendsWithoutEvents(1)) {
+      assertThat(log.manifest().number()).isEqualTo(manifestNumber);
+    }
+    assertThat(log.segmentCount()).isEqualTo(1);
+    append(1);
+    assertThat(log.segmentCount()).isEqualTo(2);
+    assertThat(appendsWithoutEvents(1)).isTrue();
+  }
+
+  @Test
+  void followerAppendsWithoutEventsOnlyWhatContinuesItsEpoch() {
+    SimpleRecord record = Batches.record(NOW_MS, "k", "v");
+    LogAppender appender = log.appender();
+    assertThat(appender.tryAppendAsFollower(copied(0, 0, record), NOW_MS)).isFalse();
+    log.appendAsFollower(copied(0, 0, record), NOW_MS).run();
+
+    assertThat(appender.tryAppendAsFollower(copied(1, 0, record), NOW_MS)).isTrue();
+    assertThat(appender.tryAppendAsFollower(copied(2, 1, record), NOW_MS))
+        .as("a new epoch")
+        .isFalse();
+    assertThat(appender.tryAppendAsFollower(copied(3, 0, record), NOW_MS)).as("a gap").isFalse();
+    assertThat(log.view().logEndOffset()).isEqualTo(2);
+  }
+
+  private static MemoryRecords copied(long offset, int epoch, SimpleRecord record) {
+    MemoryRecords batch = Batches.batch().at(offset).of(record);
+    batch.buffer().putInt(BatchLayout.LEADER_EPOCH, epoch);
+    return batch;
+  }
+
   @Test
   void batchThatRequiresASyncHoldsBackAcknowledgementsUntilItIsFlushed() {
     append(0);
