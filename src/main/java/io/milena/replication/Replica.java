@@ -2,6 +2,7 @@ package io.milena.replication;
 
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.Prevalidation;
 import io.milena.storage.producer.ActiveProducer;
 import io.milena.storage.segment.ReadWatch;
 import io.milena.storage.segment.RepairOutcome;
@@ -49,6 +50,17 @@ public interface Replica extends ReadWatch {
    * bounded number of appends is queued.
    */
   CompletionStage<Void> opened();
+
+  /**
+   * Validates a client's batch on the calling thread, which saves the replica's actor that work.
+   * This method never blocks, and does not modify the batch.
+   *
+   * @return the evidence for {@link AppendOrigin#withPrevalidation}, or null if {@link #append}
+   *     must validate the batch, as it must for every invalid one
+   */
+  default @Nullable Prevalidation prevalidate(MemoryRecords records) {
+    return null;
+  }
 
   /**
    * Appends records as the leader.

@@ -15,6 +15,7 @@ import io.milena.security.Authorizer;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.batch.Prevalidation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,9 +47,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles Produce. It passes each partition's batches unchanged to the leader replica, and responds
- * when every partition has a result. From version 10, a client that contacted the wrong node
- * receives the current leader (KIP-951).
+ * Handles Produce. It validates each partition's batch, passes it unchanged to the leader replica,
+ * and responds when every partition has a result. From version 10, a client that contacted the
+ * wrong node receives the current leader (KIP-951).
  */
 public final class ProduceHandler implements ApiHandler {
 
@@ -63,6 +64,12 @@ public final class ProduceHandler implements ApiHandler {
 
   private static final short FIRST_VERSION_THAT_ADDS_PARTITIONS = 12;
   private static final short FIRST_VERSION_WITH_ABORTABLE = 11;
+
+  /**
+   * The batches of one request that are validated on its event loop, which no other thread can take
+   * over meanwhile. The replicas validate the rest. This is the default {@code max.request.size}.
+   */
+  private static final int PREVALIDATED_BYTES_MAX = 1 << 20;
 
   private final LeaderLookup lookup;
   private final TransactionGate gate;
@@ -201,6 +208,9 @@ public final class ProduceHandler implements ApiHandler {
     }
     replica.served().appended(records.sizeInBytes());
     Append append = new Append(context, request, topic, replica, records, response, result);
+    if (result.mayPrevalidate(records.sizeInBytes())) {
+      append.prevalidation = replica.prevalidate(records);
+    }
     result.onPartitionStarted();
     if (inspector != null && inspector.wants(replica.partition())) {
       inspector.inspect(replica.partition(), records, append::onInspected);
@@ -228,6 +238,7 @@ public final class ProduceHandler implements ApiHandler {
     private final MemoryRecords records;
     private final PartitionProduceResponse response;
     private final PendingResponse pendingResponse;
+    private @Nullable Prevalidation prevalidation;
     private boolean isWritten;
     private AppendOutcome.@Nullable Rejected rejection;
 
@@ -252,8 +263,8 @@ public final class ProduceHandler implements ApiHandler {
     }
 
     /**
-     * Continues after validation. A rejected batch is still passed to the log, which holds its
-     * producer's state.
+     * Continues after the {@link BatchInspector}. A rejected batch is still passed to the log,
+     * which holds its producer's state.
      */
     void onInspected(AppendOutcome.@Nullable Rejected reason) {
       rejection = reason;
@@ -268,7 +279,9 @@ public final class ProduceHandler implements ApiHandler {
           .append(
               records,
               -1,
-              (rejection == null ? origin : origin.withRejection(rejection)).withMemory(this),
+              (rejection == null ? origin : origin.withRejection(rejection))
+                  .withMemory(this)
+                  .withPrevalidation(prevalidation),
               request.acks(),
               request.timeoutMs(),
               listener)
@@ -587,9 +600,18 @@ public final class ProduceHandler implements ApiHandler {
     /** The topics of the response by name, or null while the request has named only one. */
     private @Nullable Map<String, TopicProduceResponse> topics;
 
+    private int prevalidatedBytes;
+
     PendingResponse(RequestContext context, short acks) {
       this.context = context;
       this.acks = acks;
+    }
+
+    /** Counts a batch against {@link #PREVALIDATED_BYTES_MAX}, and returns whether it fits. */
+    boolean mayPrevalidate(int sizeBytes) {
+      boolean fits = sizeBytes <= PREVALIDATED_BYTES_MAX - prevalidatedBytes;
+      prevalidatedBytes += fits ? sizeBytes : 0;
+      return fits;
     }
 
     /**

@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param rejection the rejection to return instead of appending the batches, or null. The log's own
  *     checks take precedence, because the batches may be duplicates.
  * @param memory decides whether the batches may add producer state, or null if they always may
+ * @param prevalidation the validation that the sender has done for a client's batch, or null
  */
 public record AppendOrigin(
     boolean isClient,
     long verification,
     boolean hasEpochPerTransaction,
     AppendOutcome.@Nullable Rejected rejection,
-    @Nullable ProducerMemory memory) {
+    @Nullable ProducerMemory memory,
+    @Nullable Prevalidation prevalidation) {
 
   /** Limits the producer state that a client can add to a partition. */
   @FunctionalInterface
@@ -44,17 +46,25 @@ public record AppendOrigin(
   public static final AppendOrigin COORDINATOR_OF_EPOCHS = new AppendOrigin(false, 0, true);
 
   private AppendOrigin(boolean isClient, long verification, boolean hasEpochPerTransaction) {
-    this(isClient, verification, hasEpochPerTransaction, null, null);
+    this(isClient, verification, hasEpochPerTransaction, null, null, null);
   }
 
   /** Returns a copy of this origin whose batches are rejected instead of appended. */
   public AppendOrigin withRejection(AppendOutcome.Rejected rejection) {
-    return new AppendOrigin(isClient, verification, hasEpochPerTransaction, rejection, memory);
+    return new AppendOrigin(
+        isClient, verification, hasEpochPerTransaction, rejection, memory, prevalidation);
   }
 
   /** Returns a copy of this origin whose producer state is limited. */
   public AppendOrigin withMemory(ProducerMemory memory) {
-    return new AppendOrigin(isClient, verification, hasEpochPerTransaction, rejection, memory);
+    return new AppendOrigin(
+        isClient, verification, hasEpochPerTransaction, rejection, memory, prevalidation);
+  }
+
+  /** Returns a copy of this origin whose batch need not be validated again, unless it is null. */
+  public AppendOrigin withPrevalidation(@Nullable Prevalidation prevalidation) {
+    return new AppendOrigin(
+        isClient, verification, hasEpochPerTransaction, rejection, memory, prevalidation);
   }
 
   /**

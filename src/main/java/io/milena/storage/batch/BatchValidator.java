@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * compression.type} differs from the producer's. Each batch gets one CRC check and one pass over
  * its records, in place or during streaming decompression, without creating record objects. Unlike
  * Kafka, this class rejects a batch that decompresses to more than 256 MiB.
+ *
+ * <p>Any thread can {@link #prevalidate} a client's batch. The log's owner then only completes its
+ * header, so the validation for one partition can use several cores.
  */
 public final class BatchValidator {
 
@@ -59,6 +62,34 @@ public final class BatchValidator {
   }
 
   /**
+   * Validates a client's batch without modifying it. This never blocks, and takes time in
+   * proportion to the size of the batch as it was sent, so an event loop may call it.
+   *
+   * @param nowMs the wall-clock time, for the timestamp limits
+   * @return the evidence for {@link AppendOrigin#withPrevalidation}, or null if {@link #validate}
+   *     must decide, because the batch is invalid, needs another compression, or is expensive to
+   *     decompress
+   */
+  public @Nullable Prevalidation prevalidate(MemoryRecords records, long nowMs) {
+    ByteBuffer buffer = records.buffer();
+    int start = buffer.position();
+    int sizeBytes = buffer.remaining();
+    if (checkShape(buffer, start, buffer.limit(), AppendOrigin.CLIENT) != null
+        || mustRewrite(buffer, start)
+        || checkHeader(buffer, start, sizeBytes, AppendOrigin.CLIENT) != null) {
+      return null;
+    }
+    RecordFaults faults = RecordFaults.of(config, !logAppendTime, nowMs);
+    boolean isWellFormed =
+        isCompressed(buffer, start)
+            ? CompressedBatches.passesQuickCheck(buffer, start, sizeBytes, faults)
+            : RecordWalk.check(buffer, start, sizeBytes, faults) == null;
+    return isWellFormed && faults.rejection() == null
+        ? new Prevalidation(records, config, faults.maxTimestampMs())
+        : null;
+  }
+
+  /**
    * Validates batches and prepares them for appending. Malformed input never causes an exception.
    *
    * @param records the batches between the buffer's position and limit, which may be modified
@@ -67,6 +98,29 @@ public final class BatchValidator {
    *     INVALID_RECORD, INVALID_TIMESTAMP, INVALID_TXN_STATE or MESSAGE_TOO_LARGE
    */
   public BatchValidation validate(MemoryRecords records, AppendOrigin origin, long nowMs) {
+    Prevalidation earlier = origin.prevalidation();
+    return earlier != null && earlier.appliesTo(records, config)
+        ? completeHeader(records, origin, earlier, nowMs)
+        : validateFully(records, origin, nowMs);
+  }
+
+  /** LogAppendTime is assigned only now, so that it follows the order of the offsets. */
+  private BatchValidation completeHeader(
+      MemoryRecords records, AppendOrigin origin, Prevalidation earlier, long nowMs) {
+    ByteBuffer buffer = records.buffer();
+    int count = BatchLayout.recordCount(buffer, buffer.position());
+    long maxTimestampMs = logAppendTime ? nowMs : earlier.maxTimestampMs();
+    normalizeHeader(buffer, buffer.position(), buffer.remaining(), origin, maxTimestampMs);
+    return new BatchValidation.Valid(
+        records,
+        1,
+        count,
+        maxTimestampMs,
+        maxTimestampMs == RecordBatch.NO_TIMESTAMP ? -1 : count - 1,
+        logAppendTime ? nowMs : RecordBatch.NO_TIMESTAMP);
+  }
+
+  private BatchValidation validateFully(MemoryRecords records, AppendOrigin origin, long nowMs) {
     ByteBuffer buffer = records.buffer();
     int start = buffer.position();
     int end = endOfBatches(buffer, start, buffer.limit());
@@ -102,7 +156,7 @@ public final class BatchValidator {
       } else {
         content = checkRecords(buffer, position, sizeBytes, faults);
         if (content == null) {
-          normalizeHeader(buffer, position, sizeBytes, origin, nowMs, faults);
+          normalizeHeader(buffer, position, sizeBytes, origin, batchMaxTimestamp(nowMs, faults));
           if (rewritten != null) {
             copy(buffer, position, position + sizeBytes, rewritten);
           }
@@ -310,16 +364,10 @@ public final class BatchValidator {
    * which would expire its tombstones too early in this log.
    */
   private void normalizeHeader(
-      ByteBuffer buffer,
-      int position,
-      int sizeBytes,
-      AppendOrigin origin,
-      long nowMs,
-      RecordFaults faults) {
+      ByteBuffer buffer, int position, int sizeBytes, AppendOrigin origin, long maxTimestampMs) {
     int allowed = PRODUCERS_ATTRIBUTES | (origin.isClient() ? 0 : BatchLayout.SYNC_REQUIRED_FLAG);
     int came = BatchLayout.attributes(buffer, position);
     int attributes = (came & allowed) | (logAppendTime ? BatchLayout.LOG_APPEND_TIME_FLAG : 0);
-    long maxTimestampMs = batchMaxTimestamp(nowMs, faults);
     if (attributes != came || maxTimestampMs != BatchLayout.maxTimestamp(buffer, position)) {
       buffer.putShort(position + BatchLayout.ATTRIBUTES, (short) attributes);
       buffer.putLong(position + BatchLayout.MAX_TIMESTAMP, maxTimestampMs);

@@ -33,6 +33,9 @@ public final class CompressedBatches {
    */
   public static final long DECOMPRESSED_BYTES_MAX = 256L << 20;
 
+  /** Bounds the work of {@link #passesQuickCheck} by the bytes that a client has sent. */
+  private static final int QUICK_RATIO_MAX = 32;
+
   /** The approximate heap size of a decompressor that has no blocks. */
   static final int STREAM_BUFFER_BYTES = 128 << 10;
 
@@ -84,17 +87,30 @@ public final class CompressedBatches {
     if (bomb != null) {
       return bomb;
     }
-    Scratch scratch = SCRATCH.get();
-    try (var _ = DECOMPRESSORS.reserve(blockBytes(buffer, position, sizeBytes));
-        InputStream decompressed = decompress(buffer, position, sizeBytes)) {
+    try (var _ = DECOMPRESSORS.reserve(blockBytes(buffer, position, sizeBytes))) {
+      return walk(buffer, position, sizeBytes, DECOMPRESSED_BYTES_MAX, faults);
+    }
+  }
+
+  /**
+   * Like {@link #check}, for a thread that must neither wait for memory nor work for long.
+   *
+   * @return false if the batch is malformed, has large blocks, or has an extreme compression ratio
+   */
+  static boolean passesQuickCheck(
+      ByteBuffer buffer, int position, int sizeBytes, RecordFaults faults) {
+    long maxBytes = Math.min((long) sizeBytes * QUICK_RATIO_MAX, DECOMPRESSED_BYTES_MAX);
+    return checkSnappyFrames(buffer, position, sizeBytes) == null
+        && blockBytes(buffer, position, sizeBytes) <= STREAM_BUFFER_BYTES
+        && walk(buffer, position, sizeBytes, maxBytes, faults) == null;
+  }
+
+  private static AppendOutcome.@Nullable Rejected walk(
+      ByteBuffer buffer, int position, int sizeBytes, long maxBytes, RecordFaults faults) {
+    try (InputStream decompressed = decompress(buffer, position, sizeBytes)) {
       String malformed =
           RecordWalk.check(
-              buffer,
-              position,
-              decompressed,
-              DECOMPRESSED_BYTES_MAX,
-              scratch.decompressed(),
-              faults);
+              buffer, position, decompressed, maxBytes, SCRATCH.get().decompressed(), faults);
       return malformed == null
           ? null
           : new AppendOutcome.Rejected(

@@ -23,6 +23,8 @@ import io.milena.storage.LogDirectory;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.BatchValidator;
+import io.milena.storage.batch.Prevalidation;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.manifest.ManifestWrite;
 import io.milena.storage.manifest.ReplayedManifest;
@@ -338,6 +340,13 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   @Override
   public CompletionStage<Void> opened() {
     return opened;
+  }
+
+  @Override
+  public @Nullable Prevalidation prevalidate(MemoryRecords records) {
+    return view().role() == ReplicaRole.LEADER
+        ? new BatchValidator(config().log()).prevalidate(records, services.clock().wallClockMs())
+        : null;
   }
 
   @Override
