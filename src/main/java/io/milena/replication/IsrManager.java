@@ -28,10 +28,10 @@ public final class IsrManager {
 
   /** The actions that the manager triggers. They are called synchronously from its methods. */
   public interface Effects {
-    /** Makes a partition's local leader count a replica; see {@link ReplicaCore#join}. */
+    /** Makes a partition's local leader count a replica; see {@link Leading#join}. */
     void join(TopicIdPartition partition, int leaderEpoch, int node, long nodeEpoch);
 
-    /** Makes the leader stop counting a joining replica; see {@link ReplicaCore#withdraw}. */
+    /** Makes the leader stop counting a joining replica; see {@link Leading#withdraw}. */
     void withdraw(TopicIdPartition partition, int leaderEpoch, int node);
 
     /**

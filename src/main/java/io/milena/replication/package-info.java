@@ -1,6 +1,6 @@
 /**
- * The replication protocol of a partition: leader and follower progress, the high watermark, ISR
- * management and divergence detection.
+ * The replication protocol of a partition: the roles of a replica, the progress of followers, the
+ * high watermark, ISR management and divergence detection.
  */
 @NullMarked
 package io.milena.replication;

@@ -10,6 +10,7 @@ import io.milena.replication.LeaderResponse;
 import io.milena.replication.MirrorAppend;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaCore;
+import io.milena.replication.Roles;
 import io.milena.replication.stream.FollowerStream;
 import io.milena.replication.stream.LeaderStream;
 import io.milena.storage.PartitionLog;
@@ -106,7 +107,7 @@ class MirrorFetchTest {
     var append =
         (MirrorFetch.Append)
             MirrorFetch.next(core.view(), response.logStartOffset()).onResponse(response, false);
-    assertThat(core.appendMirrored(append.append(), 0).run().orElse(null)).isNull();
+    assertThat(Roles.leading(core).appendMirrored(append.append(), 0).run().orElse(null)).isNull();
     return append.append();
   }
 
@@ -151,7 +152,7 @@ class MirrorFetchTest {
   @Test
   void aResponseIsAppliedOnlyOnce() {
     MirrorAppend append = copy(leader, response(batch(0, 1)));
-    assertThat(leader.appendMirrored(append, 0).run().orElse(null).error())
+    assertThat(Roles.leading(leader).appendMirrored(append, 0).run().orElse(null).error())
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
   }
 

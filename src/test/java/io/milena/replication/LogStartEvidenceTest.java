@@ -138,7 +138,7 @@ class LogStartEvidenceTest {
               position.end().offset(),
               position.durableEndOffset(),
               0));
-      leader.recordAgreedExpiry().run();
+      Roles.leading(leader).recordAgreedExpiry().run();
     }
 
     void assertLog(long startOffset, int copies) {
@@ -159,10 +159,10 @@ class LogStartEvidenceTest {
     new Node(ONE_WEEK, 5, 5).expireOnDay(9).assertLog(3, 0);
     Node follower = new Node(ONE_WEEK, 5, 5);
     assertThat(follower.fetchOnDay(8).isEnded()).isFalse();
-    follower.core.reviewLeaderStart(8 * DAY_MS).run();
+    Roles.following(follower.core).reviewLeaderStart(8 * DAY_MS).run();
     follower.assertLog(0, 0);
 
-    follower.core.reviewLeaderStart(9 * DAY_MS).run();
+    Roles.following(follower.core).reviewLeaderStart(9 * DAY_MS).run();
     follower.assertLog(3, 0);
     assertThat(follower.log.view().deletedOffset()).isZero();
   }
@@ -219,7 +219,7 @@ class LogStartEvidenceTest {
   @Test
   void deleteRecordsSurvivesARestartAndAppliesBelowTheLeadersLogStart() throws IOException {
     Node leader = new Node(ONE_WEEK, 5, 5).expireOnDay(9);
-    leader.core.deleteRecords(2, new CompletableFuture<>()).run();
+    Roles.leading(leader.core).deleteRecords(2, new CompletableFuture<>()).run();
     leader.restart(5);
     Node inSync = new Node(ONE_WEEK, 5, 5);
     inSync.fetchOnDay(5);
@@ -232,7 +232,7 @@ class LogStartEvidenceTest {
 
   @Test
   void followerAppliesADeletionAlthoughItCannotAppend() {
-    new Node(ONE_WEEK, 5, 5).core.deleteRecords(3, new CompletableFuture<>()).run();
+    Roles.leading(new Node(ONE_WEEK, 5, 5).core).deleteRecords(3, new CompletableFuture<>()).run();
     Node follower = new Node(ONE_WEEK, 4, 1);
     disk.fillWhen(() -> true);
 
@@ -285,7 +285,7 @@ class LogStartEvidenceTest {
     Node follower = new Node(ONE_WEEK, 5, 5);
     follower.fetchOnDay(5);
     CompletableFuture<Long> response = new CompletableFuture<>();
-    leader.core.deleteRecords(5, response).run();
+    Roles.leading(leader.core).deleteRecords(5, response).run();
     follower.acknowledge();
     assertThat(response).isNotDone();
     follower.fetchOnDay(5);

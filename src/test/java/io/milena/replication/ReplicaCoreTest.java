@@ -520,13 +520,13 @@ class ReplicaCoreTest {
     core.onLogEnd();
     core.onFollowerPosition(new FollowerPosition(2, 0, 1, 0, 0, 4, 4, 0));
     CompletableFuture<Long> deleted = new CompletableFuture<>();
-    assertThat(core.deleteRecords(3, deleted).run()).isTrue();
-    core.completeDeletions();
+    assertThat(Roles.leading(core).deleteRecords(3, deleted).run()).isTrue();
+    Roles.leading(core).completeDeletions();
     assertThat(deleted).isNotDone();
     core.onFollowerPosition(new FollowerPosition(2, 0, 1, 3, 3, 4, 4, 0));
     assertThat(deleted).isCompletedWithValue(3L);
     CompletableFuture<Long> given = new CompletableFuture<>();
-    core.deleteRecords(-1, given).run();
+    Roles.leading(core).deleteRecords(-1, given).run();
     core.follow(2, 2).run();
     assertThatThrownBy(given::join).hasCauseInstanceOf(NotLeaderOrFollowerException.class);
   }
@@ -561,14 +561,13 @@ class ReplicaCoreTest {
   }
 
   @Test
-  void onlyALeaderDeletesCommittedRecordsOfAWritableTopic() {
+  void leaderDeletesOnlyCommittedRecordsOfAWritableTopic() {
     append(log, 1, 4);
-    assertDeletionFails(0, "does not lead");
     core.lead(1, REPLICAS, List.of(1), 1, 0).run();
     assertDeletionFails(5, "high watermark 4");
     CompletableFuture<Long> deleted = new CompletableFuture<>();
-    core.deleteRecords(0, deleted).run();
-    core.completeDeletions();
+    Roles.leading(core).deleteRecords(0, deleted).run();
+    Roles.leading(core).completeDeletions();
     assertThat(deleted).isCompletedWithValue(0L);
 
     core.reconfigure(new ReplicaConfig(LogConfig.of(Map.of("cleanup.policy", "compact")), 1));
@@ -579,7 +578,7 @@ class ReplicaCoreTest {
 
   private void assertDeletionFails(long offset, String reason) {
     CompletableFuture<Long> reply = new CompletableFuture<>();
-    assertThat(core.deleteRecords(offset, reply).run()).isFalse();
+    assertThat(Roles.leading(core).deleteRecords(offset, reply).run()).isFalse();
     assertThat(reply.exceptionNow()).hasMessageContaining(reason);
   }
 
@@ -645,11 +644,11 @@ class ReplicaCoreTest {
     append(log, 1, 1);
     core.onLogEnd();
 
-    core.review(15, 100, 30);
-    core.review(115, 115, 30);
+    Roles.leading(core).review(15, 100, 30);
+    Roles.leading(core).review(115, 115, 30);
     assertThat(lagging).isEmpty();
 
-    core.review(131, 131, 30);
+    Roles.leading(core).review(131, 131, 30);
     assertThat(lagging).containsExactly(2);
   }
 }

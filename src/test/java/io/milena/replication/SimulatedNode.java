@@ -439,7 +439,9 @@ final class SimulatedNode {
     notifyIsrManager(now -> {
       isrManager.onReview(now);
       for (SimulatedReplica replica : List.copyOf(replicas.values())) {
-        replica.core.review(nowNanos(), nowNanos(), LAG_MAX_MS * MILLI);
+        replica
+            .leading()
+            .ifPresent(leading -> leading.review(nowNanos(), nowNanos(), LAG_MAX_MS * MILLI));
       }
     });
     later(LAG_MAX_MS / 2, this::review);
@@ -463,14 +465,14 @@ final class SimulatedNode {
       }
       SimulatedReplica replica = replicas.get(partition);
       if (replica != null && !replica.isOffline()) {
-        replica.core.join(leaderEpoch, node, epoch);
+        replica.leading().ifPresent(leading -> leading.join(leaderEpoch, node, epoch));
       }
     }
 
     @Override
     public void withdraw(TopicIdPartition partition, int leaderEpoch, int node) {
       SimulatedReplica replica = replicas.get(partition);
-      if (replica != null && !replica.isOffline() && replica.core.withdraw(leaderEpoch, node)) {
+      if (replica != null && !replica.isOffline() && replica.withdraw(leaderEpoch, node)) {
         replica.changed();
       }
     }
@@ -497,9 +499,7 @@ final class SimulatedNode {
               notifyIsrManager(now -> {
                 if (world.fault == ReplicationFault.RESPONSE_ENDS_THE_WAIT && reply != null) {
                   for (SimulatedReplica replica : replicas.values()) {
-                    proposal
-                        .isr()
-                        .forEach(node -> replica.core.withdraw(proposal.leaderEpoch(), node));
+                    proposal.isr().forEach(node -> replica.withdraw(proposal.leaderEpoch(), node));
                     replica.changed();
                   }
                 }

@@ -3,6 +3,8 @@ package io.milena.replication;
 import io.milena.storage.batch.AppendOutcome;
 import io.milena.storage.segment.CompactionState;
 import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.TopicIdPartition;
 
@@ -42,6 +44,15 @@ final class SimulatedReplica implements IsrListener {
 
   boolean isOffline() {
     return offline;
+  }
+
+  Optional<Leading> leading() {
+    return core.roleState() instanceof Leading leading ? Optional.of(leading) : Optional.empty();
+  }
+
+  /** See {@link Leading#withdraw}. */
+  boolean withdraw(int leaderEpoch, int nodeId) {
+    return core.roleState() instanceof Leading leading && leading.withdraw(leaderEpoch, nodeId);
   }
 
   void reconfigure(ReplicaConfig newConfig) {
@@ -160,9 +171,10 @@ final class SimulatedReplica implements IsrListener {
     if (!offline && durable > 0) {
       long offset = start + 1 + node.world.random.nextLong(durable);
       node.world.checker.onDeleted(key, offset);
-      core.deleteRecords(offset, new CompletableFuture<>()).run();
+      leading()
+          .ifPresent(leading -> leading.deleteRecords(offset, new CompletableFuture<>()).run());
       changed();
-      core.completeDeletions();
+      leading().ifPresent(Leading::completeDeletions);
     }
   }
 
@@ -176,8 +188,15 @@ final class SimulatedReplica implements IsrListener {
     }
     long end = log.logEndOffset();
     boolean wasPartial = log.compaction().isPartial(end);
+    boolean onlyAppends =
+        core.roleState() instanceof Following following && following.onlyAppends(response);
+    List<Object> before = stateThatNoAppendChanges();
     try {
       FollowerAppendResult followed = core.onLeaderResponse(response, 0).run();
+      // The actor would have appended these records without asking the core.
+      if (onlyAppends && (log.logEndOffset() < end || !stateThatNoAppendChanges().equals(before))) {
+        throw new AssertionError(node + " has done more than append for " + response + ": " + this);
+      }
       if (followed instanceof FollowerAppendResult.Disputed) {
         throw new AssertionError(node + " has committed records that its leader lacks: " + this);
       }
@@ -198,6 +217,15 @@ final class SimulatedReplica implements IsrListener {
       changed();
       return false;
     }
+  }
+
+  private List<Object> stateThatNoAppendChanges() {
+    return List.of(
+        log.logStartOffset(),
+        log.deletedOffset(),
+        log.confirmedEpoch(),
+        log.compaction(),
+        core.view().rejectedStartOffset());
   }
 
   @Override

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Briefly holds batches that arrive too early, which is common right after a leader change.
@@ -52,6 +54,44 @@ final class EarlyBatches {
     /** Returns whether the batch has been held for the maximum time. */
     boolean isLate(long nowNanos) {
       return nanosToDeadline(nowNanos) <= 0;
+    }
+  }
+
+  /** One more attempt for each held batch of a producer, in the order of their arrival. */
+  static final class Retry {
+    private final ArrayDeque<Held> batches = new ArrayDeque<>();
+    private boolean isAnyAppended;
+    private boolean isAnyLate;
+
+    boolean hasNext() {
+      return !batches.isEmpty();
+    }
+
+    /** Returns the same batch until {@link #onAttempted} is called. */
+    ReplicaCommand.Append next() {
+      return batches.getFirst().append();
+    }
+
+    /**
+     * Returns the next batch, which was rejected again, or null if it must not be held any longer.
+     * That includes the batches after an expired one, because they would overtake it.
+     */
+    @Nullable Held keepWaiting(long nowNanos) {
+      isAnyLate |= batches.getFirst().isLate(nowNanos);
+      return isAnyLate ? null : batches.getFirst();
+    }
+
+    void onAttempted(boolean isAppended) {
+      batches.removeFirst();
+      isAnyAppended |= isAppended;
+    }
+
+    boolean isAnyAppended() {
+      return isAnyAppended;
+    }
+
+    void rejectRemaining(TopicPartition partition) {
+      batches.forEach(batch -> batch.append().reject(partition));
     }
   }
 
@@ -100,10 +140,10 @@ final class EarlyBatches {
     return held.stream().map(Held::producerId).collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  /** Removes and returns a producer's batches in arrival order. */
-  ArrayDeque<Held> take(long producerId) {
-    ArrayDeque<Held> taken = new ArrayDeque<>();
-    held.removeIf(each -> each.producerId() == producerId && taken.add(each));
+  /** Removes a producer's batches for a retry. */
+  Retry take(long producerId) {
+    Retry taken = new Retry();
+    held.removeIf(each -> each.producerId() == producerId && taken.batches.add(each));
     return taken;
   }
 

@@ -13,7 +13,6 @@ import io.milena.storage.manifest.ReplayedManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +32,6 @@ final class OperationRunner {
   private final TypedActorContext<Object> context;
   private final ReplicaHandle handle;
   private final UnaryOperator<Behavior<ReplicaCommand>> persistence;
-  private final Function<ReplicaCommand, LogStep<Void>> handler;
 
   /** The current behavior of the persistent actor, or null if there is none. */
   private @Nullable Behavior<Object> behavior;
@@ -46,24 +44,23 @@ final class OperationRunner {
   /** The command whose operation is in progress, or null. */
   private @Nullable ReplicaCommand command;
 
+  /** The replica that executes that command, or null if the command is part of a recovery. */
+  private @Nullable ServingReplica replica;
+
+  /** The events for which that operation waits, with the rest of it. */
   private LogStep.@Nullable Persist<Void> step;
 
   /** The reason why the journal has rejected the events of the step, or null. */
   private @Nullable IOException rejection;
 
-  /**
-   * @param handler begins the operation of a command
-   */
   @SuppressWarnings("unchecked") // The journal's messages are no commands.
   OperationRunner(
       TypedActorContext<ReplicaCommand> context,
       ReplicaHandle handle,
-      UnaryOperator<Behavior<ReplicaCommand>> persistence,
-      Function<ReplicaCommand, LogStep<Void>> handler) {
+      UnaryOperator<Behavior<ReplicaCommand>> persistence) {
     this.context = (TypedActorContext<Object>) (TypedActorContext<?>) context;
     this.handle = handle;
     this.persistence = persistence;
-    this.handler = handler;
   }
 
   /** Returns the command whose operation is in progress, or null if there is none. */
@@ -110,19 +107,15 @@ final class OperationRunner {
   /**
    * Begins the operation of a command. The actor must be ready for it.
    *
-   * <p>The commands that carry records or their acknowledgements enter Akka's handler only once
-   * they have events, which few of them do. Akka rebuilds its behavior and its logging context for
-   * each command, which would add up to a tenth to the CPU time of producing.
+   * <p>The commands on the data path enter Akka's handler only once they have events, which few of
+   * them do. Akka rebuilds its behavior and its logging context for each command, which would add
+   * up to a tenth to the CPU time of producing.
    */
-  void begin(ReplicaCommand next) {
-    if (next instanceof ReplicaCommand.Append
-        || next instanceof ReplicaCommand.LeaderResponded
-        || next instanceof ReplicaCommand.FollowerFetched) {
-      if (!(advance(next) instanceof LogStep.Persist)) {
-        return;
-      }
+  void begin(ReplicaCommand.Operation next, ServingReplica serving) {
+    replica = serving;
+    if (!next.isOnDataPath() || advance(next) instanceof LogStep.Persist) {
+      deliver(next);
     }
-    deliver(next);
   }
 
   /**
@@ -169,18 +162,40 @@ final class OperationRunner {
       command = next;
       handle.markCommand(true);
     }
+    LogStep<Void> result = null;
     try {
-      LogStep<Void> result = resumed == null ? handler.apply(next) : resumed.next().resume(failure);
+      result = resumed == null ? firstStep(next) : resumed.next().resume(failure);
+      return result;
+    } finally {
       if (result instanceof LogStep.Persist<Void> persist) {
         step = persist;
         awaitsJournal = true;
+      } else {
+        endOperation(result != null);
       }
-      return result;
+    }
+  }
+
+  private LogStep<Void> firstStep(ReplicaCommand next) {
+    if (next instanceof ReplicaCommand.PersistRecovery(var file, var write, var done)) {
+      return LogStep.catching(
+          IOException.class,
+          () -> file.persist(write).thenRun(() -> done.complete(null)),
+          failure -> LogStep.done().thenRun(() -> done.completeExceptionally(failure)));
+    }
+    return requireNonNull(replica).begin((ReplicaCommand.Operation) next);
+  }
+
+  private void endOperation(boolean isComplete) {
+    ServingReplica serving = replica;
+    replica = null;
+    command = null;
+    try {
+      if (serving != null) {
+        serving.endOperation(isComplete);
+      }
     } finally {
-      if (step == null) {
-        command = null;
-        handle.markCommand(false);
-      }
+      handle.markCommand(false);
     }
   }
 

@@ -35,15 +35,10 @@ import io.milena.storage.segment.RepairOutcome;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
@@ -54,68 +49,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * The handle through which the rest of the node uses a replica. It exists as soon as the metadata
  * image assigns the replica, while the log is still being opened. Commands that arrive before the
- * first attempt to open it has ended are queued in order, up to {@link #PARKED_MAX}. Further
- * appends are rejected with a retriable error.
+ * first attempt to open it has ended are queued in order, up to a limit ({@link ReplicaMailbox}).
+ * Further appends are rejected with a retriable error.
  *
  * <p>Only the replica's actor changes the state that this class publishes. The facts that other
  * components own are read through {@link Assignment} and {@link Services}.
  */
 public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
-  /**
-   * Enough for one in-flight request from each of several hundred producers. A log opens within
-   * milliseconds unless it needs recovery.
-   */
-  static final int PARKED_MAX = 1_024;
-
   private final TopicPartition partition;
   private final Uuid topicId;
   private final Assignment assignment;
   private final Services services;
+  private final ReplicaMailbox mailbox = new ReplicaMailbox();
+  private final PublishedReplica published = new PublishedReplica();
+  private final RunningOperations running = new RunningOperations();
   private final ServedLoad served = new ServedLoad();
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
-  /** Created lazily, because most replicas never have a listener. */
-  private volatile @Nullable Set<Runnable> listeners;
-
   private volatile ReplicaLifecycle state = new ReplicaLifecycle.Opening();
-  private volatile ReplicaView view = EmptyViews.OPENING;
-  private volatile @Nullable ActorRef<ReplicaCommand> actor;
-
-  /** Whether the actor receives all commands, and not only those of recovery. */
-  private volatile boolean isAttached;
-
-  /** The last log that was opened, or null. Only its thread-safe methods may be called here. */
-  private volatile @Nullable PartitionLog openedLog;
-
-  private @Nullable ArrayDeque<ReplicaCommand> parked = new ArrayDeque<>(0);
-
-  /** The offsets to keep checkpointing after the log has failed or could not be opened, or null. */
-  private volatile Checkpoint.@Nullable Entry lastOffsets;
 
   private volatile boolean diskFull;
 
   /** Whether {@link #diskFull} ends with the lack of space. Other shortages end with an append. */
   private volatile boolean isReserveFull;
 
-  /** The numbers of the operations in progress, or 0. Only the actor writes these three fields. */
-  private volatile int runningCommand;
-
-  private volatile int runningFlush;
-  private int operations;
-
-  /**
-   * Identifies one of the running reads, or is 0. Watching one at a time is enough, because a read
-   * that hangs keeps the place.
-   */
-  private final AtomicInteger runningRead = new AtomicInteger();
-
-  /** Only makes the tokens of consecutive reads differ, so a lost update does no harm. */
-  private int reads;
-
   private volatile long leaderHighWatermark;
 
   private volatile @Nullable ReplicaCommand assigned;
+
+  /** See {@link #requireCommitUpTo}. It is kept here, because it must outlast a reopening. */
+  private volatile int lastDrainedEpoch = -1;
 
   /** The location of a replica, and its facts in the metadata. Any thread may read it. */
   public interface Assignment {
@@ -147,11 +111,23 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     boolean isSuspended(ReplicaHandle replica);
   }
 
+  /** Repairs the corruption that readers of a replica find. */
+  public interface Repairs {
+    /** See {@link Replica#repair}. */
+    CompletionStage<RepairOutcome> repair(ReplicaHandle replica, long offset);
+
+    /** See {@link Replica#onCorruptRead}. */
+    boolean onCorruptRead(ReplicaHandle replica, long offset);
+
+    /** See {@link Replica#hasUnrepairedCorruption}. */
+    boolean hasUnrepaired(ReplicaHandle replica, long fromOffset);
+
+    /** See {@link ReplicaHandle#onLoss}. */
+    void onLoss(ReplicaHandle replica, String description);
+  }
+
   /** The parts of the node that all of its handles share. */
   public record Services(Clock clock, Repairs repairs, ReplicaTier tier, Stalls stalls) {}
-
-  /** See {@link #requireCommitUpTo}. It is kept here, because it must outlast a reopening. */
-  private volatile int lastDrainedEpoch = -1;
 
   /** Creates a handle for a replica whose log is not open yet. */
   public ReplicaHandle(
@@ -204,7 +180,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
    */
   public @Nullable LogSummary summarize(int electionEpoch) throws IOException {
     ReplicaLifecycle now = state;
-    ReplicaView current = view;
+    ReplicaView current = view();
     if (now.damage() instanceof Damage.LostRecords lost) {
       if (!(now instanceof ReplicaLifecycle.Repairing repair
           && repair.source() == RepairSource.LEADER)) {
@@ -228,26 +204,12 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   /** Returns the offsets to checkpoint. This method is thread-safe. */
   public Checkpoint.Entry offsets() {
-    ReplicaView current = view;
-    if (EmptyViews.hasLog(current)) {
-      return offsetsOf(current.log(), current.highWatermark());
-    }
-    Checkpoint.Entry last = lastOffsets;
-    return last == null ? assignment.offsetsAtStart() : last;
-  }
-
-  private Checkpoint.Entry offsetsOf(LogView log, long highWatermark) {
-    PartitionLog owned = requireNonNull(openedLog);
-    return new Checkpoint.Entry(
-        owned.recoveryPoint(),
-        owned.manifestNumber(),
-        highWatermark,
-        LogSummary.Position.of(log, highWatermark).epoch());
+    return published.offsets(assignment);
   }
 
   /** Returns whether the log has ever been open, even if it has failed since. */
   public boolean hasHadLog() {
-    return openedLog != null;
+    return published.hasHadLog();
   }
 
   /** See {@link Assignment#config}. */
@@ -274,21 +236,6 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     return hasOthers() ? -1 : assignment.leaderEpoch();
   }
 
-  /** Repairs the corruption that readers of a replica find. */
-  public interface Repairs {
-    /** See {@link Replica#repair}. */
-    CompletionStage<RepairOutcome> repair(ReplicaHandle replica, long offset);
-
-    /** See {@link Replica#onCorruptRead}. */
-    boolean onCorruptRead(ReplicaHandle replica, long offset);
-
-    /** See {@link Replica#hasUnrepairedCorruption}. */
-    boolean hasUnrepaired(ReplicaHandle replica, long fromOffset);
-
-    /** See {@link ReplicaHandle#onLoss}. */
-    void onLoss(ReplicaHandle replica, String description);
-  }
-
   /** Returns the committed state of the partition in the bucket. */
   public TierPointer tierPointer() {
     return services.tier().pointerOf(this);
@@ -297,8 +244,8 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   @Override
   public long firstOffsetLostInBucket() {
     TierPointer pointer = tierPointer();
-    OffsetSet lost =
-        pointer.damaged().within(view.log().logStartOffset(), view.log().logEndOffset());
+    LogView log = view().log();
+    OffsetSet lost = pointer.damaged().within(log.logStartOffset(), log.logEndOffset());
     return pointer.tiered() && lost.hasAny() ? lost.spans().getFirst().start() : Long.MAX_VALUE;
   }
 
@@ -309,7 +256,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   @Override
   public ReplicaView clientView() {
-    return services.tier().extend(this, view);
+    return services.tier().extend(this, view());
   }
 
   @Override
@@ -334,7 +281,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   @Override
   public ReplicaView view() {
-    return view;
+    return published.view();
   }
 
   @Override
@@ -372,8 +319,8 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
         new ReplicaCommand.Append(
             records, expectedLeaderEpoch, origin, acks, timeoutMs, onWritten, reply);
     if (!tell(command)) {
-      if (view.role() == ReplicaRole.OFFLINE) {
-        reject(command, partition);
+      if (view().role() == ReplicaRole.OFFLINE) {
+        command.reject(partition);
       } else {
         reply.complete(
             new AppendOutcome.Rejected(
@@ -395,8 +342,8 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     CompletableFuture<Long> reply = new CompletableFuture<>();
     ReplicaCommand command = new ReplicaCommand.DeleteRecords(offset, reply);
     if (!tell(command)) {
-      if (view.role() == ReplicaRole.OFFLINE) {
-        reject(command, partition);
+      if (view().role() == ReplicaRole.OFFLINE) {
+        command.reject(partition);
       } else {
         reply.completeExceptionally(
             new NotLeaderOrFollowerException(partition + " is being opened or closed: retry"));
@@ -407,16 +354,11 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   @Override
   public CompletionStage<Void> appendMirrored(MirrorAppend append) {
-    return services.tier().followSourceStart(this, append).thenCompose(_ -> appendLocally(append));
-  }
-
-  private CompletionStage<Void> appendLocally(MirrorAppend append) {
-    ReplicaCommand.AppendMirrored command =
-        new ReplicaCommand.AppendMirrored(append, new CompletableFuture<>());
-    if (!tell(command)) {
-      reject(command, partition);
-    }
-    return command.done();
+    return services
+        .tier()
+        .followSourceStart(this, append)
+        .thenCompose(
+            _ -> send(new ReplicaCommand.AppendMirrored(append, new CompletableFuture<>())));
   }
 
   @Override
@@ -429,12 +371,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   @Override
   public CompletionStage<Void> onLeaderResponse(LeaderResponse response) {
     leaderHighWatermark = response.highWatermark();
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.LeaderResponded(response, done);
-    if (!tell(command)) {
-      reject(command, partition);
-    }
-    return done;
+    return send(new ReplicaCommand.LeaderResponded(response, new CompletableFuture<>()));
   }
 
   @Override
@@ -459,37 +396,22 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   @Override
   public CompletionStage<List<Integer>> waitsFor() {
-    CompletableFuture<List<Integer>> reply = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.GetWaitsFor(reply);
-    if (!tell(command)) {
-      reject(command, partition);
-    }
-    return reply;
+    return send(new ReplicaCommand.GetWaitsFor(new CompletableFuture<>()));
   }
 
   @Override
   public CompletionStage<List<ActiveProducer>> producers() {
-    CompletableFuture<List<ActiveProducer>> reply = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.GetProducers(reply);
-    if (!tell(command)) {
-      reject(command, partition);
-    }
-    return reply;
+    return send(new ReplicaCommand.GetProducers(new CompletableFuture<>()));
   }
 
   @Override
   public CompletionStage<Long> expectTransaction(long producerId, short epoch) {
-    CompletableFuture<Long> reply = new CompletableFuture<>();
-    ReplicaCommand command = new ReplicaCommand.ExpectTransaction(producerId, epoch, reply);
-    if (!tell(command)) {
-      reject(command, partition);
-    }
-    return reply;
+    return send(new ReplicaCommand.ExpectTransaction(producerId, epoch, new CompletableFuture<>()));
   }
 
   @Override
   public long followerLag() {
-    ReplicaView current = view;
+    ReplicaView current = view();
     return current.role() == ReplicaRole.FOLLOWER
         ? Math.max(0, leaderHighWatermark - current.log().logEndOffset())
         : 0;
@@ -534,33 +456,24 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     return earlier != null && now != null && now.continues(earlier);
   }
 
-  /** Marks the start or the end of a command. */
+  /** See {@link RunningOperations#markCommand}. */
   void markCommand(boolean isRunning) {
-    runningCommand = isRunning ? nextOperation() : 0;
+    running.markCommand(isRunning);
   }
 
-  /** Marks the start or the end of a flush for which acknowledgements wait. */
+  /** See {@link RunningOperations#markFlush}. */
   void markFlush(boolean isRunning) {
-    runningFlush = isRunning ? nextOperation() : 0;
+    running.markFlush(isRunning);
   }
 
   @Override
   public int beginRead() {
-    int token = reads % Integer.MAX_VALUE + 1;
-    reads = token;
-    return runningRead.compareAndSet(0, token) ? token : 0;
+    return running.beginRead();
   }
 
   @Override
   public void endRead(int token) {
-    if (token != 0) {
-      runningRead.set(0);
-    }
-  }
-
-  private int nextOperation() {
-    operations = operations % Integer.MAX_VALUE + 1;
-    return operations;
+    running.endRead(token);
   }
 
   /**
@@ -582,10 +495,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   /** Returns the operations in progress, or null if there are none. */
   public @Nullable Pending pending() {
-    int command = runningCommand;
-    int flush = runningFlush;
-    int read = runningRead.get();
-    return command == 0 && flush == 0 && read == 0 ? null : new Pending(command, flush, read);
+    return running.pending();
   }
 
   @Override
@@ -617,25 +527,12 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   @Override
   public void addListener(Runnable listener) {
-    Set<Runnable> present = listeners;
-    (present == null ? firstListeners() : present).add(listener);
-  }
-
-  private synchronized Set<Runnable> firstListeners() {
-    Set<Runnable> present = listeners;
-    if (present == null) {
-      present = ConcurrentHashMap.newKeySet();
-      listeners = present;
-    }
-    return present;
+    published.addListener(listener);
   }
 
   @Override
   public void removeListener(Runnable listener) {
-    Set<Runnable> present = listeners;
-    if (present != null) {
-      present.remove(listener);
-    }
+    published.removeListener(listener);
   }
 
   /**
@@ -646,11 +543,18 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     if (state instanceof ReplicaLifecycle.Closed) {
       return false;
     }
-    if (isAttached) {
-      requireNonNull(actor).tell(command);
-      return true;
+    return mailbox.tell(command);
+  }
+
+  private void tellOrReject(ReplicaCommand command) {
+    if (!tell(command)) {
+      command.reject(partition);
     }
-    return parkOrTell(command);
+  }
+
+  private <R> CompletionStage<R> send(ReplicaCommand.Ask<R> command) {
+    tellOrReject(command);
+    return command.reply();
   }
 
   @Override
@@ -677,9 +581,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
   public CompletionStage<ReplayedManifest> replay(Path logDirectory) {
     ReplicaCommand.Replay replay =
         new ReplicaCommand.Replay(logDirectory, new CompletableFuture<>());
-    if (!tell(replay)) {
-      reject(replay, partition);
-    }
+    tellOrReject(replay);
     return replay.reply();
   }
 
@@ -696,9 +598,7 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
 
   private <R> R await(ReplicaCommand command, CompletableFuture<R> reply)
       throws IOException, InterruptedException {
-    if (!tell(command)) {
-      reject(command, partition);
-    }
+    tellOrReject(command);
     try {
       return services.clock().await(reply);
     } catch (ExecutionException failure) {
@@ -708,126 +608,23 @@ public final class ReplicaHandle implements Replica, LogCommand.Owner {
     }
   }
 
-  private synchronized boolean parkOrTell(ReplicaCommand command) {
-    ActorRef<ReplicaCommand> target = actor;
-    if (target != null && (isAttached || command instanceof ReplicaCommand.Recovery)) {
-      target.tell(command);
-      return true;
-    }
-    if (parked == null || (expectsReply(command) && parked.size() >= PARKED_MAX)) {
-      return false;
-    }
-    parked.add(command);
-    return true;
-  }
-
-  /** Returns whether a command is a request that its sender can retry. */
-  private static boolean expectsReply(ReplicaCommand command) {
-    return command instanceof ReplicaCommand.Append
-        || command instanceof ReplicaCommand.AppendMirrored
-        || command instanceof ReplicaCommand.DeleteRecords
-        || command instanceof ReplicaCommand.GetProducers
-        || command instanceof ReplicaCommand.GetWaitsFor
-        || command instanceof ReplicaCommand.ExpectTransaction
-        || command instanceof ReplicaCommand.LeaderResponded
-        || command instanceof ReplicaCommand.Request;
-  }
-
-  /** Replaces the checkpointed offsets with those of the log that has been opened. */
+  /** See {@link PublishedReplica#onLogOpened}. */
   void onLogOpened(PartitionLog log, long highWatermark) {
-    openedLog = log;
-    lastOffsets = offsetsOf(log.view(), highWatermark);
+    published.onLogOpened(log, highWatermark);
   }
 
-  /** Lets the commands of recovery reach the actor. */
-  synchronized void onActorStarted(ActorRef<ReplicaCommand> ref) {
-    actor = ref;
-    if (parked != null) {
-      parked.stream().filter(ReplicaCommand.Recovery.class::isInstance).forEach(ref::tell);
-      parked.removeIf(ReplicaCommand.Recovery.class::isInstance);
-    }
-  }
-
-  /** Attaches the actor, and delivers the queued commands to it first. */
-  synchronized void attach(ActorRef<ReplicaCommand> ref) {
-    ArrayDeque<ReplicaCommand> waiting = parked;
-    parked = null;
-    if (waiting != null) {
-      waiting.forEach(ref::tell);
-    }
-    actor = ref;
-    isAttached = true;
+  ReplicaMailbox mailbox() {
+    return mailbox;
   }
 
   /** Attaches the actor and completes {@link #opened}, once the actor has published its state. */
   void onFirstResult(ActorRef<ReplicaCommand> self) {
-    attach(self);
+    mailbox.attach(self);
     opened.complete(null);
-  }
-
-  static void reject(ReplicaCommand command, TopicPartition partition) {
-    String message = "the log of " + partition + " is offline: see the node's log for the cause";
-    switch (command) {
-      case ReplicaCommand.Append append ->
-          append.reply().complete(new AppendOutcome.Rejected(Errors.KAFKA_STORAGE_ERROR, message));
-      case ReplicaCommand.AppendMirrored append ->
-          append.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.DeleteRecords delete ->
-          delete.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.Request<?> request ->
-          request.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.Replay replay ->
-          replay.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.PersistRecovery persist ->
-          persist.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.Close close ->
-          // The log was not flushed, so the next startup must recover it.
-          close.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.Delete delete -> delete.released().complete(Optional.empty());
-      case ReplicaCommand.GetWaitsFor(var reply) -> reply.complete(List.of());
-      case ReplicaCommand.BeginDrain(var drain) -> drain.result().complete(false);
-      case ReplicaCommand.Maintain(var done) -> done.complete(null);
-      case ReplicaCommand.GetProducers(var reply) ->
-          reply.completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.ExpectTransaction expect ->
-          expect.reply().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.LeaderResponded response ->
-          response.done().completeExceptionally(Errors.KAFKA_STORAGE_ERROR.exception(message));
-      case ReplicaCommand.Role _,
-          ReplicaCommand.OpenResult _,
-          ReplicaCommand.Retry _,
-          ReplicaCommand.Resume _,
-          ReplicaCommand.FollowerFetched _,
-          ReplicaCommand.Join _,
-          ReplicaCommand.Withdraw _,
-          ReplicaCommand.Review _,
-          ReplicaCommand.Isolated _,
-          ReplicaCommand.WakeReaders _,
-          ReplicaCommand.FollowTierStart _,
-          ReplicaCommand.DeleteTiered _,
-          ReplicaCommand.DirectoryFailed _,
-          ReplicaCommand.Reconfigure _,
-          ReplicaCommand.RecordAgreedExpiry _,
-          ReplicaCommand.Flushed _,
-          ReplicaCommand.FlushFailed _,
-          ReplicaCommand.FlushDue _,
-          ReplicaCommand.RetryFlush _,
-          ReplicaCommand.RemoveFiles _,
-          ReplicaCommand.Stop _,
-          ReplicaCommand.ExpireWaiting _ -> {}
-    }
   }
 
   /** Publishes a view and notifies the listeners. Only the replica's actor calls this. */
   void publish(ReplicaView next) {
-    if (next.role() == ReplicaRole.OFFLINE) {
-      lastOffsets = offsets();
-    }
-    view = next;
-
-    Set<Runnable> present = listeners;
-    if (present != null && !present.isEmpty()) {
-      present.forEach(Runnable::run);
-    }
+    published.publish(next, assignment);
   }
 }

@@ -27,11 +27,9 @@ import io.milena.replication.actor.replica.ReplicaLifecycle.Repairing;
 import io.milena.replication.actor.replica.ReplicaLifecycle.Serving;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.AppendOutcome;
-import io.milena.storage.manifest.LogStep;
 import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LostRange;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -101,8 +99,8 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
     this.handle = handle;
     this.environment = environment;
     this.timers = timers;
-    this.operations = new OperationRunner(context, handle, environment.persistence(), this::begin);
-    handle.onActorStarted(context.getSelf());
+    this.operations = new OperationRunner(context, handle, environment.persistence());
+    handle.mailbox().onActorStarted(context.getSelf());
     environment.supervisor().open(handle);
   }
 
@@ -188,40 +186,30 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
     }
     try {
       switch (command) {
-        case ReplicaCommand.Replay(var directory, var reply) -> operations.replay(directory, reply);
-        case ReplicaCommand.PersistRecovery _ -> beginOperation(command);
-        case ReplicaCommand.OpenResult result -> onOpenResult(result);
         case ReplicaCommand.Role assigned -> onRole(assigned);
+        case ReplicaCommand.Operation operation when serving != null -> begin(operation, serving);
+        case ReplicaCommand.Operation _ -> command.reject(handle.partition());
+        case ReplicaCommand.Replay(var directory, var reply) -> operations.replay(directory, reply);
+        case ReplicaCommand.PersistRecovery _ -> {
+          isSlowOperation = false;
+          operations.deliver(command);
+        }
+        case ReplicaCommand.OpenResult result -> onOpenResult(result);
         case ReplicaCommand.Retry _ -> onRetry();
         case ReplicaCommand.Close close -> onClose(close);
         case ReplicaCommand.Delete delete -> onDelete(delete);
-        default -> {
-          if (serving != null) {
-            beginOperation(command);
-          } else {
-            ReplicaHandle.reject(command, handle.partition());
-          }
-        }
+        case ReplicaCommand.Resume _, ReplicaCommand.Stop _ ->
+            throw new IllegalArgumentException(
+                command + " is not expected while " + handle.state());
       }
     } catch (Exception | AssertionError failure) {
       onFailure(command, failure);
     }
   }
 
-  private void beginOperation(ReplicaCommand command) {
-    isSlowOperation = serving != null && serving.isSlow(command);
-    operations.begin(command);
-  }
-
-  /** Begins the operation of a command that the persistent actor has received. */
-  private LogStep<Void> begin(ReplicaCommand command) {
-    if (command instanceof ReplicaCommand.PersistRecovery(var file, var write, var done)) {
-      return LogStep.catching(
-          IOException.class,
-          () -> file.persist(write).thenRun(() -> done.complete(null)),
-          failure -> LogStep.done().thenRun(() -> done.completeExceptionally(failure)));
-    }
-    return requireNonNull(serving).onMessage(command);
+  private void begin(ReplicaCommand.Operation operation, ServingReplica replica) {
+    isSlowOperation = replica.isSlow(operation);
+    operations.begin(operation, replica);
   }
 
   private void onFailure(ReplicaCommand command, Throwable failure) {
@@ -231,7 +219,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
         condition ->
             LogSummary.of(
                 last.log(), LogSummary.Position.of(last.log(), last.highWatermark()), condition));
-    ReplicaHandle.reject(command, handle.partition());
+    command.reject(handle.partition());
   }
 
   private void onOpenResult(ReplicaCommand.OpenResult result) {
@@ -278,7 +266,14 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
     handle.onLogOpened(log, opened.highWatermark());
     serving =
         new ServingReplica(
-            context, handle, log, config, opened.highWatermark(), environment, timers);
+            new ServedLog(
+                context.getSelf(),
+                handle,
+                log,
+                config,
+                opened.highWatermark(),
+                environment,
+                timers));
     serving.start();
     handle.state(new Serving());
     environment.supervisor().onServing(handle);
@@ -309,7 +304,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
     role = assigned;
     boolean isListedOffline = assigned instanceof ReplicaCommand.ListedOffline;
     if (serving != null) {
-      beginOperation(assigned);
+      begin(assigned, serving);
     }
     // Reports can be reordered, so every disagreement with the metadata is reported again.
     if (isListedOffline ? serving != null : handle.state().damage() != null) {
@@ -412,7 +407,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
     PartitionLog open = serving == null ? null : log;
     close(Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " is being closed");
     if (open == null) {
-      ReplicaHandle.reject(close, handle.partition());
+      close.reject(handle.partition());
       return;
     }
     open.manifest().writeWith(ManifestFile.Writer.DIRECT); // The persistent actor has ended.
@@ -460,7 +455,7 @@ final class SupervisedReplica extends ExtensibleBehavior<Object> {
               new AppendOutcome.Rejected(
                   Errors.NOT_LEADER_OR_FOLLOWER, handle.partition() + " has been closed"));
     } else {
-      ReplicaHandle.reject(command, handle.partition());
+      command.reject(handle.partition());
     }
     isStopped |= command instanceof ReplicaCommand.Stop;
   }

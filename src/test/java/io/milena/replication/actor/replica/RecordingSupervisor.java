@@ -76,7 +76,7 @@ public final class RecordingSupervisor implements ReplicaActor.Supervisor {
 
   /** Puts a replica into service, with a probe as its actor. */
   public static void serve(ReplicaHandle replica, ActorRef<ReplicaCommand> probe) {
-    replica.attach(probe);
+    replica.mailbox().attach(probe);
     serve(replica);
   }
 

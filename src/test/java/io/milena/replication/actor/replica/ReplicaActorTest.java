@@ -11,6 +11,7 @@ import io.milena.common.Clock;
 import io.milena.node.Await;
 import io.milena.replication.DivergingEpoch;
 import io.milena.replication.LeaderResponse;
+import io.milena.replication.MirrorAppend;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.TestReplicas;
@@ -43,6 +44,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -156,7 +158,7 @@ class ReplicaActorTest {
   @Test
   void parkedAppendsAreBoundedAndExcessIsRejectedAsRetriable() {
     Queue<CompletionStage<AppendOutcome>> parked = new ArrayDeque<>();
-    for (int i = 0; i < ReplicaHandle.PARKED_MAX; i++) {
+    for (int i = 0; i < ReplicaMailbox.PARKED_MAX; i++) {
       parked.add(append(ACKS_LEADER, "v"));
     }
     assertRejected(await(append(ACKS_LEADER, "one more")), Errors.NOT_LEADER_OR_FOLLOWER);
@@ -188,6 +190,18 @@ class ReplicaActorTest {
   }
 
   @Test
+  void replicaThatDoesNotLeadRepliesToTheCommandsOfALeader() {
+    open(Map.of(), 1);
+    handle.tell(new ReplicaCommand.Follow(3, 2, -1, -1));
+    assertThatThrownBy(() -> await(handle.deleteRecords(0)))
+        .hasCauseInstanceOf(NotLeaderOrFollowerException.class)
+        .hasMessageContaining("does not lead");
+    assertThatThrownBy(() -> await(handle.appendMirrored(new MirrorAppend(3, 0, List.of(), 0))))
+        .hasCauseInstanceOf(NotLeaderOrFollowerException.class);
+    assertThat(await(handle.waitsFor())).isEmpty();
+  }
+
+  @Test
   void followerLogsARepeatedlyRejectedBatchOnce() {
     // Other tests use the same logger concurrently, so the partition needs a unique name.
     TopicPartition partition = new TopicPartition("rejecting", 0);
@@ -199,7 +213,7 @@ class ReplicaActorTest {
     LeaderResponse response =
         new LeaderResponse(
             3, 0, NO_EPOCH, Errors.NONE, 0, 0, 0, null, CompactionState.NONE, corrupt);
-    try (LogCapture log = LogCapture.of(ServingReplica.class)) {
+    try (LogCapture log = LogCapture.of(FollowerCommands.class)) {
       for (int fetch = 0; fetch < 3; fetch++) {
         assertThatThrownBy(() -> await(handle.onLeaderResponse(response)))
             .hasMessageContaining("is corrupt");

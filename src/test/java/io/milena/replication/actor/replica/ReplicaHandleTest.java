@@ -37,7 +37,7 @@ class ReplicaHandleTest {
     handle.assign(LEAD);
     handle.addListener(() -> handle.onFollowerPosition(POSITION));
     handle.publish(view(ReplicaRole.LEADER, 1));
-    handle.attach(actor.getRef());
+    handle.mailbox().attach(actor.getRef());
     assertThat(actor.getAllReceived())
         .containsExactly(LEAD, new ReplicaCommand.FollowerFetched(POSITION));
   }
@@ -47,7 +47,7 @@ class ReplicaHandleTest {
     LeaderResponse response = response();
     handle.publish(view(ReplicaRole.FOLLOWER, 2));
     CompletableFuture<Void> done = handle.onLeaderResponse(response).toCompletableFuture();
-    handle.attach(actor.getRef());
+    handle.mailbox().attach(actor.getRef());
     assertThat(actor.getAllReceived())
         .singleElement()
         .isInstanceOfSatisfying(
@@ -58,7 +58,7 @@ class ReplicaHandleTest {
 
   @Test
   void closedReplicaRejectsLeaderResponse() {
-    handle.attach(actor.getRef());
+    handle.mailbox().attach(actor.getRef());
     handle.state(new ReplicaLifecycle.Closed());
     handle.onFollowerPosition(POSITION);
     assertThat(handle.onLeaderResponse(response()).toCompletableFuture())
