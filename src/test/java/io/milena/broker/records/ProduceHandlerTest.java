@@ -12,7 +12,10 @@ import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.ServedLoad;
+import io.milena.storage.batch.AppendOrigin;
 import io.milena.storage.batch.AppendOutcome;
+import io.milena.storage.batch.BatchValidator;
+import io.milena.storage.batch.LogConfig;
 import io.milena.storage.segment.LogView;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -36,7 +39,8 @@ import org.junit.jupiter.api.Test;
 /** Tests when a Produce request releases its buffer, waits for a coordinator, or is rejected. */
 class ProduceHandlerTest {
 
-  private record Pending(Runnable onWritten, CompletableFuture<AppendOutcome> outcome) {}
+  private record Pending(
+      AppendOrigin origin, Runnable onWritten, CompletableFuture<AppendOutcome> outcome) {}
 
   private final List<Pending> appends = new ArrayList<>();
   private final TestConnection connection = TestConnection.onInsideListener();
@@ -70,6 +74,21 @@ class ProduceHandlerTest {
     appends.get(1).outcome().complete(new AppendOutcome.Appended(6, 6, -1));
     assertThat(response).isCompleted();
     assertThat(connection.releases()).isOne();
+  }
+
+  /** No other thread can take over the event loop while it validates. */
+  @Test
+  void validatesOnlyTheFirstMebibyteOfARequestBeforeTheReplicas() {
+    List<PartitionProduceData> data = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      MemoryRecords records =
+          MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[400_000]));
+      data.add(new PartitionProduceData().setIndex(i).setRecords(records));
+    }
+    send(null, data);
+    assertThat(appends)
+        .extracting(append -> append.origin().prevalidation() != null)
+        .containsExactly(true, true, false);
   }
 
   /** An error response would make the client refresh its metadata from this same node. */
@@ -200,9 +219,13 @@ class ProduceHandlerTest {
               case "partition" -> new TopicPartition("topic", 0);
               case "served" -> served;
               case "isStuck" -> false;
+              case "prevalidate" ->
+                  new BatchValidator(LogConfig.DEFAULTS)
+                      .prevalidate((MemoryRecords) arguments[0], 0);
               case "append" -> {
                 CompletableFuture<AppendOutcome> outcome = new CompletableFuture<>();
-                appends.add(new Pending((Runnable) arguments[5], outcome));
+                appends.add(
+                    new Pending((AppendOrigin) arguments[2], (Runnable) arguments[5], outcome));
                 yield outcome;
               }
               default -> throw new UnsupportedOperationException(method.getName());
