@@ -45,7 +45,7 @@ public final class LogAppender {
 
   /**
    * How often an append verifies that the active segment file still exists. If the file is deleted
-   * externally and nothing is flushed, writes can be acknowledged and lost for this long.
+   * externally and is not synced, writes can be acknowledged and lost for this long.
    */
   static final long CHECK_INTERVAL_MS = 1_000;
 
