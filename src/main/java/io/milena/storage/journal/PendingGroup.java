@@ -48,7 +48,7 @@ final class PendingGroup {
   }
 
   private long batchBytes() {
-    return buffer.position() - StoredGroup.HEADER_BYTES;
+    return (long) buffer.position() - StoredGroup.HEADER_BYTES;
   }
 
   /** Adds an entry, and copies its batches. */
