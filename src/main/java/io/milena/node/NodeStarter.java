@@ -49,6 +49,7 @@ import io.milena.node.settings.StartupException;
 import io.milena.node.settings.component.AuthorizerSettings;
 import io.milena.node.settings.component.SaslSettings;
 import io.milena.replication.actor.LocalReplicas;
+import io.milena.replication.actor.ReplicaStartup;
 import io.milena.security.Authorizer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -349,7 +350,7 @@ final class NodeStarter {
     metadata.subscribe(crashes);
     metadata.subscribe(others);
     metadata.subscribe(isrCheck);
-    metadata.subscribe(services.replicas());
+    metadata.subscribe(services.replicas().listener());
     metadata.subscribe(dynamicSettings(services.replicas(), services.replication(), server));
   }
 
@@ -359,8 +360,11 @@ final class NodeStarter {
       List<Feature.Service> extensions,
       KafkaServer server) {
     LogRecovery.run(
-        services.replicas(), threads.openers(), incarnation.data(), incarnation.starting());
-    services.producerIds().exclude(services.replicas().unallocatedProducerIds());
+        services.replicas().startup(),
+        threads.openers(),
+        incarnation.data(),
+        incarnation.starting());
+    services.producerIds().exclude(services.replicas().startup().unallocatedProducerIds());
     Executor loader = system.dispatchers().lookup(DispatcherSelector.blocking());
     // Coordinators must not append until the clean shutdown marker has been removed.
     spawn(system, services.groups().behavior(services.failures(), loader), "groups");
@@ -436,7 +440,7 @@ final class NodeStarter {
         SaslSettings.isAuthenticationRequired(config),
         HttpPortSettings.advertised(config),
         () -> {
-          LocalReplicas.Progress progress = services.replicas().openingProgress();
+          ReplicaStartup.Progress progress = services.replicas().startup().openingProgress();
           return new HttpNode.Readiness(ready.get(), progress.opened(), progress.all());
         },
         metrics,
@@ -478,7 +482,7 @@ final class NodeStarter {
             threads::resizeOpeners,
             rates -> {
               replication.limit(rates);
-              replicas.moveBytesPerSecond(rates.moving());
+              replicas.moves().bytesPerSecond(rates.moving());
             },
             server::limit,
             incarnation.directories()::cordon,

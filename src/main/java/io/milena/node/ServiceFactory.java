@@ -36,6 +36,7 @@ import io.milena.node.settings.component.ScrubbingSettings;
 import io.milena.node.settings.component.TransactionSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
+import io.milena.replication.actor.ReplicaContext;
 import io.milena.replication.actor.ReplicaThreads;
 import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
@@ -172,38 +173,38 @@ final class ServiceFactory {
     MetadataService metadata = member.service();
     Duration absentWait = ReplicaSettings.absentReplicaWait(config);
     LocalReplicas replicas =
-        new LocalReplicas(
-            nodeId,
-            incarnation.self().incarnation(),
-            incarnation.directories(),
-            (image, topic) -> ReplicaSettings.ofTopic(image, identity.staticConfig(), topic),
-            ReplicaSettings.intervals(config),
-            NodeSettings.cleaner(incarnation.fixedValues()),
-            NodeSettings.rates(incarnation.fixedValues()).moving(),
-            clock,
-            ReplicaThreads.of(
-                incarnation.threads().openers(),
-                incarnation.threads().io(),
-                incarnation.threads().flushers(),
-                clock),
-            incarnation.memory().openState("producers and segments"),
-            failures);
-    replicas.start(
-        new LocalReplicas.Spawner() {
-          @Override
-          public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-            return system.systemActorOf(behavior, name, Props.empty());
-          }
-        },
-        new IsrProposalContext(
-            metadata, registration::nodeEpoch, ReplicaSettings.lagMax(config), links),
-        new ScrubContext(
-            ScrubbingSettings.of(config),
-            incarnation.data().scrubCursor(),
-            ReplicaBatchesApi.client(nodes, metadata::image)),
-        new ElectionContext(
-            LogSummariesApi.client(nodes, metadata::image),
-            () -> absentWait.minus(member.absentVoterWait())));
+        LocalReplicas.start(
+            new ReplicaContext(
+                nodeId,
+                incarnation.self().incarnation(),
+                incarnation.directories(),
+                (image, topic) -> ReplicaSettings.ofTopic(image, identity.staticConfig(), topic),
+                ReplicaSettings.intervals(config),
+                NodeSettings.cleaner(incarnation.fixedValues()),
+                NodeSettings.rates(incarnation.fixedValues()).moving(),
+                clock,
+                ReplicaThreads.of(
+                    incarnation.threads().openers(),
+                    incarnation.threads().io(),
+                    incarnation.threads().flushers(),
+                    clock),
+                incarnation.memory().openState("producers and segments"),
+                failures),
+            new LocalReplicas.Spawner() {
+              @Override
+              public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
+                return system.systemActorOf(behavior, name, Props.empty());
+              }
+            },
+            new IsrProposalContext(
+                metadata, registration::nodeEpoch, ReplicaSettings.lagMax(config), links),
+            new ScrubContext(
+                ScrubbingSettings.of(config),
+                incarnation.data().scrubCursor(),
+                ReplicaBatchesApi.client(nodes, metadata::image)),
+            new ElectionContext(
+                LogSummariesApi.client(nodes, metadata::image),
+                () -> absentWait.minus(member.absentVoterWait())));
     stack.push(
         "the replicas",
         reason -> {

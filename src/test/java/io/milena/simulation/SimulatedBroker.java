@@ -22,6 +22,7 @@ import io.milena.replication.actor.CleanerSettings;
 import io.milena.replication.actor.IsrProposalContext;
 import io.milena.replication.actor.LocalReplicas;
 import io.milena.replication.actor.LogDirectories;
+import io.milena.replication.actor.ReplicaContext;
 import io.milena.replication.actor.SuccessorWait;
 import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.scrub.ScrubContext;
@@ -57,8 +58,8 @@ final class SimulatedBroker {
 
   private static final Uuid CLUSTER_ID = new Uuid(7, 7);
   static final Duration ABSENT_REPLICA_WAIT = Duration.ofSeconds(12);
-  private static final LocalReplicas.Intervals INTERVALS =
-      new LocalReplicas.Intervals(
+  private static final ReplicaContext.Intervals INTERVALS =
+      new ReplicaContext.Intervals(
           Duration.ofSeconds(3), Duration.ofSeconds(2), Duration.ofSeconds(5));
 
   final int id;
@@ -141,27 +142,29 @@ final class SimulatedBroker {
       metadata = cluster.quorum.new Member(id, process, data.root(), starts == 1);
       clock = cluster.clocks.start(id, process);
       replicas =
-          new LocalReplicas(
-              id,
-              incarnation,
-              directories,
-              cluster.settings::replicaConfig,
-              INTERVALS,
-              new CleanerSettings(true, 1, Duration.ZERO, 1 << 12, 1e12),
-              Long.MAX_VALUE,
-              clock,
-              process.threads(),
-              TestMemory.ofNode().openState("producers"),
-              new TaskFailures(process));
-      replicas.start(
-          process,
-          new IsrProposalContext(metadata, () -> nodeEpoch, cluster.settings.lagMax(), links),
-          new ScrubContext(
-              new ScrubSettings(Duration.ZERO, 1 << 30), data.scrubCursor(), this::readFromPeer),
-          new ElectionContext(
-              (nodeId, epoch, partitions) ->
-                  call(nodeId, peer -> peer.summarize(epoch, partitions)),
-              () -> ABSENT_REPLICA_WAIT));
+          LocalReplicas.start(
+              new ReplicaContext(
+                  id,
+                  incarnation,
+                  directories,
+                  cluster.settings::replicaConfig,
+                  INTERVALS,
+                  new CleanerSettings(true, 1, Duration.ZERO, 1 << 12, 1e12),
+                  Long.MAX_VALUE,
+                  clock,
+                  process.threads(),
+                  TestMemory.ofNode().openState("producers"),
+                  new TaskFailures(process)),
+              process,
+              new IsrProposalContext(metadata, () -> nodeEpoch, cluster.settings.lagMax(), links),
+              new ScrubContext(
+                  new ScrubSettings(Duration.ZERO, 1 << 30),
+                  data.scrubCursor(),
+                  this::readFromPeer),
+              new ElectionContext(
+                  (nodeId, epoch, partitions) ->
+                      call(nodeId, peer -> peer.summarize(epoch, partitions)),
+                  () -> ABSENT_REPLICA_WAIT));
       ReplicaDirectory observed = new ObservedReplicas(cluster, replicas);
       sessions =
           new SessionContext(
@@ -183,7 +186,7 @@ final class SimulatedBroker {
       if (cluster.tier != null) {
         cluster.tier.attach(id, process, metadata, replicas);
       }
-      metadata.subscribe(replicas);
+      metadata.subscribe(replicas.listener());
       metadata.subscribe(leading);
       metadata.subscribe((_, _) -> cluster.checker.watch(id, this));
     }
@@ -208,19 +211,19 @@ final class SimulatedBroker {
           reply -> {
             nodeEpoch = reply.nodeEpoch();
             data.completeRegistration(nodeEpoch, directories);
-            replicas.removeStrays();
-            then(replicas.allOpened(), this::onLogsOpened);
+            replicas.startup().removeStrays();
+            then(replicas.startup().allOpened(), this::onLogsOpened);
           });
     }
 
     private void onLogsOpened() {
-      replicas.begin();
-      data.rememberLogDirectories(replicas.hasLostLogs());
+      replicas.startup().begin();
+      data.rememberLogDirectories(replicas.startup().hasLostLogs());
       if (requests != null) {
-        requests.start(replicas.unallocatedProducerIds());
+        requests.start(replicas.startup().unallocatedProducerIds());
       }
       then(
-          replicas.reportOffline(),
+          replicas.startup().reportOffline(),
           () -> submitUntilDecided(new MetadataCommand.UnfenceNode(id, nodeEpoch), _ -> serve()));
     }
 

@@ -1,7 +1,7 @@
 package io.milena.node.disks;
 
 import io.milena.node.settings.StartupException;
-import io.milena.replication.actor.LocalReplicas;
+import io.milena.replication.actor.ReplicaStartup;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -39,7 +39,7 @@ public final class LogRecovery {
    * @throws StartupException if the thread is interrupted
    */
   public static void run(
-      LocalReplicas replicas, LogLoaders openers, DataDirectory data, StartingFile starting) {
+      ReplicaStartup replicas, LogLoaders openers, DataDirectory data, StartingFile starting) {
     replicas.removeStrays();
     boolean areOpen = awaitOpened(replicas, openers, starting);
     openers.setElastic(true); // From now on, a log that opens slowly delays no other.
@@ -59,13 +59,13 @@ public final class LogRecovery {
 
   /** Returns false if the logs that are not open yet make no progress. */
   private static boolean awaitOpened(
-      LocalReplicas replicas, LogLoaders openers, StartingFile starting) {
+      ReplicaStartup replicas, LogLoaders openers, StartingFile starting) {
     var lastWork = new AtomicLong();
     return await(
         replicas.allOpened(),
         starting,
         () -> {
-          LocalReplicas.Progress progress = replicas.openingProgress();
+          ReplicaStartup.Progress progress = replicas.openingProgress();
           return "opening the partition logs: " + progress.opened() + " of " + progress.all();
         },
         () -> {

@@ -76,9 +76,13 @@ public record NodeLogDirectories(LogDirectories directories, LocalReplicas repli
 
   @Override
   public List<FutureLog> futureLogs() {
-    return replicas.arriving().stream()
+    return replicas.moves().moving().stream()
         .map(log ->
-            new FutureLog(log.partition(), log.directory(), log.copiedBytes(), log.offsetLag()))
+            new FutureLog(
+                log.partition(),
+                log.target().path().toString(),
+                log.copiedBytes(),
+                log.offsetLag()))
         .toList();
   }
 
@@ -89,11 +93,11 @@ public record NodeLogDirectories(LogDirectories directories, LocalReplicas repli
 
   @Override
   public Errors move(TopicPartition partition, String path, long bytesPerSecondMax) {
-    return replicas.move(partition, path, bytesPerSecondMax);
+    return replicas.moves().request(partition, path, bytesPerSecondMax);
   }
 
   @Override
   public boolean hasMoveFailed(TopicPartition partition) {
-    return replicas.hasMoveFailed(partition);
+    return replicas.moves().hasFailed(partition);
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.replication.actor;
 
 import io.milena.metadata.config.CordonedDirs;
+import io.milena.replication.actor.opening.StartCheckpoints;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.Checkpoint;
 import io.milena.storage.LogDirectory;

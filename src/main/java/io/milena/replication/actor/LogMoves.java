@@ -10,6 +10,7 @@ import io.milena.storage.LogMove;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
 import io.milena.storage.segment.LogFailedException;
+import io.milena.storage.segment.LogFiles;
 import io.milena.storage.segment.LogView;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * sequentially on a dedicated thread, which exits when none remain. A log stays readable and
  * writable during its move. If a move fails, the error is logged, the log stays where it is, and
  * any corruption that caused the failure is repaired. This corresponds to Kafka's
- * ReplicaAlterLogDirsThread.
+ * ReplicaAlterLogDirsThread. This class is thread-safe.
  */
-final class LogMoves {
+public final class LogMoves {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogMoves.class);
 
@@ -44,6 +46,8 @@ final class LogMoves {
   /** How long shutdown waits for the thread. A copy reacts within 0.1 s. */
   private static final long STOP_TIMEOUT_MS = 5_000;
 
+  private final AssignedReplicas replicas;
+  private final LogDirectories directories;
   private final ReplicaCheckpoints checkpoints;
   private final Clock clock;
   private final Executor io;
@@ -88,7 +92,8 @@ final class LogMoves {
    * @param copiedBytes the bytes copied so far
    * @param offsetLag the number of offsets by which the copy lags behind the log
    */
-  record Moving(TopicPartition partition, LogDirectory target, long copiedBytes, long offsetLag) {}
+  public record Moving(
+      TopicPartition partition, LogDirectory target, long copiedBytes, long offsetLag) {}
 
   /**
    * Creates a mover.
@@ -96,7 +101,15 @@ final class LogMoves {
    * @param io the executor that deletes the old files
    * @param bytesPerSecond {@code replica.alter.log.dirs.io.max.bytes.per.second}
    */
-  LogMoves(ReplicaCheckpoints checkpoints, Clock clock, Executor io, long bytesPerSecond) {
+  LogMoves(
+      AssignedReplicas replicas,
+      LogDirectories directories,
+      ReplicaCheckpoints checkpoints,
+      Clock clock,
+      Executor io,
+      long bytesPerSecond) {
+    this.replicas = replicas;
+    this.directories = directories;
     this.checkpoints = checkpoints;
     this.clock = clock;
     this.io = io;
@@ -104,7 +117,7 @@ final class LogMoves {
   }
 
   /** Sets the rate limit for current and future moves. */
-  synchronized void bytesPerSecond(long newest) {
+  public synchronized void bytesPerSecond(long newest) {
     bytesPerSecond = newest;
     moves.values().forEach(move -> limit(move, move.bytesPerSecondMax));
   }
@@ -112,6 +125,41 @@ final class LogMoves {
   private void limit(Move move, long bytesPerSecondMax) {
     move.bytesPerSecondMax = bytesPerSecondMax;
     move.pace.bytesPerSecond((double) Math.min(bytesPerSecond, bytesPerSecondMax));
+  }
+
+  /**
+   * Starts moving a partition's log to another directory of this node (KIP-113). If the node has no
+   * replica of the partition, the directory is remembered for a future one. Specifying the log's
+   * current directory cancels a move in progress.
+   *
+   * @param path the destination, which must be one of {@link LogDirectories#paths}
+   * @param bytesPerSecondMax a positive limit that applies in addition to that of the node
+   * @return NONE if the move was started, otherwise the error
+   */
+  public Errors request(TopicPartition partition, String path, long bytesPerSecondMax) {
+    if (!LogFiles.isMovable(partition)) {
+      return Errors.INVALID_TOPIC_EXCEPTION;
+    }
+    if (directories.paths().stream().noneMatch(known -> known.toString().equals(path))) {
+      return Errors.LOG_DIR_NOT_FOUND;
+    }
+    LogDirectory target = directories.at(path);
+    if (target == null) {
+      return Errors.KAFKA_STORAGE_ERROR;
+    }
+    if (directories.isCordoned(target.path())) {
+      return Errors.INVALID_REPLICA_ASSIGNMENT;
+    }
+    ReplicaHandle handle = replicas.find(partition);
+    if (handle == null) {
+      directories.prefer(partition, target);
+      return Errors.REPLICA_NOT_AVAILABLE;
+    }
+    if (handle.view().role() == ReplicaRole.OFFLINE) {
+      return Errors.KAFKA_STORAGE_ERROR;
+    }
+    move(handle, target, bytesPerSecondMax);
+    return Errors.NONE;
   }
 
   /**
@@ -141,7 +189,7 @@ final class LogMoves {
   }
 
   /** Restarts the moves that the last shutdown or crash interrupted. This method blocks on I/O. */
-  void resume(LogDirectories directories, AssignedReplicas replicas) {
+  void resume() {
     for (LogDirectory directory : directories.usable()) {
       try {
         for (TopicPartition partition :
@@ -173,7 +221,7 @@ final class LogMoves {
   }
 
   /** Returns whether the last move of a partition's log has failed. */
-  synchronized boolean hasFailed(TopicPartition partition) {
+  public synchronized boolean hasFailed(TopicPartition partition) {
     return failedMoves.contains(partition);
   }
 
@@ -186,7 +234,7 @@ final class LogMoves {
   }
 
   /** Returns the progress of all running and queued moves. */
-  synchronized Collection<Moving> moving() {
+  public synchronized Collection<Moving> moving() {
     List<Moving> all = new ArrayList<>();
     for (Move move : moves.values()) {
       if (move.target.equals(move.handle.directory())) {

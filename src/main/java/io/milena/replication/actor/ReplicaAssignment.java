@@ -29,7 +29,7 @@ final class ReplicaAssignment implements ReplicaHandle.Assignment {
     this.atStart = atStart;
   }
 
-  /** Returns the assignment of a replica that {@link LocalReplicas} has created. */
+  /** Returns the assignment of a replica that {@link ReplicaReconciler} has created. */
   static ReplicaAssignment of(ReplicaHandle replica) {
     return (ReplicaAssignment) replica.assignment();
   }

@@ -22,7 +22,7 @@ final class ReplicaRoles {
   private final int nodeId;
   private final Uuid incarnation;
   private final AssignedReplicas replicas;
-  private final LocalReplicas.Configs configs;
+  private final ReplicaContext.Configs configs;
 
   /**
    * Creates an instance.
@@ -31,7 +31,7 @@ final class ReplicaRoles {
    *     another incarnation are ignored
    */
   ReplicaRoles(
-      int nodeId, Uuid incarnation, AssignedReplicas replicas, LocalReplicas.Configs configs) {
+      int nodeId, Uuid incarnation, AssignedReplicas replicas, ReplicaContext.Configs configs) {
     this.nodeId = nodeId;
     this.incarnation = incarnation;
     this.replicas = replicas;

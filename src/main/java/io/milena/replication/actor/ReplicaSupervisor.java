@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The parent of a node's replica actors, which also schedules their periodic maintenance. {@link
- * LocalReplicas} creates it, and {@link LogOpener} requests the actors to start.
+ * ReplicaActors} creates it, and requests the actors to start.
  */
 final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSupervisor.Command> {
 
@@ -43,7 +43,7 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
 
   static Behavior<Command> create(
       ReplicaMaintenance maintenance,
-      LocalReplicas.Intervals intervals,
+      ReplicaContext.Intervals intervals,
       ReplicaActor.Environment environment) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(
@@ -54,7 +54,7 @@ final class ReplicaSupervisor extends AbstractOnMessageBehavior<ReplicaSuperviso
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       ReplicaMaintenance maintenance,
-      LocalReplicas.Intervals intervals,
+      ReplicaContext.Intervals intervals,
       ReplicaActor.Environment environment) {
     super(context);
     this.maintenance = maintenance;

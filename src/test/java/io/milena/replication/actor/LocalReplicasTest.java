@@ -170,41 +170,42 @@ class LocalReplicasTest {
     logs = LogDirectory.open(directory);
     List<LogDirectory> all = Stream.concat(Stream.of(logs), moreLogs.stream()).toList();
     replicas =
-        new LocalReplicas(
-            NODE,
-            new Uuid(1, NODE),
-            LogDirectories.of(all.stream().map(LogDirectory::path).toList(), all, false, List.of()),
-            (now, _) -> new ReplicaConfig(LogConfig.of(Map.of()), minInSyncReplicas(now)),
-            new LocalReplicas.Intervals(
-                Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1)),
-            new CleanerSettings(false, 1, Duration.ofHours(1), 1 << 20, 1e9),
-            1_000_000_000,
-            Clock.system(),
-            ReplicaThreads.of(
-                task -> {
-                  var _ = mayOpen.thenRunAsync(task, opener);
-                },
-                threads,
-                threads,
-                Clock.system()),
-            TestMemory.ofNode().openState("producers"),
-            failures);
-    replicas.start(
-        new LocalReplicas.Spawner() {
-          @Override
-          public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
-            return testKit.spawn(behavior, name + "-" + incarnation);
-          }
-        },
-        new IsrProposalContext(
-            new DecidingMetadata(), () -> 1, LAG_MAX, new PeerLinks(Duration.ofHours(1))),
-        new ScrubContext(
-            new ScrubSettings(Duration.ZERO, 1L << 30),
-            directory.resolve("scrub-cursor"),
-            (node, topicId, partition, offset, withBytes) ->
-                peer.read(node, topicId, partition, offset, withBytes)),
-        new ElectionContext(
-            (_, _, partitions) -> summarizeEmptyLogs(partitions), () -> Duration.ofHours(1)));
+        LocalReplicas.start(
+            new ReplicaContext(
+                NODE,
+                new Uuid(1, NODE),
+                LogDirectories.of(
+                    all.stream().map(LogDirectory::path).toList(), all, false, List.of()),
+                (now, _) -> new ReplicaConfig(LogConfig.of(Map.of()), minInSyncReplicas(now)),
+                new ReplicaContext.Intervals(
+                    Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1)),
+                new CleanerSettings(false, 1, Duration.ofHours(1), 1 << 20, 1e9),
+                1_000_000_000,
+                Clock.system(),
+                ReplicaThreads.of(
+                    task -> {
+                      var _ = mayOpen.thenRunAsync(task, opener);
+                    },
+                    threads,
+                    threads,
+                    Clock.system()),
+                TestMemory.ofNode().openState("producers"),
+                failures),
+            new LocalReplicas.Spawner() {
+              @Override
+              public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
+                return testKit.spawn(behavior, name + "-" + incarnation);
+              }
+            },
+            new IsrProposalContext(
+                new DecidingMetadata(), () -> 1, LAG_MAX, new PeerLinks(Duration.ofHours(1))),
+            new ScrubContext(
+                new ScrubSettings(Duration.ZERO, 1L << 30),
+                directory.resolve("scrub-cursor"),
+                (node, topicId, partition, offset, withBytes) ->
+                    peer.read(node, topicId, partition, offset, withBytes)),
+            new ElectionContext(
+                (_, _, partitions) -> summarizeEmptyLogs(partitions), () -> Duration.ofHours(1)));
     image = MetadataImage.EMPTY;
   }
 
@@ -219,6 +220,10 @@ class LocalReplicasTest {
         new LogSummary(0, 0, List.of(), LogSummary.Position.NONE, LogSummary.Condition.VALID);
     return Collections.nCopies(
         partitions.getFirst().partitions().size(), new LogSummaries.Response(empty));
+  }
+
+  private static LogCapture captureLossHandling() throws ClassNotFoundException {
+    return LogCapture.of(Class.forName("io.milena.replication.actor.opening.LossHandling"));
   }
 
   private void restart() throws IOException {
@@ -280,7 +285,7 @@ class LocalReplicasTest {
     MetadataReplay.Applied applied =
         MetadataReplay.apply(image, image.appliedIndex() + 1, List.of(records));
     image = applied.image();
-    replicas.onImage(applied.delta(), image);
+    replicas.listener().onImage(applied.delta(), image);
   }
 
   /** The quorum leader can request a drain before this node has applied the new topic. */
@@ -371,9 +376,9 @@ class LocalReplicasTest {
     apply(
         new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 1, 5, false)),
         new MetadataRecord.TopicCreated("t", new Uuid(8, 8), false, List.of(0, 0)));
-    replicas.removeStrays();
+    replicas.startup().removeStrays();
 
-    replicas.allOpened().toCompletableFuture().join();
+    replicas.startup().allOpened().toCompletableFuture().join();
     assertThat(replicas.find(PARTITION).view().role()).isNotEqualTo(ReplicaRole.OFFLINE);
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, 5));
   }
@@ -390,7 +395,7 @@ class LocalReplicasTest {
     apply(
         new MetadataRecord.ReplicaSetChanged(set(0, List.of(1, 2), 1, 4, false)),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
-    replicas.allOpened().toCompletableFuture().join();
+    replicas.startup().allOpened().toCompletableFuture().join();
 
     assertThat(replicas.find(PARTITION).view().role()).isEqualTo(ReplicaRole.OFFLINE);
     assertThat(log).as("it was recreated").exists();
@@ -569,7 +574,7 @@ class LocalReplicasTest {
     open();
     image = moved;
     apply(node(2));
-    replicas.removeStrays();
+    replicas.startup().removeStrays();
     awaitTrue(() -> !Files.exists(directory.resolve("t-0")));
     apply(
         new MetadataRecord.ReplicaSetChanged(set(8, List.of(2, 1), 2, 5, true)),
@@ -583,7 +588,7 @@ class LocalReplicasTest {
         new MetadataRecord.ReplicaSetChanged(set(8, List.of(2, 1), 2, 6, true)),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(8)));
 
-    replicas.allOpened().toCompletableFuture().join();
+    replicas.startup().allOpened().toCompletableFuture().join();
     assertThat(replicas.find(PARTITION).view().role()).isNotEqualTo(ReplicaRole.OFFLINE);
     awaitFollower();
   }
@@ -644,7 +649,7 @@ class LocalReplicasTest {
     apply(
         new MetadataRecord.ReplicaSetChanged(set(0, List.of(1), 1, 5, false)),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
-    replicas.allOpened().toCompletableFuture().get();
+    replicas.startup().allOpened().toCompletableFuture().get();
     awaitTrue(() -> hasRole(ReplicaRole.LEADER, 5));
     Files.write(log, bytes);
     Scrubber scrubber = replicas.scrubber();
@@ -677,7 +682,7 @@ class LocalReplicasTest {
     Files.write(directory.resolve(LOG_FILE), bytes);
     keepsIsr = true;
     deciding = true;
-    replicas.reportOffline();
+    replicas.startup().reportOffline();
     mayOpen = new CompletableFuture<>();
     Scrubber scrubber = replicas.scrubber();
 
@@ -736,13 +741,13 @@ class LocalReplicasTest {
       corrupt[2 * batchBytes - 1] ^= 1;
       Files.write(log, corrupt);
 
-      replicas.move(PARTITION, target.toString(), Long.MAX_VALUE);
-      awaitTrue(() -> replicas.hasMoveFailed(PARTITION) && replicas.arriving().isEmpty());
+      replicas.moves().request(PARTITION, target.toString(), Long.MAX_VALUE);
+      awaitTrue(() -> replicas.moves().hasFailed(PARTITION) && replicas.moves().moving().isEmpty());
       awaitTrue(() -> replicas.scrubber().status().repairsTotal() == 1);
 
-      replicas.move(PARTITION, target.toString(), Long.MAX_VALUE);
-      awaitTrue(() -> replicas.arriving().isEmpty());
-      assertThat(replicas.hasMoveFailed(PARTITION)).isFalse();
+      replicas.moves().request(PARTITION, target.toString(), Long.MAX_VALUE);
+      awaitTrue(() -> replicas.moves().moving().isEmpty());
+      assertThat(replicas.moves().hasFailed(PARTITION)).isFalse();
       assertThat(target.resolve(LOG_FILE)).hasBinaryContent(intact);
       replicas.close((_, _) -> {});
     }
@@ -765,7 +770,7 @@ class LocalReplicasTest {
     assertThat(replica.repair(1).toCompletableFuture().get()).isEqualTo(RepairOutcome.VALID);
     keepsIsr = true;
     deciding = true;
-    replicas.reportOffline();
+    replicas.startup().reportOffline();
     assertThat(hasRole(ReplicaRole.LEADER, 3)).as("that record is valid").isTrue();
 
     assertThat(replica.onCorruptRead(2)).as("another is in sync").isTrue();
@@ -818,7 +823,7 @@ class LocalReplicasTest {
     apply(
         new MetadataRecord.ReplicaSetChanged(set),
         new MetadataRecord.TopicCreated("t", TOPIC, false, List.of(0, 0)));
-    replicas.reportOffline();
+    replicas.startup().reportOffline();
   }
 
   private void awaitFollower() {
@@ -982,7 +987,7 @@ class LocalReplicasTest {
       appendFourBatches();
       keepsIsr = true;
       deciding = true;
-      replicas.reportOffline();
+      replicas.startup().reportOffline();
       if (how.equals("deleted")) {
         Files.delete(directory.resolve(LOG_FILE));
       } else {
@@ -1012,7 +1017,7 @@ class LocalReplicasTest {
       appendFourBatches();
       keepsIsr = true;
       deciding = true;
-      replicas.reportOffline();
+      replicas.startup().reportOffline();
       Files.delete(directory.resolve(LOG_FILE));
       replicas.maintenance().maintain();
     } else {
@@ -1092,7 +1097,7 @@ class LocalReplicasTest {
 
   @Test
   void onlyReplicaWithoutItsFirstSegmentLogsTheLossAndKeepsTheRest() throws Exception {
-    try (LogCapture logged = LogCapture.of(LossHandling.class)) {
+    try (LogCapture logged = captureLossHandling()) {
       restartWithoutFirstSegment(set(0, List.of(1), 1, 4, false));
       awaitTrue(() -> hasRole(ReplicaRole.LEADER, 4));
       assertThat(logged.contains("records are missing at offset 0")).isTrue();
@@ -1146,7 +1151,7 @@ class LocalReplicasTest {
         .isInstanceOf(CorruptSegmentException.class);
     appendInEpoch(6);
 
-    try (LogCapture logged = LogCapture.of(LossHandling.class)) {
+    try (LogCapture logged = captureLossHandling()) {
       restartAlone(
           7,
           () -> {
@@ -1237,8 +1242,8 @@ class LocalReplicasTest {
   void recoveryAfterAMachineCrashLowersTheHighWatermarkCheckpoint() throws Exception {
     restartWithoutUnflushedRecords(true);
 
-    replicas.allOpened().toCompletableFuture().join();
-    replicas.begin();
+    replicas.startup().allOpened().toCompletableFuture().join();
+    replicas.startup().begin();
 
     assertThat(ForgedLogs.checkpointOf(directory.resolve("t-0")).highWatermark()).isZero();
   }
@@ -1281,7 +1286,7 @@ class LocalReplicasTest {
     keepsIsr = true;
     deciding = true;
     apply(new MetadataRecord.ReplicaSetChanged(withOnlyThisNodeInSync()));
-    replicas.reportOffline();
+    replicas.startup().reportOffline();
 
     Files.delete(directory.resolve(LOG_FILE));
     replicas.maintenance().maintain();
@@ -1358,10 +1363,10 @@ class LocalReplicasTest {
   @Test
   void reopenedReplicaIsNotReportedAsUsableBeforeItsLogIsOpen() throws Exception {
     assertThat(append()).isInstanceOf(AppendOutcome.Appended.class);
-    replicas.allOpened().toCompletableFuture().get();
+    replicas.startup().allOpened().toCompletableFuture().get();
     keepsIsr = true;
     deciding = true;
-    replicas.reportOffline();
+    replicas.startup().reportOffline();
     mayOpen = new CompletableFuture<>();
     Utils.delete(directory.resolve("t-0").toFile());
     replicas.maintenance().checkpointHighWatermarks();
@@ -1437,7 +1442,7 @@ class LocalReplicasTest {
     caughtUp(1, 2);
     keepsIsr = true;
     deciding = true;
-    replicas.reportOffline();
+    replicas.startup().reportOffline();
     Utils.delete(directory.resolve("t-0").toFile());
     replicas.maintenance().checkpointHighWatermarks();
     Replica replica = replicas.find(PARTITION);

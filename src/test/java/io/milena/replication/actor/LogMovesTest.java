@@ -90,7 +90,14 @@ class LogMovesTest {
       LogDirectories directories = directories(first, second);
       var checkpoints =
           new ReplicaCheckpoints(directories, List::of, Clock.system(), Runnable::run);
-      LogMoves moves = new LogMoves(checkpoints, Clock.system(), _ -> {}, Long.MAX_VALUE);
+      LogMoves moves =
+          new LogMoves(
+              new AssignedReplicas(),
+              directories,
+              checkpoints,
+              Clock.system(),
+              _ -> {},
+              Long.MAX_VALUE);
       PartitionLog log = openIn(first);
       ReplicaAssignment.of(handle).placeIn(first);
       RecordingSupervisor.serve(handle, actor.ref());

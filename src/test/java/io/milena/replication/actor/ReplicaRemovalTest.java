@@ -45,7 +45,7 @@ class ReplicaRemovalTest {
             directories,
             checkpoints,
             new StrayLogs(1, directories, replicas),
-            new LogMoves(checkpoints, Clock.system(), io::add, 1),
+            new LogMoves(replicas, directories, checkpoints, Clock.system(), io::add, 1),
             Clock.system(),
             io::add);
   }

@@ -7,7 +7,7 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.ReplicaConfig;
-import io.milena.replication.actor.LocalReplicas;
+import io.milena.replication.actor.ReplicaContext;
 import io.milena.storage.batch.LogConfig;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,13 +21,13 @@ public final class ReplicaSettings {
   private ReplicaSettings() {}
 
   /** Returns the intervals of the replicas' periodic maintenance tasks. */
-  public static LocalReplicas.Intervals intervals(NodeConfig config) {
+  public static ReplicaContext.Intervals intervals(NodeConfig config) {
     // One task enforces retention and expires producers.
     long maintainMs =
         Math.min(
             config.kafkaLong("log.retention.check.interval.ms", 300_000),
             config.kafkaLong("producer.id.expiration.check.interval.ms", Long.MAX_VALUE));
-    return new LocalReplicas.Intervals(
+    return new ReplicaContext.Intervals(
         Durations.ofMillis(Math.max(1, maintainMs)),
         millis(config, "replica.high.watermark.checkpoint.interval.ms", 5_000),
         millis(config, "log.flush.offset.checkpoint.interval.ms", 60_000));

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.opening;
 
 import io.milena.common.files.OsError;
 import io.milena.metadata.placement.RepairSource;

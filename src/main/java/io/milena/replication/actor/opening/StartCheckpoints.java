@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.opening;
 
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.Checkpoint;
@@ -14,22 +14,24 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param logs a thread-safe map, from which the entries of deleted logs are removed. It is cleared
  *     after startup, because any log that is opened later is new.
  */
-record StartCheckpoints(
+public record StartCheckpoints(
     boolean cleanShutdown,
     boolean mayHaveLostUnflushed,
     Map<Checkpoint.Key, Checkpoint.Entry> logs) {
 
   /** The checkpoint of a directory that has failed. */
-  static final StartCheckpoints NONE = new StartCheckpoints(false, true, new ConcurrentHashMap<>());
+  public static final StartCheckpoints NONE =
+      new StartCheckpoints(false, true, new ConcurrentHashMap<>());
 
-  static StartCheckpoints read(LogDirectory directory) {
+  /** Reads the checkpoint of a directory. Blocks on the disk. */
+  public static StartCheckpoints read(LogDirectory directory) {
     var logs = new ConcurrentHashMap<>(directory.readCheckpoint().logs());
     return new StartCheckpoints(
         directory.wasShutDownCleanly(), directory.mayHaveLostRecords(), logs);
   }
 
   /** Returns whether the checkpoint shows that a replica has had its log in this directory. */
-  boolean lists(ReplicaHandle replica) {
+  public boolean lists(ReplicaHandle replica) {
     return logs.getOrDefault(replica.key(), Checkpoint.Entry.NONE).manifestNumber() >= 0;
   }
 }

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import io.milena.common.Clock;
 import io.milena.common.files.memory.MemoryDisk;
 import io.milena.metadata.placement.LogSummary;
 import io.milena.metadata.placement.RepairSource;
+import io.milena.replication.actor.TestReplicas;
 import io.milena.replication.actor.replica.Damage;
 import io.milena.replication.actor.replica.ReplicaLifecycle;
 import io.milena.storage.LogFixtures;
