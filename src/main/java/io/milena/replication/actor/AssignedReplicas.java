@@ -3,6 +3,7 @@ package io.milena.replication.actor;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,6 +39,11 @@ final class AssignedReplicas {
   /** Returns a live view of all replicas. This method is thread-safe. */
   Collection<ReplicaHandle> all() {
     return byPartition.values();
+  }
+
+  /** Returns a live, read-only view of the replicas by partition. It is thread-safe. */
+  Map<TopicPartition, ReplicaHandle> byPartition() {
+    return Collections.unmodifiableMap(byPartition);
   }
 
   /** Returns whether a replica is still assigned to this node. This method is thread-safe. */

@@ -16,6 +16,8 @@ import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.comparison.LogElections;
 import io.milena.replication.actor.comparison.LogSummaries;
 import io.milena.replication.actor.opening.LogOpener;
+import io.milena.replication.actor.proposals.IsrProposalContext;
+import io.milena.replication.actor.proposals.LogReports;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.replica.ReplicaTier;

@@ -4,6 +4,7 @@ import io.milena.common.TaskFailures;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.actor.liveness.DiskMonitor;
 import io.milena.replication.actor.opening.LogOpener;
+import io.milena.replication.actor.proposals.LogReports;
 import io.milena.replication.actor.replica.Damage;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaCommand;

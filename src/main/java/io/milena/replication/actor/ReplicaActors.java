@@ -10,6 +10,10 @@ import io.milena.metadata.image.MetadataImage;
 import io.milena.replication.actor.liveness.DiskMonitor;
 import io.milena.replication.actor.liveness.LinkMonitor;
 import io.milena.replication.actor.opening.LogOpener;
+import io.milena.replication.actor.proposals.IsrActor;
+import io.milena.replication.actor.proposals.IsrProposalContext;
+import io.milena.replication.actor.proposals.LeaderDisputes;
+import io.milena.replication.actor.proposals.LogReports;
 import io.milena.replication.actor.replica.DiskSpace;
 import io.milena.replication.actor.replica.ReplicaActor;
 import io.milena.replication.actor.replica.ReplicaHandle;
@@ -66,7 +70,7 @@ final class ReplicaActors {
         spawner.spawn(
             Supervision.resuming(
                 IsrActor.Command.class,
-                IsrActor.create(nodeId, assigned, proposals, links, disks, clock),
+                IsrActor.create(nodeId, assigned.byPartition(), proposals, links, disks, clock),
                 "Tracking the in-sync replicas",
                 tasks),
             "in-sync");
@@ -84,7 +88,7 @@ final class ReplicaActors {
             failures,
             tasks,
             node.producers(),
-            handle -> new IsrActor.Reporter(handle, inSync),
+            handle -> IsrActor.listener(handle, inSync),
             spawner::persistent,
             new LeaderDisputes(nodeId, proposals, reports.uncopied()::add)::onDisputed);
     supervisor =

@@ -2,6 +2,7 @@ package io.milena.replication.actor;
 
 import io.milena.common.TaskFailures;
 import io.milena.replication.actor.opening.LogOpener;
+import io.milena.replication.actor.proposals.LogReports;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.Scrubber;
 import java.util.Set;

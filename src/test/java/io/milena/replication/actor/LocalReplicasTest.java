@@ -40,6 +40,7 @@ import io.milena.replication.ReplicaView;
 import io.milena.replication.actor.comparison.ElectionContext;
 import io.milena.replication.actor.comparison.LogSummaries;
 import io.milena.replication.actor.dispatch.NodeDispatchers;
+import io.milena.replication.actor.proposals.IsrProposalContext;
 import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.scrub.PeerReader;

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.proposals;
 
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * elsewhere, or which are usable again after a repair. One request is in flight at a time, and
  * replicas that are added meanwhile are batched into the next. This class is thread-safe.
  */
-final class OfflineReports {
+public final class OfflineReports {
 
   private static final Logger LOG = LoggerFactory.getLogger(OfflineReports.class);
 
@@ -70,7 +70,7 @@ final class OfflineReports {
    * Queues a replica for the next report, even if a report of it is in flight. The metadata may
    * have applied that report already, and then a contrary one.
    */
-  synchronized void add(ReplicaHandle replica) {
+  public synchronized void add(ReplicaHandle replica) {
     if (waiting.add(replica) && allReported.isDone()) {
       allReported = new CompletableFuture<>();
     }

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.proposals;
 
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.replication.FollowerAppendResult;
@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Sends the disputes of this node's followers to the metadata quorum. A follower repeats its
  * dispute with each fetch, so a request that fails needs no retry. This class is thread-safe.
  */
-final class LeaderDisputes {
+public final class LeaderDisputes {
 
   private final int nodeId;
   private final IsrProposalContext context;
@@ -23,15 +23,18 @@ final class LeaderDisputes {
   private final Set<Integer> inFlight = ConcurrentHashMap.newKeySet();
 
   /**
+   * Creates an instance.
+   *
    * @param detach lets the node be in sync for the other partitions of a replica's set
    */
-  LeaderDisputes(int nodeId, IsrProposalContext context, Consumer<ReplicaHandle> detach) {
+  public LeaderDisputes(int nodeId, IsrProposalContext context, Consumer<ReplicaHandle> detach) {
     this.nodeId = nodeId;
     this.context = context;
     this.detach = detach;
   }
 
-  void onDisputed(ReplicaHandle replica, FollowerAppendResult.Disputed dispute) {
+  /** Reports that a follower has committed records which its leader lacks. Does not block. */
+  public void onDisputed(ReplicaHandle replica, FollowerAppendResult.Disputed dispute) {
     int setId = replica.replicaSetId();
     if (dispute.hasForked()) {
       detach.accept(replica);

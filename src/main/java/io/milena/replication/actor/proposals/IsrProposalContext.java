@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.proposals;
 
 import io.milena.metadata.command.MetadataService;
 import io.milena.replication.liveness.PeerLinks;

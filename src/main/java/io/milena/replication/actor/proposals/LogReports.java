@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.proposals;
 
 import io.milena.common.Clock;
 import io.milena.metadata.command.MetadataCommand;
@@ -16,13 +16,14 @@ import java.util.concurrent.Executor;
  * @param usable reports replicas of either kind that have recovered
  * @param uncopied reports partitions that a follower cannot copy
  */
-record LogReports(
+public record LogReports(
     OfflineReports offline,
     OfflineReports corrupt,
     OfflineReports usable,
     OfflineReports uncopied) {
 
-  static LogReports create(int nodeId, IsrProposalContext group, Clock clock, Executor io) {
+  /** Creates the reports of a node, which are held back until {@link #begin}. */
+  public static LogReports create(int nodeId, IsrProposalContext group, Clock clock, Executor io) {
     return new LogReports(
         new OfflineReports(
             (epoch, partitions) -> new ReportOffline(nodeId, epoch, partitions, false),
@@ -46,14 +47,15 @@ record LogReports(
   /**
    * See {@link OfflineReports#begin}. The result does not wait for reports of recovered replicas.
    */
-  CompletionStage<Void> begin() {
+  public CompletionStage<Void> begin() {
     var _ = usable.begin();
     var _ = uncopied.begin();
     return CompletableFuture.allOf(
         offline.begin().toCompletableFuture(), corrupt.begin().toCompletableFuture());
   }
 
-  void stop() {
+  /** Stops sending reports. */
+  public void stop() {
     offline.stop();
     corrupt.stop();
     usable.stop();

@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.proposals;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +8,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.replication.actor.TestReplicas;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.liveness.PeerLinks;
 import java.time.Duration;

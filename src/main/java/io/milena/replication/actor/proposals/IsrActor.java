@@ -1,4 +1,4 @@
-package io.milena.replication.actor;
+package io.milena.replication.actor.proposals;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * metadata image before the replicas act on it, so that it knows the sets to which their reports
  * refer.
  */
-final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
+public final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
 
   private static final Logger LOG = LoggerFactory.getLogger(IsrActor.class);
 
@@ -61,10 +62,11 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
    */
   private static final Duration SETTLING = Duration.ofSeconds(3);
 
-  sealed interface Command {}
+  /** A message to the actor. */
+  public sealed interface Command {}
 
   /** A new metadata image. */
-  record Image(MetadataDelta delta, MetadataImage image) implements Command {}
+  public record Image(MetadataDelta delta, MetadataImage image) implements Command {}
 
   /** See {@link IsrListener#onCaughtUp}. */
   record CaughtUp(Reporter reporter, int leaderEpoch, int nodeId, long nodeEpoch)
@@ -96,7 +98,7 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
   record Wake() implements Command {}
 
   private final int nodeId;
-  private final AssignedReplicas replicas;
+  private final Map<TopicPartition, ReplicaHandle> replicas;
   private final IsrProposalContext proposals;
   private final LinkMonitor links;
   private final DiskMonitor disks;
@@ -111,9 +113,14 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
   /** Whether the timer of {@link Check} runs at its full rate. */
   private boolean isCheckingOften;
 
-  static Behavior<Command> create(
+  /**
+   * Returns the behavior of the actor.
+   *
+   * @param replicas a live, thread-safe view of this node's replicas
+   */
+  public static Behavior<Command> create(
       int nodeId,
-      AssignedReplicas replicas,
+      Map<TopicPartition, ReplicaHandle> replicas,
       IsrProposalContext proposals,
       LinkMonitor links,
       DiskMonitor disks,
@@ -123,11 +130,16 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
             new IsrActor(context, timers, nodeId, replicas, proposals, links, disks, clock)));
   }
 
+  /** Returns the listener that forwards one replica's reports about its followers to the actor. */
+  public static IsrListener listener(ReplicaHandle replica, ActorRef<Command> actor) {
+    return new Reporter(replica, actor);
+  }
+
   private IsrActor(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       int nodeId,
-      AssignedReplicas replicas,
+      Map<TopicPartition, ReplicaHandle> replicas,
       IsrProposalContext proposals,
       LinkMonitor links,
       DiskMonitor disks,
@@ -303,7 +315,7 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
     isrManager.onReview(nowNanos);
     ReplicaCommand.Review review =
         new ReplicaCommand.Review(nowNanos, proposals.lagMax().toNanos());
-    for (ReplicaHandle handle : replicas.all()) {
+    for (ReplicaHandle handle : replicas.values()) {
       if (led.contains(handle.replicaSetId()) && handle.view().role() == ReplicaRole.LEADER) {
         handle.tell(review);
       }
@@ -354,7 +366,7 @@ final class IsrActor extends AbstractOnMessageBehavior<IsrActor.Command> {
 
     /** Drops the command if the replica no longer exists, which an upcoming image will show. */
     private void tell(TopicIdPartition partition, ReplicaCommand command) {
-      ReplicaHandle handle = replicas.find(partition.topicPartition());
+      ReplicaHandle handle = replicas.get(partition.topicPartition());
       if (handle != null && handle.topicId().equals(partition.topicId())) {
         handle.tell(command);
       }
