@@ -74,7 +74,7 @@ final class ConnectionOutput {
     }
     loop.metrics.bytesOut.add(loop.batch.flush(transport, queue));
     connection.markActive();
-    if (queue.startsWithRegion()) {
+    if (queue.needsFile(transport)) {
       sendRegions(false);
     }
   }
@@ -84,7 +84,7 @@ final class ConnectionOutput {
       return;
     }
     long written = queue.writeMemoryTo(transport);
-    if (queue.startsWithRegion()) {
+    if (queue.needsFile(transport)) {
       loop.metrics.bytesOut.add(written);
       sendRegions(written == 0);
     } else {
@@ -110,7 +110,7 @@ final class ConnectionOutput {
     connection.pump();
   }
 
-  /** Sends the output queue, which starts with a file region, in a disk task. */
+  /** Sends the output queue, whose next write includes a file region, in a disk task. */
   private void sendRegions(boolean wasWritable) {
     CompletableFuture<Long> send = new CompletableFuture<>();
     sending = send;

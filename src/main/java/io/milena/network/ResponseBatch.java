@@ -155,8 +155,8 @@ final class ResponseBatch {
   }
 
   /**
-   * Sends the batch up to its first file region. The rest, and whatever the socket does not take,
-   * moves to {@code queue}, which must be empty.
+   * Sends the batch until it {@linkplain OutputQueue#needsFile needs a file}. The rest, and
+   * whatever the socket does not take, moves to {@code queue}, which must be empty.
    *
    * @return the bytes written
    */

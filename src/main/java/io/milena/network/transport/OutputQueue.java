@@ -31,8 +31,15 @@ public final class OutputQueue {
     parts.addAll(more);
   }
 
-  /** Returns whether the next part is a file region, which only a disk task may send. */
-  public boolean startsWithRegion() {
+  /**
+   * Returns whether the next write includes a file region, which only a disk task may send. Bytes
+   * before a region wait for it if they can share its packet, which saves the peer a wake-up.
+   */
+  public boolean needsFile(Transport transport) {
+    return startsWithRegion() || (transport.combinesWrites() && regionBytes() > 0);
+  }
+
+  private boolean startsWithRegion() {
     return parts.peekFirst() instanceof OutputPart.Region;
   }
 
@@ -52,12 +59,14 @@ public final class OutputQueue {
    * @return the number of bytes written
    */
   public long writeTo(Transport transport) throws IOException {
-    return write(transport, true);
+    return regionBytes() > 0
+        ? transport.combine(() -> write(transport, true))
+        : write(transport, false);
   }
 
-  /** Like {@link #writeTo}, but stops at the first file region and therefore never blocks. */
+  /** Like {@link #writeTo}, but stops when it {@link #needsFile}, and therefore never blocks. */
   public long writeMemoryTo(Transport transport) throws IOException {
-    return write(transport, false);
+    return needsFile(transport) ? 0 : write(transport, false);
   }
 
   private long write(Transport transport, boolean withRegions) throws IOException {

@@ -74,6 +74,12 @@ public final class TlsTransport implements Transport {
   private @Nullable PooledBuffer unsent;
 
   /**
+   * The bytes that have been written during {@link #combine} and not yet encrypted, up to the
+   * position. Null at other times.
+   */
+  private @Nullable ByteBuffer combined;
+
+  /**
    * A handshake record for {@link #compute}. BoringSSL has no delegated tasks, and does its
    * computation while unwrapping.
    */
@@ -497,6 +503,14 @@ public final class TlsTransport implements Transport {
   @Override
   public long write(ByteBuffer[] sources, int offset, int length) throws IOException {
     long count = 0;
+    if (combined != null) {
+      for (int i = offset; i < offset + length; i++) {
+        while (sources[i].hasRemaining() && hasRoom(combined)) {
+          count += move(sources[i], combined);
+        }
+      }
+      return count;
+    }
     boolean hasMore = hasRemaining(sources, offset, length);
     while (hasMore && flush()) {
       ByteBuffer target = packets().toSend().clear();
@@ -549,23 +563,75 @@ public final class TlsTransport implements Transport {
   @Override
   public long transferFrom(FileChannel file, long positionBytes, long countBytes)
       throws IOException {
+    ByteBuffer plain = combined;
+    if (plain == null) {
+      return combine(() -> transferFrom(file, positionBytes, countBytes));
+    }
     long count = 0;
-    while (count < countBytes && flush()) {
-      ByteBuffer piece = buffers.get().plain().clear();
-      piece.limit((int) Math.min(piece.capacity(), countBytes - count));
-      if (file.read(piece, positionBytes + count) <= 0) {
+    while (count < countBytes && hasRoom(plain)) {
+      plain.limit((int) Math.min(plain.capacity(), plain.position() + countBytes - count));
+      int read = file.read(plain, positionBytes + count);
+      plain.limit(plain.capacity());
+      if (read <= 0) {
         break;
       }
-      count += write(piece.flip());
+      count += read;
     }
     return count;
   }
 
+  @Override
+  public boolean combinesWrites() {
+    return true;
+  }
+
+  @Override
+  public long combine(Writes writes) throws IOException {
+    if (!flush()) {
+      return 0;
+    }
+    ByteBuffer plain = buffers.get().plain().clear();
+    combined = plain;
+    try {
+      long count = writes.perform();
+      sendCombined(plain);
+      return count;
+    } finally {
+      combined = null;
+    }
+  }
+
+  /** Sends the combined bytes if their buffer is full, and returns whether more may follow. */
+  private boolean hasRoom(ByteBuffer plain) throws IOException {
+    if (!plain.hasRemaining()) {
+      sendCombined(plain);
+    }
+    return unsent == null;
+  }
+
+  /** Encrypts all bytes even if the socket is full, because they have been accepted. */
+  private void sendCombined(ByteBuffer plain) throws IOException {
+    plain.flip();
+    while (plain.hasRemaining()) {
+      ByteBuffer target = packets().toSend().clear();
+      while (plain.hasRemaining() && target.remaining() >= TlsBuffers.PACKET_BYTES_MAX) {
+        var _ = consumed(engine.wrap(plain, target));
+      }
+      send(target.flip());
+    }
+    plain.clear();
+  }
+
   private void send(ByteBuffer encrypted) throws IOException {
-    channel.write(encrypted);
+    PooledBuffer earlier = unsent;
+    if (earlier == null) {
+      channel.write(encrypted);
+    }
     if (encrypted.hasRemaining()) {
-      PooledBuffer rest = pool.acquire(encrypted.remaining());
-      rest.bytes.clear().put(encrypted).flip();
+      ByteBuffer first = earlier == null ? EMPTY.duplicate() : earlier.bytes;
+      PooledBuffer rest = pool.acquire(first.remaining() + encrypted.remaining());
+      rest.bytes.clear().put(first).put(encrypted).flip();
+      var _ = release(earlier);
       unsent = rest;
     }
   }

@@ -30,4 +30,24 @@ public interface Transport extends TransferableChannel {
    * unless {@link #hasPendingWrites} is true.
    */
   boolean flush() throws IOException;
+
+  /** Returns whether {@link #combine} saves system calls, because files are copied anyway. */
+  default boolean combinesWrites() {
+    return false;
+  }
+
+  /**
+   * Performs several writes, whose bytes may be held back until the last one. If they fail, the
+   * transport must be closed.
+   */
+  default long combine(Writes writes) throws IOException {
+    return writes.perform();
+  }
+
+  /** A sequence of writes to a transport. */
+  @FunctionalInterface
+  interface Writes {
+    /** Returns the number of bytes that the transport has accepted. */
+    long perform() throws IOException;
+  }
 }
