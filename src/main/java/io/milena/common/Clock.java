@@ -46,6 +46,15 @@ public interface Clock {
    */
   long monotonicNanos();
 
+  /**
+   * Returns the factor by which a failure detector must stretch its intervals and timeouts now. It
+   * is 1 unless this process is {@linkplain Starvation starved}. Do not apply it to a deadline that
+   * a client has set, or that protects anything but availability.
+   */
+  default int slowdown() {
+    return 1;
+  }
+
   /** Returns an executor that passes each task to another executor after a delay. */
   default Executor delayed(long delayMs, Executor executor) {
     return CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, executor);

@@ -94,6 +94,11 @@ public final class ClusterClock implements Clock {
   }
 
   @Override
+  public int slowdown() {
+    return machine.slowdown();
+  }
+
+  @Override
   public Executor delayed(long delayMs, Executor executor) {
     return machine.delayed(delayMs, executor);
   }

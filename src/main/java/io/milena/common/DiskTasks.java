@@ -119,7 +119,7 @@ public final class DiskTasks {
   private void runTimed(Runnable task) {
     long startNanos = clock.monotonicNanos();
     runGuarded(task);
-    long nanos = clock.monotonicNanos() - startNanos;
+    long nanos = diskNanos(clock.monotonicNanos() - startNanos);
     if (nanos >= SLOW_NANOS) {
       onSlowTask(nanos);
     }
@@ -143,8 +143,13 @@ public final class DiskTasks {
   }
 
   void onStallEnded(long nanos) {
-    onSlowTask(nanos);
+    onSlowTask(diskNanos(nanos));
     stalled.decrementAndGet();
+  }
+
+  /** A task of a starved process spends most of its time waiting for a CPU. */
+  private long diskNanos(long taskNanos) {
+    return taskNanos < SLOW_NANOS ? taskNanos : taskNanos / clock.slowdown();
   }
 
   private synchronized void onSlowTask(long nanos) {

@@ -21,6 +21,11 @@ enum SystemClock implements Clock {
   }
 
   @Override
+  public int slowdown() {
+    return Starvation.ofProcess().slowdown(System.nanoTime());
+  }
+
+  @Override
   public <T> CompletableFuture<T> completeOnTimeout(
       CompletableFuture<T> future, @Nullable T value, Duration timeout) {
     return future.completeOnTimeout(value, NANOSECONDS.convert(timeout), NANOSECONDS);

@@ -8,7 +8,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Runs a check periodically, but only while there is something to check, so that an idle process
- * does not wake up for it. All watchdogs of a process share one thread. Thread-safe.
+ * does not wake up for it. All watchdogs of a process share one thread, and check less often while
+ * the process is {@linkplain Starvation starved}. Thread-safe.
  */
 public final class Watchdog {
 
@@ -34,16 +35,20 @@ public final class Watchdog {
   }
 
   /**
-   * Ensures that the check runs within one period, and that it sees everything that the caller has
-   * written to volatile fields. Costs one volatile read if a check is already scheduled.
+   * Ensures that the check runs within one (possibly stretched) period, and that it sees everything
+   * that the caller has written to volatile fields. Costs one volatile read if a check is already
+   * scheduled.
    */
   public void arm() {
     if (!isArmed.get() && isArmed.compareAndSet(false, true)) {
-      THREAD.schedule(this::runCheck, periodMs, TimeUnit.MILLISECONDS);
+      long nowNanos = System.nanoTime();
+      long delayNanos = Durations.toNanos(periodMs * Starvation.ofProcess().slowdown(nowNanos));
+      THREAD.schedule(() -> runCheck(nowNanos + delayNanos), delayNanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  private void runCheck() {
+  private void runCheck(long dueNanos) {
+    Starvation.ofProcess().onTimer(dueNanos, System.nanoTime());
     isArmed.set(false);
     if (check.getAsBoolean()) {
       arm();

@@ -137,7 +137,7 @@ final class ConnectionOutput {
       }
       send.whenCompleteAsync((_, _) -> onSent(send, wasWritable), loop);
       if (isShared) {
-        loop.schedule(BLOCKED_SEND_MS_MAX, () -> abortIfBlocked(send));
+        loop.schedule(BLOCKED_SEND_MS_MAX * loop.slowdown(), () -> abortIfBlocked(send));
       }
     });
   }

@@ -334,6 +334,11 @@ public final class NetworkLoop implements Executor {
     return clock.monotonicNanos();
   }
 
+  /** See {@link Clock#slowdown}. */
+  int slowdown() {
+    return clock.slowdown();
+  }
+
   /** Returns {@link #nowNanos()} in milliseconds. */
   long nowMs() {
     return TimeUnit.NANOSECONDS.toMillis(nowNanos);

@@ -102,6 +102,24 @@ class LoopThreadsTest {
     assertThat(inDiskTask(() -> Thread.currentThread().getName())).isEqualTo("loop");
   }
 
+  @Test
+  void aTaskOfAStarvedProcessMustTakeLongerToShowThatADiskIsSlow() throws Exception {
+    clock.setSlowdown(8);
+    runInPoolFor(700);
+    assertThat(diskTasks.isDiskSlow()).isFalse();
+    runInPoolFor(800);
+    assertThat(diskTasks.isDiskSlow()).isTrue();
+  }
+
+  private void runInPoolFor(long durationMs) throws Exception {
+    CompletableFuture<Thread> thread = new CompletableFuture<>();
+    diskTasks.runInPool(() -> {
+      clock.advanceMs(durationMs);
+      thread.complete(Thread.currentThread());
+    });
+    awaitIdlePoolThread(thread.get(30, TimeUnit.SECONDS));
+  }
+
   /** If the clock advanced before a task's duration is measured, the task would count as slow. */
   private static void awaitIdlePoolThread(Thread thread) {
     assertThat(thread.getName()).startsWith("milena-disk-");

@@ -7,6 +7,16 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A clock that advances only when the test advances it. */
 public final class ManualClock implements Clock {
   private final AtomicLong nanos = new AtomicLong();
+  private volatile int slowdown = 1;
+
+  public void setSlowdown(int slowdown) {
+    this.slowdown = slowdown;
+  }
+
+  @Override
+  public int slowdown() {
+    return slowdown;
+  }
 
   public void advanceMs(long ms) {
     nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(ms));

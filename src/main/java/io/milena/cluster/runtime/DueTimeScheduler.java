@@ -6,6 +6,7 @@ import akka.actor.Scheduler.TaskRunOnClose;
 import akka.actor.SchedulerException;
 import akka.event.LoggingAdapter;
 import com.typesafe.config.Config;
+import io.milena.common.Starvation;
 import java.io.Closeable;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -71,15 +72,23 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
     if (task instanceof TaskRunOnClose) {
       runOnClose.add(task);
     }
-    return schedule(() ->
-        new Timer(
-            timer.schedule(
-                () -> {
-                  runOnClose.remove(task);
-                  executor.execute(task);
-                },
-                delay.toNanos(),
-                TimeUnit.NANOSECONDS)));
+    Runnable submit =
+        () -> {
+          runOnClose.remove(task);
+          executor.execute(task);
+        };
+    return schedule(() -> new Timer(runAfter(delay.toNanos(), submit)));
+  }
+
+  private ScheduledFuture<?> runAfter(long delayNanos, Runnable task) {
+    long dueNanos = System.nanoTime() + Math.max(0, delayNanos);
+    return timer.schedule(
+        () -> {
+          Starvation.ofProcess().onTimer(dueNanos, System.nanoTime());
+          task.run();
+        },
+        delayNanos,
+        TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -133,7 +142,7 @@ public final class DueTimeScheduler extends AbstractScheduler implements Closeab
 
     synchronized void set(long nanos) {
       if (!isCancelled) {
-        next = timer.schedule(this, nanos, TimeUnit.NANOSECONDS);
+        next = runAfter(nanos, this);
       }
     }
 

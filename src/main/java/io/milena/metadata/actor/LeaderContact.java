@@ -24,7 +24,8 @@ public final class LeaderContact {
 
   /**
    * Returns whether there has been no contact for longer than the given time. A leader that has
-   * lost its majority does not count as contact, even if it is this node.
+   * lost its majority does not count as contact, even if it is this node. A starved node waits
+   * longer, as Raft does.
    */
   public boolean isLostFor(Duration time) {
     return timeUntilLostFor(time).isNegative();
@@ -35,7 +36,7 @@ public final class LeaderContact {
    * already is.
    */
   public Duration timeUntilLostFor(Duration time) {
-    return alone ? time : time.minusNanos(clock.monotonicNanos() - lastNanos);
+    return alone ? time : time.minusNanos((clock.monotonicNanos() - lastNanos) / clock.slowdown());
   }
 
   /**

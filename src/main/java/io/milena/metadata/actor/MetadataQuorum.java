@@ -360,7 +360,7 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
     this.proposals = new Proposals(leadership, application, settings.votersTarget(), this::step);
     this.maintenance = new MetadataMaintenance(settings);
     this.contact = contact;
-    this.ticker = new RaftTicker(settings.tickInterval().toNanos());
+    this.ticker = new RaftTicker(settings.tickInterval().toNanos(), clock::slowdown);
     int nodeId = settings.raft().nodeId();
     this.journal =
         context.spawn(

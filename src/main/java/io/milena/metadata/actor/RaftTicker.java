@@ -1,5 +1,7 @@
 package io.milena.metadata.actor;
 
+import java.util.function.IntSupplier;
+
 /**
  * The clock for Raft and for heartbeat timeouts. It computes how many ticks are due and when the
  * timer should fire next. Ticks are derived from elapsed time, because timers fire late on a busy
@@ -8,6 +10,9 @@ package io.milena.metadata.actor;
  * <p>Time counts only while this process runs, so that it does not mistake its own pause for a
  * failure of other nodes. The ticks due at once are therefore limited to the timer's length plus
  * two. Ticks continue while the disk is stalled, so that a leader that cannot write steps down.
+ *
+ * <p>Ticks are longer while this process is starved of CPU time. It then sends fewer heartbeats,
+ * and waits longer for those of others. A leader that is starved alone is replaced.
  */
 final class RaftTicker {
 
@@ -27,13 +32,18 @@ final class RaftTicker {
   private static final long NONE = Long.MAX_VALUE;
 
   private final long intervalNanos;
+  private final IntSupplier slowdown;
   private long lastNanos;
   private long leftNanos;
   private long ranNanos;
   private int timerTicks = ACTIVE_TIMER_TICKS;
   private long timerNanos = NONE;
 
-  RaftTicker(long intervalNanos) {
+  /**
+   * @param slowdown see {@link io.milena.common.Clock#slowdown}
+   */
+  RaftTicker(long intervalNanos, IntSupplier slowdown) {
+    this.slowdown = slowdown;
     this.intervalNanos = intervalNanos;
   }
 
@@ -43,7 +53,11 @@ final class RaftTicker {
    * @param nowNanos the monotonic time
    */
   int due(long nowNanos) {
-    long passed = Math.clamp(nowNanos - lastNanos, 0, (timerTicks + LATE_MAX) * intervalNanos);
+    long passed =
+        Math.clamp(
+            (nowNanos - lastNanos) / slowdown.getAsInt(),
+            0,
+            (timerTicks + LATE_MAX) * intervalNanos);
     lastNanos = nowNanos;
     ranNanos += passed;
     leftNanos += passed;
@@ -67,13 +81,14 @@ final class RaftTicker {
    */
   long timer(long nowNanos, int restTicks) {
     int ticks = Math.clamp(restTicks, ACTIVE_TIMER_TICKS, IDLE_TIMER_TICKS);
-    long wanted = nowNanos + ticks * intervalNanos;
-    if (timerNanos != NONE && timerNanos - wanted < intervalNanos) {
+    long tickNanos = intervalNanos * slowdown.getAsInt();
+    long wanted = nowNanos + ticks * tickNanos;
+    if (timerNanos != NONE && timerNanos - wanted < tickNanos) {
       return 0;
     }
     timerTicks = ticks;
     timerNanos = wanted;
-    return ticks * intervalNanos;
+    return ticks * tickNanos;
   }
 
   /** Records that the timer has fired or was cancelled. */

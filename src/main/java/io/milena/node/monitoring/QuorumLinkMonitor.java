@@ -107,7 +107,11 @@ public final class QuorumLinkMonitor implements Feature.Service {
   private void run() {
     do {
       failures.run("Probing the voters", this::probe);
-    } while (clock.sleep(unreachableVoters().isEmpty() ? PROBE_INTERVAL : RETRY_INTERVAL));
+    } while (clock.sleep(interval().multipliedBy(clock.slowdown())));
+  }
+
+  private Duration interval() {
+    return unreachableVoters().isEmpty() ? PROBE_INTERVAL : RETRY_INTERVAL;
   }
 
   private void probe() {

@@ -233,7 +233,7 @@ final class ReconnectingConnection implements AsyncPeerConnection.Listener {
       return;
     }
     long idleNanos = clock.monotonicNanos() - watched.lastReadNanos();
-    if (idleNanos > Durations.toNanos(readTimeoutMs)) {
+    if (idleNanos / clock.slowdown() > Durations.toNanos(readTimeoutMs)) {
       watched.close("it sent nothing for " + readTimeoutMs + " ms");
     } else {
       watch();

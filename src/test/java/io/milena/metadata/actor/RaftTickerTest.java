@@ -6,7 +6,8 @@ import org.junit.jupiter.api.Test;
 
 class RaftTickerTest {
 
-  private final RaftTicker ticking = new RaftTicker(50);
+  private int slowdown = 1;
+  private final RaftTicker ticking = new RaftTicker(50, () -> slowdown);
   private long now = 1_000_000;
 
   private int ticksAfter(long nanos) {
@@ -51,6 +52,19 @@ class RaftTickerTest {
     assertThat(ticking.timer(now + 100, 0)).isZero();
     ticking.timerIsOff();
     assertThat(ticking.timer(now + 200, 3)).as("exactly when it is due").isEqualTo(3 * 50);
+  }
+
+  @Test
+  void ticksAndTimersAreLongerWhileTheProcessIsStarved() {
+    ticksAfter(50);
+    ticking.takeElapsedNanos();
+    slowdown = 4;
+    assertThat(ticking.timer(now, 18)).isEqualTo(6 * 200);
+    assertThat(ticksAfter(1_000)).isEqualTo(5);
+    assertThat(ticking.takeElapsedNanos()).isEqualTo(250);
+
+    slowdown = 1;
+    assertThat(ticking.timer(now - 1_000, 18)).as("the long timer is replaced").isEqualTo(6 * 50);
   }
 
   @Test
