@@ -3,6 +3,7 @@ package io.milena.replication.session;
 import io.milena.common.DiskTasks;
 import io.milena.common.Durations;
 import io.milena.metadata.image.ClusterFeatures;
+import io.milena.metadata.image.NodeImage;
 import io.milena.replication.FollowerPosition;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaView;
@@ -55,8 +56,16 @@ public final class LeaderSession {
     boolean isDiskSlow();
   }
 
-  /** How long a new high watermark waits for records that it can accompany. */
+  /**
+   * How long an offset that a client may be waiting for waits for records that it can accompany.
+   */
   private static final long OFFSET_UPDATE_DELAY_MS = 5;
+
+  /**
+   * The same for a high watermark that the follower needs only if it becomes the leader. A response
+   * without records and its acknowledgement cost the nodes about as much as one with a small batch.
+   */
+  private static final long IDLE_WATERMARK_DELAY_MS = 25;
 
   /** How long the reads for one response may take before those for the next one start. */
   private static final long READ_MS_MAX = 5;
@@ -100,6 +109,9 @@ public final class LeaderSession {
 
   /** Whether the next request reports the positions again that an ISR change has invalidated. */
   private boolean isRecountDue;
+
+  /** Whether a partition in {@link #awaitingOffsets} has a deletion, which a client may await. */
+  private boolean hasNewStart;
 
   private long readingBytes;
   private boolean isWritable;
@@ -296,10 +308,18 @@ public final class LeaderSession {
       respond();
     } else {
       if (!awaitingOffsets.isEmpty()) {
-        respondByNanos += Math.min(0, nanosAfter(OFFSET_UPDATE_DELAY_MS) - respondByNanos);
+        respondByNanos += Math.min(0, nanosAfter(offsetsDelayMs()) - respondByNanos);
       }
       proceedAt(respondByNanos);
     }
+  }
+
+  /** Consumers are sent to a follower only if it has a rack (KIP-392). */
+  private long offsetsDelayMs() {
+    NodeImage registered = node.metadata().image().nodes().get(follower);
+    return hasNewStart || registered == null || registered.rack().isPresent()
+        ? OFFSET_UPDATE_DELAY_MS
+        : IDLE_WATERMARK_DELAY_MS * node.clock().slowdown();
   }
 
   /** Sets a timer unless an earlier one exists. A busy session thus needs few of them. */
@@ -343,7 +363,10 @@ public final class LeaderSession {
     }
     switch (stream.due(replica.view())) {
       case NOTHING -> {}
-      case OFFSETS -> awaitingOffsets.add(partition);
+      case OFFSETS -> {
+        awaitingOffsets.add(partition);
+        hasNewStart |= stream.hasNewStart(replica.view());
+      }
       case RECORDS -> awaitingRead.add(partition);
       case REJECTION -> awaitingSend.add(partition);
     }
@@ -412,6 +435,7 @@ public final class LeaderSession {
         serve(partition, entries);
       }
     }
+    hasNewStart = false;
     pacer.onSent(bytes, nowNanos());
     PeerTraffic.Peer traffic = node.traffic().of(follower);
     traffic.sent.add(bytes);

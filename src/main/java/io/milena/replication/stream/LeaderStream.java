@@ -106,11 +106,15 @@ public final class LeaderStream {
     if (predicted.offset() < view.log().logEndOffset()) {
       return Due.RECORDS;
     }
-    return view.highWatermark() == sentHighWatermark
-            && view.log().logStartOffset() == sentLogStartOffset
-            && view.log().deletedOffset() == sentDeletedOffset
+    return view.highWatermark() == sentHighWatermark && !hasNewStart(view)
         ? Due.NOTHING
         : Due.OFFSETS;
+  }
+
+  /** Returns whether the follower has yet to be told where the leader's log starts. */
+  public boolean hasNewStart(ReplicaView view) {
+    return view.log().logStartOffset() != sentLogStartOffset
+        || view.log().deletedOffset() != sentDeletedOffset;
   }
 
   /** Returns the offset of the first record that has not been sent. */

@@ -87,8 +87,7 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
     this.directory = directory.resolve("node-" + id);
     this.nodeEpoch = id;
     this.throttle = new ReplicationThrottle(id);
-    SessionContext context =
-        new SessionContext(id, CLUSTER, this, this, throttle, traffic, links, Clock.system());
+    SessionContext context = context(Clock.system());
     this.leading = new LeaderSessions(context);
     this.server =
         KafkaServer.bind(
@@ -123,6 +122,10 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
     this.relay = new Relay(server.ports().get("PLAINTEXT"));
   }
 
+  SessionContext context(Clock clock) {
+    return new SessionContext(id, CLUSTER, this, this, throttle, traffic, links, clock);
+  }
+
   /** Returns the port that other nodes connect to. */
   int port() {
     return relay.port();
@@ -143,6 +146,10 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
 
   /** Returns the registration record of a node. */
   static MetadataRecord registered(int id, long nodeEpoch, int port) {
+    return registered(id, nodeEpoch, port, Optional.empty());
+  }
+
+  static MetadataRecord registered(int id, long nodeEpoch, int port, Optional<String> rack) {
     return new MetadataRecord.NodeRegistered(
         new NodeImage(
             id,
@@ -150,7 +157,7 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
             nodeEpoch,
             List.of(new NodeImage.Endpoint("PLAINTEXT", "127.0.0.1", port, "PLAINTEXT")),
             new NodeImage.ClusterAddress("127.0.0.1", 1),
-            Optional.empty(),
+            rack,
             List.of(),
             false,
             false,
