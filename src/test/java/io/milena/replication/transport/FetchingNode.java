@@ -18,6 +18,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TestReplicaSets;
 import io.milena.metadata.image.TopicImage;
 import io.milena.network.KafkaServer;
+import io.milena.network.NetworkLoop;
 import io.milena.network.WireServer;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.settings.ListenAddress;
@@ -138,6 +139,10 @@ final class FetchingNode implements MetadataService, ReplicaDirectory, AutoClose
 
   ReplicationThrottle throttle() {
     return throttle;
+  }
+
+  NetworkLoop loop() {
+    return server.loops().getFirst();
   }
 
   LeaderSessions leading() {
