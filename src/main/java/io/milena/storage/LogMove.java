@@ -247,8 +247,7 @@ public final class LogMove {
    * @throws LogFailedException if the copy cannot be written; the log is unchanged
    * @throws IOException if the log cannot be read or the copy cannot be renamed
    */
-  public Optional<PartitionLog.OldFiles> finish(PartitionLog owned, long highWatermark)
-      throws IOException {
+  public Optional<OldFiles> finish(PartitionLog owned, long highWatermark) throws IOException {
     PartitionLog to = copy;
     if (owned != source || to == null) {
       throw new IllegalStateException(owned.partition() + " is not the log that was copied");
@@ -295,7 +294,7 @@ public final class LogMove {
     }
     reopened.keepFree(reserve);
     reopened.useJournal(journal);
-    PartitionLog.OldFiles old = owned.switchTo(reopened, highWatermark);
+    OldFiles old = owned.switchTo(reopened, highWatermark);
     source.setMoving(false);
     return Optional.of(old);
   }

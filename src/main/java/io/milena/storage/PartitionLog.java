@@ -21,14 +21,11 @@ import io.milena.storage.producer.OpenTransactions;
 import io.milena.storage.producer.ProducerStates;
 import io.milena.storage.recovery.OpenState;
 import io.milena.storage.recovery.RecoveryReport;
-import io.milena.storage.segment.BatchScanner;
-import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.CompactionState;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.LostRange;
 import io.milena.storage.segment.Segment;
-import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -819,37 +816,7 @@ public final class PartitionLog implements ReplicatedLog {
     return new OldFiles(old);
   }
 
-  /**
-   * The old files of a log that has moved. Any thread may use this class, but only one at a time.
-   */
-  public static final class OldFiles {
-    private final LogState old;
-
-    OldFiles(LogState old) {
-      this.old = old;
-    }
-
-    /** Returns how long readers of older views may still need the files, in milliseconds. */
-    public long delayMs() {
-      return old.config.fileDeleteDelayMs();
-    }
-
-    /** Durably renames the directory to mark it for deletion, so that a crash cannot restore it. */
-    public void markForDeletion() {
-      LogClosing.rename(old);
-      LogClosing.forceParent(old);
-      for (Segment segment : old.segments.array()) {
-        segment.movedTo(old.directory);
-      }
-    }
-
-    /** Closes the files and deletes the directory. */
-    public void delete() {
-      LogClosing.delete(old);
-    }
-  }
-
-  // ---- closing, deletion and verification
+  // ---- closing and deletion
 
   /** Flushes the log and closes its files. The log cannot be used afterwards. */
   public void close() {
@@ -887,30 +854,5 @@ public final class PartitionLog implements ReplicatedLog {
   /** Closes the files and deletes the directory recursively. */
   public void delete() {
     LogClosing.delete(log);
-  }
-
-  /**
-   * Reads the whole log and validates every batch.
-   *
-   * @return a description of the first invalid batch, or empty if all are valid
-   */
-  public Optional<String> verify() {
-    try {
-      PublishedView current = log.view;
-      for (int i = 0; i < current.segments().length; i++) {
-        SegmentReader reader = current.reader(i);
-        BatchVerifier scanner =
-            new BatchVerifier(
-                BatchScanner.sharingBuffer(reader.segment().channel(), 0, reader.sizeBytes()),
-                reader.expected(),
-                reader.segment().baseOffset());
-        if (scanner.firstFault() != null) {
-          return Optional.of(reader.segment().file() + ": " + scanner.fault());
-        }
-      }
-      return Optional.empty();
-    } catch (IOException e) {
-      throw LogFailedException.of(log.directory, "verifying it", e);
-    }
   }
 }

@@ -13,6 +13,7 @@ import io.milena.replication.ReplicaCore;
 import io.milena.replication.Roles;
 import io.milena.replication.stream.FollowerStream;
 import io.milena.replication.stream.LeaderStream;
+import io.milena.storage.LogFixtures;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
@@ -60,7 +61,7 @@ class MirrorFetchTest {
       PartitionLog.Opened opened = open(log.directory());
       assertThat(opened.report().firstMissingOffset()).isEmpty();
       assertThat(opened.log().logEndOffset()).isEqualTo(log.logEndOffset());
-      assertThat(opened.log().verify()).isEmpty();
+      assertThat(LogFixtures.verify(opened.log())).isEmpty();
       opened.log().close();
     }
   }

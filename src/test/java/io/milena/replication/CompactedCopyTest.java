@@ -9,6 +9,7 @@ import io.milena.storage.CleanableLog;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogFixtures;
 import io.milena.storage.LogMove;
+import io.milena.storage.OldFiles;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.batch.LogConfig;
 import io.milena.storage.recovery.OpenState;
@@ -456,8 +457,7 @@ class CompactedCopyTest {
       move.copy(_ -> true);
       assertThat(nodes.a.compact(running)).isFalse();
       assertThat(nodes.a.survey().isDue()).isFalse();
-      move.finish(nodes.a.log, nodes.a.core.highWatermark())
-          .ifPresent(PartitionLog.OldFiles::delete);
+      move.finish(nodes.a.log, nodes.a.core.highWatermark()).ifPresent(OldFiles::delete);
       assertThat(nodes.a.survey().isDue()).isTrue();
       nodes.a.restart();
 

@@ -60,7 +60,7 @@ class InterruptedSwapTest {
                 new OpenState(3, log.manifestNumber(), false, fault == Fault.POWER_FAILURE, -1));
 
         assertThat(opened.report().firstMissingOffset()).as("step %d", steps).isEmpty();
-        assertThat(opened.log().verify()).isEmpty();
+        assertThat(LogFixtures.verify(opened.log())).isEmpty();
         assertThat(offsets(opened.log()))
             .as("step %d", steps)
             .isIn(

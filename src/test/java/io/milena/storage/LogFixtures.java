@@ -2,7 +2,10 @@ package io.milena.storage;
 
 import io.milena.storage.batch.BatchHeader;
 import io.milena.storage.batch.BatchLayout;
+import io.milena.storage.segment.BatchScanner;
+import io.milena.storage.segment.BatchVerifier;
 import io.milena.storage.segment.FileRegion;
+import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogView;
 import io.milena.storage.segment.SegmentReader;
 import io.milena.storage.segment.SegmentRegion;
@@ -10,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -100,5 +104,30 @@ public final class LogFixtures {
         return result;
       }
     };
+  }
+
+  /**
+   * Reads the whole log and validates every batch.
+   *
+   * @return a description of the first invalid batch, or empty if all are valid
+   */
+  public static Optional<String> verify(PartitionLog log) {
+    try {
+      PublishedView current = (PublishedView) log.view();
+      for (int i = 0; i < current.segments().length; i++) {
+        SegmentReader reader = current.reader(i);
+        BatchVerifier scanner =
+            new BatchVerifier(
+                BatchScanner.sharingBuffer(reader.segment().channel(), 0, reader.sizeBytes()),
+                reader.expected(),
+                reader.segment().baseOffset());
+        if (scanner.firstFault() != null) {
+          return Optional.of(reader.segment().file() + ": " + scanner.fault());
+        }
+      }
+      return Optional.empty();
+    } catch (IOException e) {
+      throw LogFailedException.of(log.directory(), "verifying it", e);
+    }
   }
 }

@@ -45,7 +45,7 @@ class LogMoveTest {
   private LogDirectory from;
   private LogDirectory to;
   private PartitionLog log;
-  private final List<PartitionLog.OldFiles> left = new ArrayList<>();
+  private final List<OldFiles> left = new ArrayList<>();
 
   @BeforeEach
   void open() {

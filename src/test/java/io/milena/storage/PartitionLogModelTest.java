@@ -169,7 +169,7 @@ class PartitionLogModelTest {
           .isEqualTo(header(expected.getFirst()).leaderEpoch());
     }
     checkTimestamps(view, bound, nowMs - random.nextInt(500), context);
-    assertThat(log.verify()).as(context).isEmpty();
+    assertThat(LogFixtures.verify(log)).as(context).isEmpty();
   }
 
   private void checkTimestamps(LogView view, long bound, long timestampMs, String context)

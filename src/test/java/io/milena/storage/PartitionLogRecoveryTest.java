@@ -454,7 +454,7 @@ class PartitionLogRecoveryTest {
                 .run())
         .as(context)
         .isInstanceOf(AppendOutcome.Appended.class);
-    assertThat(actual.verify()).as(context).isEmpty();
+    assertThat(LogFixtures.verify(actual)).as(context).isEmpty();
     actual.delete();
   }
 

@@ -398,7 +398,7 @@ class PartitionLogTest {
     assertThat(log.logEndOffset()).isEqualTo(end);
     Files.delete(blocker);
     assertThat(append(0)).isEqualTo(new AppendOutcome.Appended(end, end + 2, -1));
-    assertThat(log.verify()).isEmpty();
+    assertThat(LogFixtures.verify(log)).isEmpty();
   }
 
   @Test

@@ -393,6 +393,7 @@ class RestoreTest {
       node.backUp();
       objects = objects();
       Files.move(objects, away); // Otherwise an upload could still include the markers.
+      Files.createFile(objects); // An upload would create the directory again.
       producer.commitTransaction();
       for (String topic : topics.keySet()) {
         Await.until(() -> node.offset(topic, OffsetSpec.latest()) == 62, "the marker is written");
@@ -404,6 +405,7 @@ class RestoreTest {
                   == TransactionState.COMPLETE_COMMIT,
           "the commit is complete");
     }
+    Files.delete(objects);
     Files.move(away, objects);
     Files.delete(segment("head", 0));
     for (String topic : List.of("plain", "table", "tiered", "open")) {

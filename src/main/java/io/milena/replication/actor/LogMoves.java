@@ -7,7 +7,7 @@ import io.milena.replication.actor.replica.ReplicaCommand;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
-import io.milena.storage.PartitionLog;
+import io.milena.storage.OldFiles;
 import io.milena.storage.compaction.ByteRateCompactionThrottle;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
@@ -367,7 +367,7 @@ public final class LogMoves {
     if (!checkpoints.write(move.target)) {
       throw new IOException("its checkpoints cannot be written");
     }
-    Optional<PartitionLog.OldFiles> left =
+    Optional<OldFiles> left =
         handle.ask(
             new ReplicaCommand.FinishMove(
                 running, () -> assignment.placeIn(move.target), new CompletableFuture<>()));
@@ -384,7 +384,7 @@ public final class LogMoves {
     return directory == null ? "its directory" : directory.path().toString();
   }
 
-  private void remove(PartitionLog.OldFiles left, Move move) {
+  private void remove(OldFiles left, Move move) {
     try {
       left.markForDeletion();
       move.target.completeMove(move.handle.partition());

@@ -153,7 +153,7 @@ class LogScrubTest {
     corruptBatch(local, 1);
     repairConcurrently(1);
     assertThat(local.scrub(sources)).containsExactly(REPAIRED);
-    assertThat(local.log.verify()).isEmpty();
+    assertThat(LogFixtures.verify(local.log)).isEmpty();
   }
 
   @Test
@@ -164,7 +164,7 @@ class LogScrubTest {
     flipBit(file, (int) Files.size(file) - 1);
     repairConcurrently(5);
     assertThat(local.scrub(sources)).containsExactly(REPAIRED, REPAIRED);
-    assertThat(local.log.verify()).isEmpty();
+    assertThat(LogFixtures.verify(local.log)).isEmpty();
   }
 
   @Test
@@ -177,7 +177,7 @@ class LogScrubTest {
           local.append(LogFixtures.batch(2, 1, 500), 2);
         };
     assertThat(local.scrubWith(sources).repairAt(1)).isEqualTo(POSTPONED);
-    assertThat(local.log.verify()).isEmpty();
+    assertThat(LogFixtures.verify(local.log)).isEmpty();
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.milena.replication.ReplicaView;
 import io.milena.storage.CleanableLog;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
+import io.milena.storage.OldFiles;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.segment.LogFailedException;
@@ -180,10 +181,10 @@ final class LogMaintenance {
     return respond(execute.reply(), () -> execute.command().execute(log));
   }
 
-  private Optional<PartitionLog.OldFiles> finishMove(
-      ReplicaCommand.FinishMove finish, long highWatermark) throws IOException {
+  private Optional<OldFiles> finishMove(ReplicaCommand.FinishMove finish, long highWatermark)
+      throws IOException {
     try {
-      Optional<PartitionLog.OldFiles> left = finish.move().finish(log, highWatermark);
+      Optional<OldFiles> left = finish.move().finish(log, highWatermark);
       left.ifPresent(_ -> finish.onMoved().run());
       return left;
     } catch (RuntimeException failure) {

@@ -13,6 +13,7 @@ import io.milena.storage.CleanableLog;
 import io.milena.storage.LogCommand;
 import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
+import io.milena.storage.OldFiles;
 import io.milena.storage.PartitionLog;
 import io.milena.storage.PendingFlush;
 import io.milena.storage.batch.AppendOrigin;
@@ -321,9 +322,8 @@ public sealed interface ReplicaCommand {
    *
    * @param onMoved is notified before the log is written in its new directory
    */
-  record FinishMove(
-      LogMove move, Runnable onMoved, CompletableFuture<Optional<PartitionLog.OldFiles>> reply)
-      implements Request<Optional<PartitionLog.OldFiles>> {}
+  record FinishMove(LogMove move, Runnable onMoved, CompletableFuture<Optional<OldFiles>> reply)
+      implements Request<Optional<OldFiles>> {}
 
   // ---- the lifecycle
 
