@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * with a continuation. Only the continuation can touch the files that these events release, so
  * "record first, delete afterward" holds by construction. The log's owner stores the events and
  * resumes the operation, and must not start another one in between. A step must never be ignored,
- * which {@code DroppedStepsTest} checks.
+ * which {@code LogStepTest} checks.
  *
  * <p>The combinators call their argument at once if no event is pending. An exception is therefore
  * thrown either by the operation itself, or by one of its continuations; {@link #catching} handles
