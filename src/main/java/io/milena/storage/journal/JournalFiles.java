@@ -3,6 +3,7 @@ package io.milena.storage.journal;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.DirectIo;
 import io.milena.common.files.OpenFiles;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
@@ -73,7 +74,13 @@ final class JournalFiles {
     }
     AtomicFileWriter.syncDirectory(directory);
     store(requireNonNull(state).withAnotherFile(fileBytes));
-    files.add(OpenFiles.ofProcess().file(() -> FileChannel.open(file, StandardOpenOption.WRITE)));
+    files.add(OpenFiles.ofProcess().file(() -> open(file)));
+  }
+
+  /** A group is never read again, so a copy in the page cache would only cost time and memory. */
+  private static FileChannel open(Path file) throws IOException {
+    FileChannel direct = DirectIo.open(file, StandardOpenOption.WRITE, StoredGroup.BLOCK_BYTES);
+    return direct != null ? direct : FileChannel.open(file, StandardOpenOption.WRITE);
   }
 
   private void prewrite(Path file) throws IOException {

@@ -1,5 +1,6 @@
 package io.milena.storage.journal;
 
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +56,12 @@ final class PendingGroup {
   void add(JournalEntry entry, ByteBuffer batches) {
     int needed = Math.toIntExact(sizeBytesWith(entry));
     if (needed > buffer.capacity()) {
-      buffer = ByteBuffer.allocateDirect(Integer.highestOneBit(2 * needed - 1)).put(buffer.flip());
+      int capacity = Integer.highestOneBit(2 * needed - 1);
+      buffer =
+          Arena.ofAuto()
+              .allocate(capacity, StoredGroup.BLOCK_BYTES)
+              .asByteBuffer()
+              .put(buffer.flip());
     }
     buffer.put(batches.duplicate());
     entries.add(entry);

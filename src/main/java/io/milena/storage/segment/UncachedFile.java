@@ -1,12 +1,12 @@
 package io.milena.storage.segment;
 
+import io.milena.common.files.DirectIo;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +19,6 @@ public final class UncachedFile implements Closeable {
 
   private static final int BUFFER_BYTES = 1 << 20;
 
-  private static final @Nullable OpenOption DIRECT = directOption();
-
   private final FileChannel channel;
   private final int blockBytes;
   private final Arena arena = Arena.ofConfined();
@@ -32,32 +30,21 @@ public final class UncachedFile implements Closeable {
     this.buffer = arena.allocate(BUFFER_BYTES, blockBytes).asByteBuffer();
   }
 
-  /** The option is in the module jdk.unsupported, whose use causes a compiler warning. */
-  private static @Nullable OpenOption directOption() {
-    try {
-      return (OpenOption)
-          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
-    } catch (ReflectiveOperationException missing) {
-      return null;
-    }
-  }
-
   /**
    * Opens a segment's log file. Returns null if the file system does not support direct I/O, or if
    * the file has been renamed or replaced.
    */
   public static @Nullable UncachedFile open(SharedSegment segment) {
-    OpenOption direct = DIRECT;
-    if (direct == null) {
-      return null;
-    }
     Path file = segment.file();
     try {
       long blockBytes = Files.getFileStore(file).getBlockSize();
       if (Long.bitCount(blockBytes) != 1 || blockBytes > BUFFER_BYTES / 2) {
         return null;
       }
-      FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, direct);
+      FileChannel channel = DirectIo.open(file, StandardOpenOption.READ, (int) blockBytes);
+      if (channel == null) {
+        return null;
+      }
       boolean isSameFile = false;
       try {
         isSameFile = LogFiles.has(file, segment.fileId());
