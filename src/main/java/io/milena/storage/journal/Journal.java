@@ -65,6 +65,7 @@ public final class Journal {
         new GroupCommit(
             limits, files, dirty, recovery, () -> hasRoomFor.test(limits.fileBytes()), threads);
     started = new Started(groups, files, limits);
+    recovery.replayAhead(threads);
   }
 
   public boolean isStarted() {

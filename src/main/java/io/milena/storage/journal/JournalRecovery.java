@@ -6,15 +6,18 @@ import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The journal that a previous process has left. Each log is replayed when it is opened, so a file
- * that hangs or fails delays no other log. This class is thread-safe.
+ * The journal that a previous process has left. Each log is replayed separately, so a file that
+ * hangs or fails delays no other log. This class is thread-safe.
  */
 final class JournalRecovery {
 
@@ -133,22 +136,62 @@ final class JournalRecovery {
   /** A log that has been opened has recorded its loss, and given up its journal ID. */
   private boolean replayRemaining(StoredJournal journal) throws IOException {
     boolean isComplete = true;
-    for (String name : LogFiles.names(logDirectory).stream().sorted().toList()) {
-      Path log = logDirectory.resolve(name);
-      ManifestFile.Content content =
-          LogFiles.partitionOf(name) == null || !Files.isDirectory(log)
-              ? null
-              : ManifestFile.read(log);
-      if (isClosed) {
-        return false;
-      }
-      if (content != null && concerns(journal, content.manifest().journalId())) {
-        Once replay = replayOf(content.manifest());
-        var _ = replay.run(log, content.manifest(), journal);
-        isComplete &= replay.isComplete();
-      }
+    for (Path log : logs()) {
+      isComplete &= replayUnopened(log, journal);
     }
     return isComplete;
+  }
+
+  private List<Path> logs() throws IOException {
+    return LogFiles.names(logDirectory).stream()
+        .filter(name -> LogFiles.partitionOf(name) != null)
+        .sorted()
+        .map(logDirectory::resolve)
+        .toList();
+  }
+
+  /** Returns whether the log no longer needs the journal. */
+  private boolean replayUnopened(Path log, StoredJournal journal) throws IOException {
+    if (isClosed) {
+      return false;
+    }
+    ManifestFile.Content content = Files.isDirectory(log) ? ManifestFile.read(log) : null;
+    if (content == null || !concerns(journal, content.manifest().journalId())) {
+      return true;
+    }
+    Once replay = replayOf(content.manifest());
+    var _ = replay.run(log, content.manifest(), journal);
+    return replay.isComplete();
+  }
+
+  /**
+   * Begins to replay the logs before they are opened. Each replay waits for a sync, and the few
+   * threads that open logs would wait for them one after the other.
+   */
+  void replayAhead(JournalThreads threads) {
+    threads.inBackground(() -> {
+      try {
+        StoredJournal journal = journal();
+        if (journal != null) {
+          Queue<Path> left = new ConcurrentLinkedQueue<>(logs());
+          for (int i = Math.min(JournalSpace.SYNCS_MAX, left.size()); i > 0; i--) {
+            threads.inBackground(() -> replayAll(left, journal));
+          }
+        }
+      } catch (IOException e) {
+        LOG.debug("Failed to read {}; opening a log will report that", directory, e);
+      }
+    });
+  }
+
+  private void replayAll(Queue<Path> logs, StoredJournal journal) {
+    for (Path log = logs.poll(); log != null; log = logs.poll()) {
+      try {
+        var _ = replayUnopened(log, journal);
+      } catch (IOException e) {
+        LOG.debug("Failed to replay {}; opening it will try again", log, e);
+      }
+    }
   }
 
   /** Changes no more files, because another process may use the directory next. */

@@ -2,6 +2,7 @@ package io.milena.storage.journal;
 
 import io.milena.common.files.PageCache;
 import io.milena.storage.manifest.LogManifest;
+import io.milena.storage.manifest.ManifestFile;
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFailedException;
 import io.milena.storage.segment.LogFiles;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
@@ -107,6 +109,11 @@ final class LogReplay implements Closeable {
     if (segment == null && manifest.mayHaveGrown(baseOffset) && Files.exists(file(baseOffset))) {
       segment = FileChannel.open(file(baseOffset), StandardOpenOption.WRITE);
       segments.put(baseOffset, segment);
+      // A log that nobody is opening can be deleted, and another one can take its name.
+      ManifestFile.Content now = ManifestFile.read(log);
+      if (now == null || now.manifest().journalId() != manifest.journalId()) {
+        throw new NoSuchFileException(log.toString());
+      }
     }
     return segment;
   }
