@@ -252,27 +252,26 @@ class GroupHandlersTest {
   }
 
   private static void leave(String group, String member, int version) {
-    LeaveGroupRequestData request = new LeaveGroupRequestData().setGroupId(group);
-    LeaveGroupResponseData left =
-        roundTrip(
-            LeaveGroupResponseData.class,
-            ApiKeys.LEAVE_GROUP,
-            version,
-            version < 3
-                ? request.setMemberId(member)
-                : request.setMembers(List.of(new MemberIdentity().setMemberId(member))));
-    assertThat(left.errorCode()).isEqualTo(Errors.NONE.code());
-    LeaveGroupRequestData again = new LeaveGroupRequestData().setGroupId(group);
-    LeaveGroupResponseData rejected =
-        roundTrip(
-            LeaveGroupResponseData.class,
-            ApiKeys.LEAVE_GROUP,
-            version,
-            version < 3
-                ? again.setMemberId(member)
-                : again.setMembers(List.of(new MemberIdentity().setMemberId(member))));
-    assertThat(version < 3 ? rejected.errorCode() : rejected.members().getFirst().errorCode())
+    LeaveGroupResponseData stranger = requestLeave(group, "stranger", version);
+    assertThat(version < 3 ? stranger.errorCode() : stranger.members().getFirst().errorCode())
         .isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
+    assertThat(requestLeave(group, member, version).errorCode()).isEqualTo(Errors.NONE.code());
+    // The empty group may have been removed by now, and then the whole request has the error.
+    LeaveGroupResponseData again = requestLeave(group, member, version);
+    assertThat(
+            again.members().isEmpty() ? again.errorCode() : again.members().getFirst().errorCode())
+        .isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
+  }
+
+  private static LeaveGroupResponseData requestLeave(String group, String member, int version) {
+    LeaveGroupRequestData request = new LeaveGroupRequestData().setGroupId(group);
+    return roundTrip(
+        LeaveGroupResponseData.class,
+        ApiKeys.LEAVE_GROUP,
+        version,
+        version < 3
+            ? request.setMemberId(member)
+            : request.setMembers(List.of(new MemberIdentity().setMemberId(member))));
   }
 
   @Test
