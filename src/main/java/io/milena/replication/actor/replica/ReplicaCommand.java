@@ -249,7 +249,12 @@ public sealed interface ReplicaCommand {
   sealed interface Flushing extends Operation {}
 
   /** A flush that the actor started has completed. */
-  record Flushed(PendingFlush flush) implements Flushing {}
+  record Flushed(PendingFlush flush) implements Flushing {
+    @Override
+    public boolean isOnDataPath() {
+      return true;
+    }
+  }
 
   /**
    * A flush failed. Unless the cause is a resource shortage, the state on disk is unknown and the
