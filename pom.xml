@@ -671,7 +671,7 @@
       <version>2.3.232</version>
       <scope>test</scope>
     </dependency>
-    <!-- Used by FormatTest and bin/format. Spotless is not an option: it would run on Maven's JDK 17, which cannot parse Java 25. -->
+    <!-- Used by FormatTest and bin/format. -->
     <dependency>
       <groupId>com.google.googlejavaformat</groupId>
       <artifactId>google-java-format</artifactId>
@@ -719,6 +719,15 @@
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>Milena needs Maven 3.10 or later, but this is ${maven.version}. Install it from https://maven.apache.org/download.cgi, and put it first on the PATH.</message>
+                </requireMavenVersion>
+                <!-- The tests run on Maven's JDK, and bin/milena runs nodes only on this release. -->
+                <requireJavaVersion>
+                  <version>[25,26)</version>
+                  <message>Milena needs JDK 25, but Maven runs on ${java.version}. Set JAVA_HOME to a JDK 25, for example with: . bin/java-home.sh</message>
+                </requireJavaVersion>
                 <bannedDependencies>
                   <message>org.lz4:lz4-java has known vulnerabilities (CVE-2025-12183, CVE-2025-66566). Exclude it: at.yawk.lz4:lz4-java replaces it.</message>
                   <excludes><exclude>org.lz4:*</exclude></excludes>
@@ -728,21 +737,6 @@
                   <excludedScopes><excludedScope>test</excludedScope></excludedScopes>
                 </requireUpperBoundDeps>
               </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration>
-              <version>[25,26)</version>
-              <!-- Select a toolchain even if Maven already runs on that JDK, because library-defaults below needs its path to java. -->
-              <useJdk>Never</useJdk>
             </configuration>
           </execution>
         </executions>
@@ -775,6 +769,8 @@
           <release>25</release>
           <parameters>true</parameters>
           <fork>true</fork>
+          <!-- Otherwise the javac on the PATH would run, which may belong to another JDK than JAVA_HOME. -->
+          <executable>${java.home}/bin/javac</executable>
           <meminitial>768m</meminitial>
           <maxmem>768m</maxmem>
           <showWarnings>true</showWarnings>
@@ -839,7 +835,7 @@
             <phase>process-classes</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <classpathScope>runtime</classpathScope>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
@@ -1317,24 +1313,6 @@
       </properties>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-enforcer-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>mutation-java</id>
-                <goals><goal>enforce</goal></goals>
-                <configuration>
-                  <rules>
-                    <requireJavaVersion>
-                      <version>25</version>
-                      <message>PIT ignores Maven's toolchains. Set JAVA_HOME to a JDK 25, for example with: . bin/java-home.sh</message>
-                    </requireJavaVersion>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>

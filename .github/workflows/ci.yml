@@ -26,8 +26,8 @@ jobs:
     env:
       LANG: C.UTF-8
     steps:
-      - name: Install Git and Maven
-        run: apt-get update -qq && apt-get install -qq --no-install-recommends ca-certificates git maven binutils bzip2 procps
+      - name: Install Git and what the setup needs
+        run: apt-get update -qq && apt-get install -qq --no-install-recommends ca-certificates git curl libatomic1 binutils bzip2 procps
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases from the history.
@@ -45,7 +45,7 @@ jobs:
           retention-days: 14
 
   macos:
-    runs-on: macos-15 # This runner has an arm64 processor, and Maven.
+    runs-on: macos-15 # This runner has an arm64 processor.
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5

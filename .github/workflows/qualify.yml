@@ -42,8 +42,8 @@ jobs:
       LANG: C.UTF-8
       SUITE: ${{ matrix.suite }}
     steps:
-      - name: Install Git and Maven
-        run: apt-get update -qq && apt-get install -qq --no-install-recommends ca-certificates git maven binutils bzip2 procps
+      - name: Install Git and what the setup needs
+        run: apt-get update -qq && apt-get install -qq --no-install-recommends ca-certificates git curl libatomic1 binutils bzip2 procps
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases from the history.

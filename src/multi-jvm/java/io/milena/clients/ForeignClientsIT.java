@@ -67,7 +67,7 @@ class ForeignClientsIT {
   }
 
   private static void runKafkaJs(String script) throws Exception {
-    ForeignClient.assumeInstalled("Node.js (package nodejs)", "node", "--version");
+    ForeignClient.assumeInstalled("Node.js 26", "node", "--version");
     ForeignClient.assumeInstalled(
         "KafkaJS: copy src/multi-jvm/clients/package.json to target/kafkajs,"
             + " then npm install --prefix target/kafkajs",

@@ -219,7 +219,7 @@ class HttpToolsIT {
 
   @Test
   void kafkaRestForNode() throws Exception {
-    ForeignClient.assumeInstalled("Node.js (package nodejs)", "node", "--version");
+    ForeignClient.assumeInstalled("Node.js 26", "node", "--version");
     ForeignClient.assumeInstalled(
         "kafka-rest: copy src/multi-jvm/clients/package.json to target/kafkajs,"
             + " then npm install --prefix target/kafkajs",
