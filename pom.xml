@@ -46,6 +46,7 @@
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
+    <!-- The version that Kafka Streams was built with. -->
     <rocksdb.version>10.1.3</rocksdb.version>
     <!-- The long-term support line, which Kafka also uses. -->
     <jackson.version>2.21.9</jackson.version>
@@ -55,12 +56,12 @@
     <picocli.version>4.7.7</picocli.version>
     <avro.version>1.12.2</avro.version>
     <wire.version>7.2.2</wire.version>
-    <okio.version>3.18.2</okio.version>
+    <okio.version>3.19.0</okio.version>
     <kotlin.version>2.5.0</kotlin.version>
     <protobuf.version>4.37.1</protobuf.version>
     <gson.version>2.15.0</gson.version>
     <googletypes.version>2.85.0</googletypes.version>
-    <aws.version>2.59.7</aws.version>
+    <aws.version>2.61.10</aws.version>
     <!-- These are newer than the versions of kafka-clients, which have known vulnerabilities. -->
     <lz4.version>1.17.1</lz4.version>
     <snappy.version>1.1.10.13</snappy.version>
@@ -95,7 +96,7 @@
 
     <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <!-- Version 2 has another API, and version 3 needs Jackson 3. -->
     <jsonschema.version>1.5.9</jsonschema.version>
@@ -162,10 +163,10 @@
         <version>${typesafe.config.version}</version>
       </dependency>
       <dependency>
-        <!-- The newer of the versions that Maven Resolver and commons-compress need. -->
+        <!-- Maven Resolver and commons-compress need different versions. -->
         <groupId>commons-codec</groupId>
         <artifactId>commons-codec</artifactId>
-        <version>1.21.0</version>
+        <version>1.23.0</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -661,14 +662,14 @@
     <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
-      <version>2.5</version>
+      <version>2.7</version>
       <scope>test</scope>
     </dependency>
     <!-- The reference for the results of random SQL queries. -->
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
-      <version>2.3.232</version>
+      <version>2.6.260</version>
       <scope>test</scope>
     </dependency>
     <!-- Used by FormatTest and bin/format. -->
@@ -713,7 +714,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <goals><goal>enforce</goal></goals>
@@ -744,7 +745,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.9.1</version>
         <executions>
           <execution>
             <id>multi-jvm-sources</id>
@@ -759,12 +760,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <release>25</release>
           <parameters>true</parameters>
@@ -828,7 +829,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.0</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>library-defaults</id>
@@ -851,10 +852,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Akka's TCK brings in JUnit 4, whose engine would take any class with a method suite() for a test. -->
+          <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
           <trimStackTrace>false</trimStackTrace>
@@ -897,7 +900,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <!-- The nodes that tests start with bin/milena share this machine. -->
@@ -918,6 +921,7 @@
             <include>${integrationTests}</include>
           </includes>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
           <reportsDirectory>${testReports}/failsafe-reports</reportsDirectory>
           <summaryFile>${testReports}/failsafe-reports/failsafe-summary.xml</summaryFile>
@@ -934,7 +938,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
@@ -970,7 +974,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <!-- Unpacks the six third-party files that the console uses, unmodified. -->
@@ -1129,7 +1133,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.4</version>
+        <version>3.2.0</version>
         <executions>
           <execution>
             <!-- Installs io.milena:milena-testing with the POM that its jar contains. -->
@@ -1574,7 +1578,7 @@
           <plugin>
             <groupId>io.github.git-commit-id</groupId>
             <artifactId>git-commit-id-maven-plugin</artifactId>
-            <version>9.2.0</version>
+            <version>10.1.1</version>
             <executions>
               <execution>
                 <goals><goal>revision</goal></goals>

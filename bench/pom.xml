@@ -8,9 +8,6 @@
     mvn -f bench/pom.xml -P streams prepare-package -Djars=DIRECTORY   Kafka Streams, for SqlLoad.java
     mvn -f bench/pom.xml -P mirror-maker prepare-package -Djars=DIRECTORY   MirrorMaker 2, the baseline of the cluster link
     mvn -f bench/pom.xml -P broker-2.8 prepare-package -Djars=DIRECTORY     the oldest source of a link, for mvn verify -Plink
-
-  Two versions are needed. The tools' artifacts were not published for 4.4.0, and those of 4.3.1 do not link against newer clients
-  (internal classes moved), so the tools run with the clients of their own version. Both systems get the same tools.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -23,10 +20,9 @@
   <name>Milena's measurements: the jars of Apache Kafka</name>
 
   <properties>
-    <kafka.broker.version>4.4.0</kafka.broker.version>
-    <kafka.tools.version>4.3.1</kafka.tools.version>
-    <rabbitmq.client.version>5.38.0</rabbitmq.client.version>
-    <log4j2.version>2.25.5</log4j2.version>
+    <kafka.version>4.4.0</kafka.version>
+    <rabbitmq.client.version>5.39.0</rabbitmq.client.version>
+    <log4j2.version>2.26.1</log4j2.version>
     <jars>${project.basedir}/../target/bench/jars</jars>
   </properties>
 
@@ -52,26 +48,16 @@
   <profiles>
     <profile>
       <id>broker</id>
-      <dependencyManagement>
-        <dependencies>
-          <!-- The broker depends on the matching version of this artifact, which is not published. -->
-          <dependency>
-            <groupId>org.apache.kafka</groupId>
-            <artifactId>kafka-tools-api</artifactId>
-            <version>${kafka.tools.version}</version>
-          </dependency>
-        </dependencies>
-      </dependencyManagement>
       <dependencies>
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka_2.13</artifactId>
-          <version>${kafka.broker.version}</version>
+          <version>${kafka.version}</version>
         </dependency>
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-clients</artifactId>
-          <version>${kafka.broker.version}</version>
+          <version>${kafka.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -91,7 +77,7 @@
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-streams</artifactId>
-          <version>${kafka.broker.version}</version>
+          <version>${kafka.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -101,7 +87,7 @@
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-tools</artifactId>
-          <version>${kafka.tools.version}</version>
+          <version>${kafka.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -111,7 +97,7 @@
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>connect-mirror</artifactId>
-          <version>${kafka.tools.version}</version>
+          <version>${kafka.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -132,7 +118,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <phase>prepare-package</phase>

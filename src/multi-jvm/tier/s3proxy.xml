@@ -8,8 +8,8 @@
   <packaging>pom</packaging>
 
   <dependencies>
-    <dependency><groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><version>4.0.0</version></dependency>
+    <dependency><groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><version>4.4.0</version></dependency>
     <!-- Maven would otherwise select a version that is too old for S3Proxy's Jackson. -->
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.21</version></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version></dependency>
   </dependencies>
 </project>

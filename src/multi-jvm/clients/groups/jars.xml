@@ -15,10 +15,10 @@
 
   <properties>
     <kafka.version>4.4.0</kafka.version>
-    <spring.kafka.version>4.2.0</spring.kafka.version>
-    <junit.version>5.14.1</junit.version>
-    <mockito.version>5.24.0</mockito.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <spring.kafka.version>4.2.1</spring.kafka.version>
+    <junit.version>5.14.5</junit.version>
+    <mockito.version>5.25.0</mockito.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <jars>${project.basedir}/target</jars>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -62,7 +62,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <phase>generate-resources</phase>

@@ -53,7 +53,7 @@ public record KnownConnector(
           new KnownConnector(
               "debezium-mongodb",
               "changes from MongoDB",
-              debezium("mongodb", "3.6.1"),
+              debezium("mongodb", "3.8.0"),
               APACHE,
               List.of("MongoDbConnector")),
           new KnownConnector(
@@ -77,13 +77,14 @@ public record KnownConnector(
           new KnownConnector(
               "files",
               "lines from and into a file",
-              "org.apache.kafka:connect-file:4.3.1",
+              // StandaloneWorkerIT uses it as its connector that was built before Kafka 4.4.
+              "org.apache.kafka:connect-file:4.3.2",
               APACHE,
               List.of("FileStreamSourceConnector", "FileStreamSinkConnector")),
           new KnownConnector(
               "mirror-maker",
               "topics from another cluster",
-              "org.apache.kafka:connect-mirror:4.3.2",
+              "org.apache.kafka:connect-mirror:4.4.0",
               APACHE,
               List.of(
                   "MirrorSourceConnector",
