@@ -48,8 +48,8 @@
     <kafka.streams.version>4.4.0</kafka.streams.version>
     <!-- The version that Kafka Streams was built with. -->
     <rocksdb.version>10.1.3</rocksdb.version>
-    <!-- The long-term support line, which Kafka also uses. -->
-    <jackson.version>2.21.9</jackson.version>
+    <!-- Akka needs Jackson 2. -->
+    <jackson.version>2.23.1</jackson.version>
     <logback.version>1.6.10</logback.version>
     <slf4j.version>2.0.20</slf4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

@@ -178,7 +178,13 @@ final class Cbor {
         MapperConfig<?> config, Annotated type) {
       return isSealedInterface(type)
           ? JsonTypeInfo.Value.construct(
-              JsonTypeInfo.Id.SIMPLE_NAME, JsonTypeInfo.As.WRAPPER_ARRAY, null, null, false, null)
+              JsonTypeInfo.Id.SIMPLE_NAME,
+              JsonTypeInfo.As.WRAPPER_ARRAY,
+              null,
+              null,
+              false,
+              null,
+              null)
           : null;
     }
 
