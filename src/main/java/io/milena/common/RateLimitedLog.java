@@ -105,7 +105,7 @@ public class RateLimitedLog {
     } else if (counted > 1) {
       output.accept(
           "%s (the last of %d suppressed messages about %s in %d s)"
-              .formatted(last, counted, subject, TimeUnit.MILLISECONDS.toSeconds(INTERVAL_MS)));
+              .formatted(last, counted, subject, INTERVAL_MS / 1000));
     }
   }
 

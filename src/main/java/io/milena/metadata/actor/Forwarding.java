@@ -14,6 +14,7 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.image.MetadataRecord;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -245,7 +246,7 @@ final class Forwarding {
         }
       }
     }
-    return again;
+    return Collections.unmodifiableList(again);
   }
 
   /** Records that a snapshot has replaced entries that this node has not seen. */

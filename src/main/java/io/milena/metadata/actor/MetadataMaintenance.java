@@ -11,6 +11,7 @@ import io.milena.metadata.raft.Message;
 import io.milena.metadata.raft.RaftStatus;
 import io.milena.metadata.raft.core.RaftCore;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -148,6 +149,6 @@ final class MetadataMaintenance {
             caughtUp.add(nodeId);
           }
         });
-    return caughtUp;
+    return Collections.unmodifiableSet(caughtUp);
   }
 }

@@ -1,6 +1,7 @@
 package io.milena.metadata.config;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -46,7 +47,7 @@ public record SchemaValidation(boolean isKey, SubjectStrategy strategy, boolean 
         requested.add(new SchemaValidation(each.part().equals("key"), strategy, payloads));
       }
     }
-    return requested;
+    return Collections.unmodifiableList(requested);
   }
 
   private static boolean isTrue(@Nullable String value) {

@@ -150,6 +150,7 @@ final class NativeMemory {
     return null;
   }
 
+  @SuppressWarnings("MustBeClosedChecker") // The block closes its arena when it is freed.
   private Block allocateTemporary(int capacity, FreeBlocks home) {
     freeTemporary(capacity);
     Arena arena = Arena.ofShared();
