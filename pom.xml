@@ -106,8 +106,8 @@
     <jacoco.version>0.8.16</jacoco.version>
     <pitest.version>1.30.2</pitest.version>
     <pitest.junit.version>1.2.3</pitest.junit.version>
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
     <!-- Every JVM that runs Milena needs milena.jvm.args, because Akka's off-heap code still uses sun.misc.Unsafe. -->

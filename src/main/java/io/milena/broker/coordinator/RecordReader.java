@@ -2,6 +2,7 @@ package io.milena.broker.coordinator;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +115,7 @@ public final class RecordReader {
       int tag = in.readUnsignedVarint();
       fields.put(tag, new RecordReader(ByteBuffer.wrap(in.readArray(in.readUnsignedVarint()))));
     }
-    return fields;
+    return Collections.unmodifiableMap(fields);
   }
 
   private int compactLength() {

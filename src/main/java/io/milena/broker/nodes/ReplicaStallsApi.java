@@ -16,6 +16,7 @@ import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
 import io.milena.replication.liveness.PeerLinks;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -151,7 +152,7 @@ public final class ReplicaStallsApi extends RpcHandler<Empty, ReplicaStallsApi.R
         }
       }
     }
-    return minimums;
+    return Collections.unmodifiableList(minimums);
   }
 
   private @Nullable String fault(Replica replica) {

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.common.header.Header;
@@ -153,7 +154,7 @@ final class RecordParserV3 {
       }
       all.add(header());
     }
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   private Header header() throws IOException {

@@ -41,14 +41,14 @@ public final class FileSends {
   @SuppressWarnings("ReferenceEquality") // Placeholders are matched by identity.
   @Nullable FileRegion claim(ByteString bytes) {
     synchronized (promised) {
-      boolean known = promised.stream().anyMatch(each -> each.placeholder() == bytes);
-      while (known) {
-        PendingRegion next = promised.remove();
-        if (next.placeholder() == bytes) {
-          return next.region();
-        }
+      if (promised.stream().noneMatch(each -> each.placeholder() == bytes)) {
+        return null;
       }
-      return null;
+      PendingRegion next = promised.remove();
+      while (next.placeholder() != bytes) {
+        next = promised.remove();
+      }
+      return next.region();
     }
   }
 

@@ -11,6 +11,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -71,7 +72,7 @@ public final class FormattedUsers {
                         stored.serverKey(),
                         stored.iterations()))));
       }
-      return users;
+      return Collections.unmodifiableList(users);
     } catch (IOException | IllegalArgumentException unreadable) {
       throw StartupException.wrongConfiguration(
           "Cannot read %s. Delete it and run kafka-storage format again, as the node's user"

@@ -17,6 +17,7 @@ import io.milena.schema.store.SubjectsApi.Operation;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -84,7 +85,7 @@ public final class RegistryClient {
       find(topic, choice(isKey, null, -1, version), null)
           .ifPresent(found -> versions.add(parse(found)));
     }
-    return versions;
+    return Collections.unmodifiableList(versions);
   }
 
   /**

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.math.BigDecimal;
 import java.nio.IntBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -212,7 +213,7 @@ public final class SchemaComparison {
         differences.addAll(check(facts, each, path));
       }
     }
-    return differences;
+    return Collections.unmodifiableList(differences);
   }
 
   private List<String> choice(Facts facts, LinkedSchema subschema, Path path) {

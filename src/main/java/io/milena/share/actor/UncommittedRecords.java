@@ -5,6 +5,7 @@ import io.milena.share.AcquiredRange;
 import io.milena.storage.batch.BatchLayout;
 import io.milena.storage.segment.LostRange;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,6 @@ public final class UncommittedRecords {
         }
       }
     }
-    return states;
+    return Collections.unmodifiableMap(states);
   }
 }

@@ -52,21 +52,27 @@ public final class Arithmetic {
     }
     String name = operator.name();
     List<Term> operands = List.of(left, right);
-    if (type instanceof Decimal) {
-      Decimal result =
-          resultType(operator, Types.asDecimal(left.type()), Types.asDecimal(right.type()));
-      return Term.strict(
-          name,
-          result,
-          operands,
-          a -> apply(operator, Casts.toDecimal(a.get(0)), Casts.toDecimal(a.get(1)), result));
-    } else if (type == Primitive.DOUBLE) {
-      return Term.strict(name, type, operands, a -> apply(operator, a.real(0), a.real(1)));
-    } else if (type == Primitive.BIGINT) {
-      return Term.strict(name, type, operands, a -> apply(operator, a.bigint(0), a.bigint(1)));
-    }
-    return Term.strict(
-        name, type, operands, a -> Math.toIntExact(apply(operator, a.bigint(0), a.bigint(1))));
+    return switch (type) {
+      case Decimal _ -> {
+        Decimal result =
+            resultType(operator, Types.asDecimal(left.type()), Types.asDecimal(right.type()));
+        yield Term.strict(
+            name,
+            result,
+            operands,
+            a -> apply(operator, Casts.toDecimal(a.get(0)), Casts.toDecimal(a.get(1)), result));
+      }
+      case Primitive.DOUBLE ->
+          Term.strict(name, type, operands, a -> apply(operator, a.real(0), a.real(1)));
+      case Primitive.BIGINT ->
+          Term.strict(name, type, operands, a -> apply(operator, a.bigint(0), a.bigint(1)));
+      default ->
+          Term.strict(
+              name,
+              type,
+              operands,
+              a -> Math.toIntExact(apply(operator, a.bigint(0), a.bigint(1))));
+    };
   }
 
   private static Decimal resultType(Operator operator, Decimal a, Decimal b) {

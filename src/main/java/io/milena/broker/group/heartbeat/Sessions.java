@@ -116,6 +116,6 @@ public final class Sessions {
         wakeAtMs = Math.min(wakeAtMs, Math.min(session.expiresAtMs, session.rebalanceDeadlineMs));
       }
     });
-    return expired;
+    return Collections.unmodifiableMap(expired);
   }
 }
