@@ -41,7 +41,7 @@
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <flink.jackson.version>2.20.1-21.0</flink.jackson.version>
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
-    <jline.version>3.30.17</jline.version>
+    <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
