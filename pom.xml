@@ -70,7 +70,7 @@
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.1</jspecify.version>
     <kafka.former.version>4.3.2</kafka.former.version>
-    <jsdiff.version>5.1.0</jsdiff.version>
+    <jsdiff.version>8.0.4</jsdiff.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and no later version has been published as a WebJar. -->
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
