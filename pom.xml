@@ -98,8 +98,8 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
-    <!-- Version 2 has another API, and version 3 needs Jackson 3. -->
-    <jsonschema.version>1.5.9</jsonschema.version>
+    <!-- Version 3 needs Jackson 3. -->
+    <jsonschema.version>2.0.8</jsonschema.version>
     <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
     <axe.version>4.6.3</axe.version>

@@ -10,7 +10,7 @@ updates:
     ignore:
       # The later releases of Akka on Maven Central are not under the Apache License 2.0 yet (see SECURITY.md).
       - dependency-name: com.typesafe.akka:*
-      # The later major versions need Jackson 3.
+      # Version 3 needs Jackson 3.
       - dependency-name: com.networknt:json-schema-validator
         update-types: [version-update:semver-major]
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.networknt.schema.JsonSchema;
-import com.networknt.schema.JsonSchemaFactory;
-import com.networknt.schema.SpecVersion;
+import com.networknt.schema.Schema;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SpecificationVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApiDocument {
 
-  private static final JsonSchemaFactory SCHEMAS =
-      JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012);
+  private static final SchemaRegistry SCHEMAS =
+      SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12);
 
   private final JsonNode document;
-  private final Map<JsonNode, JsonSchema> known = new ConcurrentHashMap<>();
+  private final Map<JsonNode, Schema> known = new ConcurrentHashMap<>();
 
   private ApiDocument(JsonNode document) {
     this.document = document;
@@ -124,7 +124,7 @@ final class ApiDocument {
     if (!type.contains("json")) {
       return;
     }
-    JsonSchema compiled = known.computeIfAbsent(schema, this::compiled);
+    Schema compiled = known.computeIfAbsent(schema, this::compiled);
     try (JsonParser values = Responses.JSON.createParser(body)) {
       while (values.nextToken() != null) {
         JsonNode value = values.readValueAsTree();
@@ -133,7 +133,7 @@ final class ApiDocument {
     }
   }
 
-  private JsonSchema compiled(JsonNode schema) {
+  private Schema compiled(JsonNode schema) {
     ObjectNode whole = schema.deepCopy();
     whole.set("components", document.path("components"));
     return SCHEMAS.getSchema(whole);

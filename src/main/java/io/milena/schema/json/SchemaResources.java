@@ -2,7 +2,7 @@ package io.milena.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.networknt.schema.JsonSchemaFactory;
+import com.networknt.schema.SchemaRegistry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -242,7 +242,7 @@ public final class SchemaResources {
   }
 
   private static @Nullable JsonNode load(String name) {
-    try (InputStream in = JsonSchemaFactory.class.getResourceAsStream("/" + name)) {
+    try (InputStream in = SchemaRegistry.class.getResourceAsStream("/" + name)) {
       return in == null ? null : new JsonMapper().readTree(in);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -3,38 +3,36 @@ package io.milena.schema.json;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.networknt.schema.AbstractKeyword;
-import com.networknt.schema.AnnotationKeyword;
-import com.networknt.schema.AnyOfValidator;
-import com.networknt.schema.BaseJsonValidator;
-import com.networknt.schema.CachedSupplier;
 import com.networknt.schema.ExecutionConfig;
 import com.networknt.schema.ExecutionContext;
-import com.networknt.schema.JsonMetaSchema;
-import com.networknt.schema.JsonNodePath;
-import com.networknt.schema.JsonSchema;
-import com.networknt.schema.JsonSchemaFactory;
-import com.networknt.schema.JsonValidator;
 import com.networknt.schema.OutputFormat;
-import com.networknt.schema.PathType;
+import com.networknt.schema.Schema;
+import com.networknt.schema.SchemaContext;
 import com.networknt.schema.SchemaLocation;
-import com.networknt.schema.SchemaValidatorsConfig;
-import com.networknt.schema.SpecVersion.VersionFlag;
-import com.networknt.schema.UniqueItemsValidator;
-import com.networknt.schema.ValidationContext;
-import com.networknt.schema.ValidationMessage;
-import com.networknt.schema.ValidatorTypeCode;
-import com.networknt.schema.Vocabulary;
-import com.networknt.schema.annotation.JsonNodeAnnotations;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SchemaRegistryConfig;
+import com.networknt.schema.SpecificationVersion;
+import com.networknt.schema.annotation.Annotation;
+import com.networknt.schema.annotation.Annotations;
+import com.networknt.schema.dialect.Dialect;
+import com.networknt.schema.keyword.AbstractKeyword;
+import com.networknt.schema.keyword.AnnotationKeyword;
+import com.networknt.schema.keyword.BaseKeywordValidator;
+import com.networknt.schema.keyword.KeywordType;
+import com.networknt.schema.keyword.KeywordValidator;
+import com.networknt.schema.path.NodePath;
+import com.networknt.schema.path.PathType;
+import com.networknt.schema.resource.SchemaLoader;
+import com.networknt.schema.vocabulary.Vocabulary;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Validates values against a {@link CanonicalSchema} within limits. Thread-safe. */
@@ -45,27 +43,38 @@ public final class SchemaValidator {
 
   private static final String UNRESOLVED = "unresolved:";
 
-  private static final JsonMetaSchema DIALECT =
-      JsonMetaSchema.builder("urn:milena:canonical")
-          .specification(VersionFlag.V202012)
+  private static final Dialect DIALECT =
+      Dialect.builder("urn:milena:canonical")
+          .specificationVersion(SpecificationVersion.DRAFT_2020_12)
           .idKeyword("$id")
-          .keywords(Vocabulary.V202012_APPLICATOR.getKeywords())
-          .keywords(Vocabulary.V202012_UNEVALUATED.getKeywords())
-          .keywords(Vocabulary.V202012_VALIDATION.getKeywords())
-          .keyword(ValidatorTypeCode.FALSE)
-          .keyword(ValidatorTypeCode.REF)
-          .keyword(ValidatorTypeCode.CONTENT_ENCODING)
-          .keyword(ValidatorTypeCode.CONTENT_MEDIA_TYPE)
+          .keywords(Vocabulary.DRAFT_2020_12_APPLICATOR.getKeywords())
+          .keywords(Vocabulary.DRAFT_2020_12_UNEVALUATED.getKeywords())
+          .keywords(Vocabulary.DRAFT_2020_12_VALIDATION.getKeywords())
+          .keyword(KeywordType.FALSE)
+          .keyword(KeywordType.REF)
+          .keyword(KeywordType.CONTENT_ENCODING)
+          .keyword(KeywordType.CONTENT_MEDIA_TYPE)
           .keyword(new UniqueItems())
           .keyword(new Enumeration())
-          .keyword(new AnyOf())
           // "contains" reads these two. Their own validators reject values that are not arrays.
           .keyword(new AnnotationKeyword("minContains"))
           .keyword(new AnnotationKeyword("maxContains"))
           .unknownKeywordFactory((keyword, _) -> new AnnotationKeyword(keyword))
           .build();
 
-  private final JsonSchema compiled;
+  private static final SchemaLoader NO_DOWNLOADS =
+      new SchemaLoader(address -> {
+        String reference =
+            URLDecoder.decode(address.toString().replace(UNRESOLVED, ""), StandardCharsets.UTF_8);
+        throw new UndecidedException(
+            reference
+                + " is not one of the schema's references, and remote schemas are not downloaded");
+      });
+
+  private static final ExecutionConfig FIRST_VIOLATION =
+      ExecutionConfig.builder().failFast(true).locale(Locale.ENGLISH).build();
+
+  private final Schema compiled;
 
   /**
    * @throws RuntimeException if the library rejects the schema or its patterns are too large
@@ -75,30 +84,18 @@ public final class SchemaValidator {
   }
 
   SchemaValidator(CanonicalSchema schema, BoundedPatterns patterns) {
-    JsonSchemaFactory factory =
-        JsonSchemaFactory.builder()
-            .defaultMetaSchemaIri(DIALECT.getIri())
-            .metaSchema(DIALECT)
-            .schemaLoaders(loaders ->
-                loaders.add(address -> {
-                  String reference =
-                      URLDecoder.decode(
-                          address.toString().replace(UNRESOLVED, ""), StandardCharsets.UTF_8);
-                  throw new UndecidedException(
-                      reference
-                          + " is not one of the schema's references, and remote schemas are not"
-                          + " downloaded");
-                }))
-            .build();
-    SchemaValidatorsConfig config =
-        SchemaValidatorsConfig.builder()
+    SchemaRegistryConfig config =
+        SchemaRegistryConfig.builder()
             // The cache would keep a copy for every path that a value takes through a recursion.
             .cacheRefs(false)
-            .preloadJsonSchema(false)
+            .preloadSchema(false)
             .regularExpressionFactory(patterns)
             // JSON_PATH throws when it formats a message about a property with an empty name.
             .pathType(PathType.LEGACY)
             .build();
+    SchemaRegistry registry =
+        SchemaRegistry.withDialect(
+            DIALECT, builder -> builder.schemaLoader(NO_DOWNLOADS).schemaRegistryConfig(config));
     ObjectNode document = schema.definitions().objectNode();
     if (schema.root() instanceof ObjectNode keywords) {
       document.setAll(keywords);
@@ -106,7 +103,7 @@ public final class SchemaValidator {
       document.putArray("allOf").add(schema.root());
     }
     document.set("$defs", schema.definitions());
-    compiled = factory.getSchema(SchemaLocation.of("registry://schemas/-"), document, config);
+    compiled = registry.getSchema(SchemaLocation.of("registry://schemas/-"), document);
   }
 
   /** Returns a URI for a reference without a target, which fails when validation reaches it. */
@@ -121,7 +118,9 @@ public final class SchemaValidator {
    * @throws UndecidedException if a limit is reached or the schema cannot be evaluated
    */
   public Optional<String> violation(JsonNode value, BooleanSupplier isLate) {
-    return validate(value, isLate).stream().findFirst().map(ValidationMessage::getMessage);
+    return validate(value, isLate).stream()
+        .findFirst()
+        .map(error -> error.getInstanceLocation() + ": " + error.getMessage());
   }
 
   /** Like {@link #violation}, without the cost of a message. */
@@ -129,13 +128,10 @@ public final class SchemaValidator {
     return validate(value, isLate).isEmpty();
   }
 
-  private Set<ValidationMessage> validate(JsonNode value, BooleanSupplier isLate) {
-    ExecutionConfig config = new ExecutionConfig();
-    config.setFailFast(true);
-    config.setLocale(Locale.ENGLISH);
+  private List<com.networknt.schema.Error> validate(JsonNode value, BooleanSupplier isLate) {
     try {
       return compiled.validate(
-          new Bounded(config, isLate), CanonicalSchema.value(value), OutputFormat.DEFAULT);
+          new Bounded(isLate), CanonicalSchema.value(value), OutputFormat.DEFAULT);
     } catch (StackOverflowError _) {
       throw new UndecidedException("it is nested too deeply");
     } catch (RuntimeException e) {
@@ -153,31 +149,27 @@ public final class SchemaValidator {
     }
 
     @Override
-    public JsonValidator newValidator(
-        SchemaLocation location,
-        JsonNodePath path,
-        JsonNode keyword,
-        JsonSchema parent,
-        ValidationContext context) {
-      return new UniqueItemsValidator(location, path, keyword, parent, context) {
+    public KeywordValidator newValidator(
+        SchemaLocation location, JsonNode keyword, Schema parent, SchemaContext context) {
+      return new BaseKeywordValidator(this, keyword, location, parent, context) {
         @Override
-        public Set<ValidationMessage> validate(
-            ExecutionContext execution, JsonNode value, JsonNode root, JsonNodePath at) {
-          if (!(value instanceof ArrayNode items) || !schemaNode.booleanValue()) {
-            return Set.of();
+        public void validate(
+            ExecutionContext execution, JsonNode value, JsonNode root, NodePath at) {
+          if (value instanceof ArrayNode items && keyword.booleanValue() && hasDuplicate(items)) {
+            execution.addError(error().instanceLocation(at).locale(Locale.ENGLISH).build());
           }
-          // The library creates the message from a substitute with at most two items.
-          ArrayNode duplicates = items.arrayNode();
-          Set<String> seen = new HashSet<>();
-          for (JsonNode item : items) {
-            if (!seen.add(CanonicalSchema.key(item))) {
-              duplicates.addNull().addNull();
-              break;
-            }
-          }
-          return super.validate(execution, duplicates, root, at);
         }
       };
+    }
+
+    private static boolean hasDuplicate(ArrayNode items) {
+      Set<String> seen = new HashSet<>();
+      for (JsonNode item : items) {
+        if (!seen.add(CanonicalSchema.key(item))) {
+          return true;
+        }
+      }
+      return false;
     }
   }
 
@@ -188,95 +180,68 @@ public final class SchemaValidator {
     }
 
     @Override
-    public JsonValidator newValidator(
-        SchemaLocation location,
-        JsonNodePath path,
-        JsonNode keyword,
-        JsonSchema parent,
-        ValidationContext context) {
+    public KeywordValidator newValidator(
+        SchemaLocation location, JsonNode keyword, Schema parent, SchemaContext context) {
       Set<String> allowed =
           keyword.valueStream().map(CanonicalSchema::key).collect(Collectors.toSet());
       String listed =
           keyword.valueStream().map(JsonNode::toString).collect(Collectors.joining(", ", "[", "]"));
-      return new BaseJsonValidator(
-          location, path, keyword, parent, ValidatorTypeCode.ENUM, context) {
+      return new BaseKeywordValidator(this, keyword, location, parent, context) {
         @Override
-        public Set<ValidationMessage> validate(
-            ExecutionContext execution, JsonNode value, JsonNode root, JsonNodePath at) {
-          Locale locale = execution.getExecutionConfig().getLocale(); // This checks the limits.
-          if (allowed.contains(CanonicalSchema.key(value))) {
-            return Set.of();
+        public void validate(
+            ExecutionContext execution, JsonNode value, JsonNode root, NodePath at) {
+          if (!allowed.contains(CanonicalSchema.key(value))) {
+            execution.addError(
+                error().instanceLocation(at).arguments(listed).locale(Locale.ENGLISH).build());
           }
-          return Set.of(
-              message()
-                  .instanceLocation(at)
-                  .arguments(listed)
-                  .locale(locale)
-                  .failFast(execution.isFailFast())
-                  .build());
         }
       };
     }
   }
 
-  /**
-   * The library's own keyword stops at the first matching branch even if an enclosing schema needs
-   * to know which members the other branches evaluate.
-   */
-  private static final class AnyOf extends AbstractKeyword {
-    AnyOf() {
-      super("anyOf");
-    }
-
-    @Override
-    public JsonValidator newValidator(
-        SchemaLocation location,
-        JsonNodePath path,
-        JsonNode keyword,
-        JsonSchema parent,
-        ValidationContext context) {
-      return new AnyOfValidator(location, path, keyword, parent, context) {
-        private final Supplier<Boolean> isFirstMatchEnough =
-            new CachedSupplier<>(() ->
-                !hasAdjacentKeywordInEvaluationPath("unevaluatedProperties")
-                    && !hasAdjacentKeywordInEvaluationPath("unevaluatedItems"));
-
-        @Override
-        protected boolean canShortCircuit() {
-          return isFirstMatchEnough.get();
-        }
-      };
-    }
-  }
-
-  /** Enforces limits, which the library lacks, in the calls that it makes at every keyword. */
+  /** Enforces limits, which the library lacks, in the calls that it makes during a validation. */
   private static final class Bounded extends ExecutionContext {
     private final BooleanSupplier isLate;
     private int notes;
 
-    Bounded(ExecutionConfig config, BooleanSupplier isLate) {
-      super(config);
+    private final Annotations annotations =
+        new Annotations() {
+          @Override
+          public void put(Annotation annotation) {
+            notes++;
+            super.put(annotation);
+          }
+        };
+
+    Bounded(BooleanSupplier isLate) {
+      super(FIRST_VIOLATION);
       this.isLate = isLate;
     }
 
+    /** The library calls this before every keyword. */
     @Override
-    public ExecutionConfig getExecutionConfig() {
-      if (notes > NOTES_MAX || isLate.getAsBoolean()) {
-        throw new UndecidedException("the validation exceeds its work limit");
-      }
-      return super.getExecutionConfig();
+    public void evaluationPathAddLast(String token) {
+      checkLimits();
+      super.evaluationPathAddLast(token);
     }
 
+    /** The library calls this for every error, of which one keyword can report any number. */
     @Override
     public boolean isFailFast() {
       notes++;
+      checkLimits();
       return super.isFailFast();
     }
 
     @Override
-    public JsonNodeAnnotations getAnnotations() {
-      notes++;
-      return super.getAnnotations();
+    public Annotations getAnnotations() {
+      return annotations;
+    }
+
+    private void checkLimits() {
+      if (notes > NOTES_MAX || isLate.getAsBoolean()) {
+        throw new UndecidedException("the validation exceeds its work limit");
+      }
     }
   }
 }
