@@ -37,6 +37,7 @@
     <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
     <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,commons-io,org.slf4j</resolver.groups>
     <!-- The SQL server runs with the libraries in src/main/resources/io/milena/sql/cli/libraries.txt, which must have these versions. -->
+    <!-- The table modules of Flink 2.3.1 and 2.4.0 do not resolve, and no Kafka connector has been released for 2.4. -->
     <flink.version>2.3.0</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <flink.jackson.version>2.20.1-21.0</flink.jackson.version>
