@@ -37,30 +37,32 @@
     <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
     <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,commons-io,org.slf4j</resolver.groups>
     <!-- The SQL server runs with the libraries in src/main/resources/io/milena/sql/cli/libraries.txt, which must have these versions. -->
+    <!-- The table modules of Flink 2.3.1 and 2.4.0 do not resolve, and no Kafka connector has been released for 2.4. -->
     <flink.version>2.3.0</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <flink.jackson.version>2.20.1-21.0</flink.jackson.version>
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
-    <jline.version>3.30.17</jline.version>
+    <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
+    <!-- The version that Kafka Streams was built with. -->
     <rocksdb.version>10.1.3</rocksdb.version>
-    <!-- The long-term support line, which Kafka also uses. -->
-    <jackson.version>2.21.9</jackson.version>
+    <!-- Akka needs Jackson 2. -->
+    <jackson.version>2.23.1</jackson.version>
     <logback.version>1.6.10</logback.version>
     <slf4j.version>2.0.20</slf4j.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
     <avro.version>1.12.2</avro.version>
     <wire.version>7.2.2</wire.version>
-    <okio.version>3.18.2</okio.version>
+    <okio.version>3.19.0</okio.version>
     <kotlin.version>2.5.0</kotlin.version>
     <protobuf.version>4.37.1</protobuf.version>
     <gson.version>2.15.0</gson.version>
     <googletypes.version>2.85.0</googletypes.version>
-    <aws.version>2.59.7</aws.version>
+    <aws.version>2.61.10</aws.version>
     <!-- These are newer than the versions of kafka-clients, which have known vulnerabilities. -->
     <lz4.version>1.17.1</lz4.version>
     <snappy.version>1.1.10.13</snappy.version>
@@ -69,7 +71,7 @@
     <pcollections.version>5.0.0</pcollections.version>
     <jspecify.version>1.0.1</jspecify.version>
     <kafka.former.version>4.3.2</kafka.former.version>
-    <jsdiff.version>5.1.0</jsdiff.version>
+    <jsdiff.version>8.0.4</jsdiff.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and no later version has been published as a WebJar. -->
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
@@ -95,18 +97,18 @@
 
     <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
-    <!-- Version 2 has another API, and version 3 needs Jackson 3. -->
-    <jsonschema.version>1.5.9</jsonschema.version>
+    <!-- Version 3 needs Jackson 3. -->
+    <jsonschema.version>2.0.8</jsonschema.version>
     <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
     <axe.version>4.6.3</axe.version>
     <jacoco.version>0.8.16</jacoco.version>
     <pitest.version>1.30.2</pitest.version>
     <pitest.junit.version>1.2.3</pitest.junit.version>
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
     <!-- Every JVM that runs Milena needs milena.jvm.args, because Akka's off-heap code still uses sun.misc.Unsafe. -->
@@ -162,10 +164,10 @@
         <version>${typesafe.config.version}</version>
       </dependency>
       <dependency>
-        <!-- The newer of the versions that Maven Resolver and commons-compress need. -->
+        <!-- Maven Resolver and commons-compress need different versions. -->
         <groupId>commons-codec</groupId>
         <artifactId>commons-codec</artifactId>
-        <version>1.21.0</version>
+        <version>1.23.0</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -661,17 +663,17 @@
     <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
-      <version>2.5</version>
+      <version>2.7</version>
       <scope>test</scope>
     </dependency>
     <!-- The reference for the results of random SQL queries. -->
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
-      <version>2.3.232</version>
+      <version>2.6.260</version>
       <scope>test</scope>
     </dependency>
-    <!-- Used by FormatTest and bin/format. Spotless is not an option: it would run on Maven's JDK 17, which cannot parse Java 25. -->
+    <!-- Used by FormatTest and bin/format. -->
     <dependency>
       <groupId>com.google.googlejavaformat</groupId>
       <artifactId>google-java-format</artifactId>
@@ -713,12 +715,21 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>Milena needs Maven 3.10 or later, but this is ${maven.version}. Install it from https://maven.apache.org/download.cgi, and put it first on the PATH.</message>
+                </requireMavenVersion>
+                <!-- The tests run on Maven's JDK, and bin/milena runs nodes only on this release. -->
+                <requireJavaVersion>
+                  <version>[25,26)</version>
+                  <message>Milena needs JDK 25, but Maven runs on ${java.version}. Set JAVA_HOME to a JDK 25, for example with: . bin/java-home.sh</message>
+                </requireJavaVersion>
                 <bannedDependencies>
                   <message>org.lz4:lz4-java has known vulnerabilities (CVE-2025-12183, CVE-2025-66566). Exclude it: at.yawk.lz4:lz4-java replaces it.</message>
                   <excludes><exclude>org.lz4:*</exclude></excludes>
@@ -733,24 +744,9 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration>
-              <version>[25,26)</version>
-              <!-- Select a toolchain even if Maven already runs on that JDK, because library-defaults below needs its path to java. -->
-              <useJdk>Never</useJdk>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.9.1</version>
         <executions>
           <execution>
             <id>multi-jvm-sources</id>
@@ -765,16 +761,18 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <release>25</release>
           <parameters>true</parameters>
           <fork>true</fork>
+          <!-- Otherwise the javac on the PATH would run, which may belong to another JDK than JAVA_HOME. -->
+          <executable>${java.home}/bin/javac</executable>
           <meminitial>768m</meminitial>
           <maxmem>768m</maxmem>
           <showWarnings>true</showWarnings>
@@ -832,14 +830,14 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.0</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>library-defaults</id>
             <phase>process-classes</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <classpathScope>runtime</classpathScope>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
@@ -855,10 +853,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Akka's TCK brings in JUnit 4, whose engine would take any class with a method suite() for a test. -->
+          <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
           <trimStackTrace>false</trimStackTrace>
@@ -901,7 +901,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <!-- The nodes that tests start with bin/milena share this machine. -->
@@ -922,6 +922,7 @@
             <include>${integrationTests}</include>
           </includes>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <statelessTestsetInfoReporter><disable>true</disable></statelessTestsetInfoReporter>
           <reportsDirectory>${testReports}/failsafe-reports</reportsDirectory>
           <summaryFile>${testReports}/failsafe-reports/failsafe-summary.xml</summaryFile>
@@ -938,7 +939,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
@@ -974,7 +975,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <!-- Unpacks the six third-party files that the console uses, unmodified. -->
@@ -1133,7 +1134,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.4</version>
+        <version>3.2.0</version>
         <executions>
           <execution>
             <!-- Installs io.milena:milena-testing with the POM that its jar contains. -->
@@ -1317,24 +1318,6 @@
       </properties>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-enforcer-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>mutation-java</id>
-                <goals><goal>enforce</goal></goals>
-                <configuration>
-                  <rules>
-                    <requireJavaVersion>
-                      <version>25</version>
-                      <message>PIT ignores Maven's toolchains. Set JAVA_HOME to a JDK 25, for example with: . bin/java-home.sh</message>
-                    </requireJavaVersion>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
           <plugin>
             <groupId>org.pitest</groupId>
             <artifactId>pitest-maven</artifactId>
@@ -1596,7 +1579,7 @@
           <plugin>
             <groupId>io.github.git-commit-id</groupId>
             <artifactId>git-commit-id-maven-plugin</artifactId>
-            <version>9.2.0</version>
+            <version>10.1.1</version>
             <executions>
               <execution>
                 <goals><goal>revision</goal></goals>
