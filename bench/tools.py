@@ -84,6 +84,7 @@ class Tools:
         done, pom = os.path.join(directory, '.complete'), os.path.join(HERE, 'pom.xml')
         if not os.path.exists(done) or os.path.getmtime(done) < os.path.getmtime(pom):
             progress("bench: fetching jars (%s) ..." % profile)
+            shutil.rmtree(directory, ignore_errors=True)  # earlier versions would stay on the class path
             command = ['mvn', '-q', '-B', '-ntp', '-f', pom, '-P', profile, 'prepare-package', '-Djars=' + directory]
             if subprocess.run(command, stdout=2).returncode:
                 raise SystemExit("bench: could not fetch the jars: see Maven's output above")
