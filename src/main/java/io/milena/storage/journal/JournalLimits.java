@@ -7,15 +7,20 @@ package io.milena.storage.journal;
  */
 record JournalLimits(int fileBytes) {
 
-  /** Recovery may have to read and replay all files, which must take about a second. */
+  /** A larger journal needs fewer syncs of segments, but recovery may have to replay all of it. */
   static final int FILES_MAX = 32;
 
-  static final int FILE_BYTES_MAX = 8 << 20;
+  static final int FILE_BYTES_MAX = 16 << 20;
   private static final int FILE_BYTES_MIN = 4 * StoredGroup.BLOCK_BYTES;
   private static final int DISK_BYTES_PER_BYTE = 32;
 
   /** Recovery keeps every entry on the heap, so small ones count as this large. */
   private static final int BYTES_PER_ENTRY = 1_280;
+
+  /** This limits that heap to about 25 MB. */
+  private static final int ENTRIES_MAX = 200_000;
+
+  private static final int DIRECT_BYTES_MAX = 128 << 10;
 
   /** Returns the limits for a disk of the given size, which is 0 if it is unknown. */
   static JournalLimits ofDisk(long totalBytes) {
@@ -32,14 +37,14 @@ record JournalLimits(int fileBytes) {
   }
 
   int entriesPerFileMax() {
-    return fileBytes / BYTES_PER_ENTRY;
+    return Math.min(fileBytes / BYTES_PER_ENTRY, ENTRIES_MAX / FILES_MAX);
   }
 
   /**
    * Returns the bytes per flush from which a log syncs its own segment. On a disk of the usual size
-   * this is 256 KiB, which takes about as long to write again as a sync takes.
+   * this is 128 KiB, which takes about as long to write again as a sync takes.
    */
   int directBytes() {
-    return fileBytes / 32;
+    return Math.min(fileBytes / 32, DIRECT_BYTES_MAX);
   }
 }

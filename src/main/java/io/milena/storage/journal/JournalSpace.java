@@ -11,8 +11,8 @@ import java.util.List;
  */
 final class JournalSpace {
 
-  /** The most segments that are synced at once, which a journal that is nearly full reaches. */
-  static final int SYNCS_MAX = 8;
+  /** The most segments that are synced at once. They share the commits of a file system. */
+  static final int SYNCS_MAX = 16;
 
   private static final int NO_FILE = -1;
 
@@ -76,15 +76,15 @@ final class JournalSpace {
 
   /**
    * Returns the segments to sync. A sync covers more the later it runs, so none is due until half
-   * of the files are full. The pace then rises with each further file.
+   * of the files are full. The pace then doubles with each further file, because a full journal
+   * would make all logs sync their own segments.
    */
   synchronized Due due() {
     int half = Math.max(1, (canGrow ? JournalLimits.FILES_MAX : fileCount) / 2);
-    int excess = full.size() - half;
+    int excess = full.size() - half; // At most half, so the shift cannot overflow.
     return excess < 0
         ? Due.NOTHING
-        : new Due(
-            full.get(excess).lastSequence(), Math.min(SYNCS_MAX, 1 + excess * SYNCS_MAX / half));
+        : new Due(full.get(excess).lastSequence(), Math.min(SYNCS_MAX, 1 << excess));
   }
 
   /** Returns whether {@link #release} would free a file. */
