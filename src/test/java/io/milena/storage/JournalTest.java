@@ -107,6 +107,22 @@ class JournalTest {
   }
 
   @Test
+  void aSegmentWithManyUnsyncedBytesIsSyncedBeforeTheJournalFills() {
+    List<String> synced = recordSyncs();
+    for (int i = 0; i < 12; i++) {
+      first.append(300);
+      logs.settle();
+    }
+
+    assertThat(logs.directFlushes).isZero();
+    assertThat(synced)
+        .filteredOn(path -> path.endsWith(".log"))
+        .singleElement()
+        .asString()
+        .contains("t-0");
+  }
+
+  @Test
   void logsSyncTheirOwnSegmentsAfterTheJournalHasFailed() throws Exception {
     logs.disk.failNextFlush(path -> path.contains("/journal/"));
     appendToAll();

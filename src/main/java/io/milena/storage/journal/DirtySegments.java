@@ -1,13 +1,15 @@
 package io.milena.storage.journal;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.storage.segment.ForceFailedException;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,29 +43,59 @@ final class DirtySegments {
   /** A sync that has begun, which covers the entries of a segment from a group on. */
   record Sync(SegmentFile segment, long firstSequence) {}
 
-  private final LinkedHashMap<SegmentFile, Long> waiting = new LinkedHashMap<>();
+  /** The entries of a segment since its last sync began. */
+  private static final class Waiting {
+    final long firstSequence;
+    long sizeBytes;
+
+    Waiting(long firstSequence) {
+      this.firstSequence = firstSequence;
+    }
+  }
+
+  private final LinkedHashMap<SegmentFile, Waiting> waiting = new LinkedHashMap<>();
+
+  /** The waiting segments that have enough bytes for a sync. */
+  private final LinkedHashSet<SegmentFile> large = new LinkedHashSet<>();
 
   /** The syncs that are running or have failed. */
   private final List<Sync> begun = new ArrayList<>();
 
   private final List<Sync> postponed = new ArrayList<>();
 
-  /** Records an entry whose batches have been written to their segment. */
-  synchronized void add(SegmentFile segment, long sequence) {
-    waiting.putIfAbsent(segment, sequence);
+  /**
+   * Records an entry whose batches have been written to their segment.
+   *
+   * @param syncBytes the unsynced bytes from which the segment is due, however empty the journal is
+   */
+  synchronized void add(SegmentFile segment, long sequence, int sizeBytes, int syncBytes) {
+    Waiting entries = waiting.computeIfAbsent(segment, _ -> new Waiting(sequence));
+    entries.sizeBytes += sizeBytes;
+    if (entries.sizeBytes >= syncBytes) {
+      large.add(segment);
+    }
   }
 
   /**
-   * Begins the sync of the oldest segment, or returns null if none needs a group up to this one.
+   * Begins the sync of the oldest segment if it needs a group up to this one, or else of one that
+   * has enough bytes. Returns null if there is neither.
    */
   synchronized @Nullable Sync begin(long upToSequence) {
-    Map.Entry<SegmentFile, Long> oldest = waiting.firstEntry();
-    if (oldest == null || oldest.getValue() > upToSequence) {
+    SegmentFile next;
+    if (firstWaitingSequence() <= upToSequence) {
+      next = waiting.firstEntry().getKey();
+    } else if (!large.isEmpty()) {
+      next = large.getFirst();
+    } else {
       return null;
     }
-    waiting.remove(oldest.getKey());
-    begun.add(new Sync(oldest.getKey(), oldest.getValue()));
+    large.remove(next);
+    begun.add(new Sync(next, requireNonNull(waiting.remove(next)).firstSequence));
     return begun.getLast();
+  }
+
+  private long firstWaitingSequence() {
+    return waiting.isEmpty() ? Long.MAX_VALUE : waiting.firstEntry().getValue().firstSequence;
   }
 
   synchronized void onSynced(Sync sync) {
@@ -84,7 +116,7 @@ final class DirtySegments {
 
   /** Returns the first group that a segment needs, or {@code Long.MAX_VALUE} if there is none. */
   synchronized long firstNeededSequence() {
-    long first = waiting.isEmpty() ? Long.MAX_VALUE : waiting.firstEntry().getValue();
+    long first = firstWaitingSequence();
     for (Sync sync : begun) {
       first = Math.min(first, sync.firstSequence());
     }
@@ -94,6 +126,7 @@ final class DirtySegments {
   /** Forgets a segment that has been synced or deleted, and that nobody writes to. */
   synchronized void remove(SegmentFile segment) {
     waiting.remove(segment);
+    large.remove(segment);
     begun.removeIf(sync -> sync.segment().equals(segment));
   }
 

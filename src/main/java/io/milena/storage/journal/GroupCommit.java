@@ -25,6 +25,7 @@ final class GroupCommit {
   private final DirtySegments dirty;
   private final JournalUpkeep upkeep;
   private final JournalThreads threads;
+  private final int syncBytes;
 
   /** The waiters whose groups have ended. */
   private final Queue<Runnable> ready = new ConcurrentLinkedQueue<>();
@@ -52,6 +53,7 @@ final class GroupCommit {
     this.files = files;
     this.dirty = dirty;
     this.threads = threads;
+    this.syncBytes = limits.syncBytes();
     this.upkeep =
         new JournalUpkeep(
             space, files, dirty, recovery, this::syncedSequence, hasRoomForFile, threads);
@@ -69,7 +71,7 @@ final class GroupCommit {
       if (!isEnded && space.hasRoom(forming.sizeBytesWith(entry), forming.entryCount() + 1)) {
         forming.add(entry, batches);
         sequence = forming.sequence;
-        dirty.add(segment, sequence);
+        dirty.add(segment, sequence, entry.sizeBytes(), syncBytes);
         mustStart = !isWriting;
         isWriting = true;
       }

@@ -7,6 +7,7 @@ import io.milena.common.files.DirectIo;
 import io.milena.common.files.OpenFiles;
 import io.milena.storage.segment.LogFiles;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
@@ -83,10 +84,13 @@ final class JournalFiles {
     return direct != null ? direct : FileChannel.open(file, StandardOpenOption.WRITE);
   }
 
+  /** Small direct writes leave the disk to the groups, which one large sync would delay. */
   private void prewrite(Path file) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      ByteBuffer zeros = ByteBuffer.allocate(Math.min(fileBytes, ZEROS_BYTES));
+    Files.write(file, new byte[0]);
+    try (FileChannel channel = open(file);
+        Arena memory = Arena.ofConfined()) {
+      ByteBuffer zeros =
+          memory.allocate(Math.min(fileBytes, ZEROS_BYTES), StoredGroup.BLOCK_BYTES).asByteBuffer();
       while (channel.position() < fileBytes) {
         LogFiles.writeFully(channel, zeros.clear());
       }

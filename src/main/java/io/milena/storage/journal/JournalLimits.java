@@ -47,4 +47,12 @@ record JournalLimits(int fileBytes) {
   int directBytes() {
     return Math.min(fileBytes / 32, DIRECT_BYTES_MAX);
   }
+
+  /**
+   * Returns the unsynced bytes from which a segment is synced in the background, usually 1 MiB. The
+   * groups would wait for the disk during a much larger sync.
+   */
+  int syncBytes() {
+    return 8 * directBytes();
+  }
 }

@@ -26,7 +26,8 @@ final class JournalSpace {
    * @param parallelSyncs how many of them are synced at once
    */
   record Due(long upToSequence, int parallelSyncs) {
-    static final Due NOTHING = new Due(0, 0);
+    /** Leaves one sync for the segments that have many unsynced bytes. */
+    static final Due NO_GROUP = new Due(0, 1);
   }
 
   private record Full(int file, long lastSequence) {}
@@ -75,15 +76,15 @@ final class JournalSpace {
   }
 
   /**
-   * Returns the segments to sync. A sync covers more the later it runs, so none is due until half
-   * of the files are full. The pace then doubles with each further file, because a full journal
-   * would make all logs sync their own segments.
+   * Returns the segments to sync. A sync covers more the later it runs, so no group is due until
+   * half of the files are full. The pace then doubles with each further file, because a full
+   * journal would make all logs sync their own segments.
    */
   synchronized Due due() {
     int half = Math.max(1, (canGrow ? JournalLimits.FILES_MAX : fileCount) / 2);
     int excess = full.size() - half; // At most half, so the shift cannot overflow.
     return excess < 0
-        ? Due.NOTHING
+        ? Due.NO_GROUP
         : new Due(full.get(excess).lastSequence(), Math.min(SYNCS_MAX, 1 << excess));
   }
 

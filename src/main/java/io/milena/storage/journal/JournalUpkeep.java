@@ -62,7 +62,7 @@ final class JournalUpkeep {
       return;
     }
     JournalSpace.Due due = space.due();
-    while (due.parallelSyncs() > 0 && beginSync(due)) {
+    while (beginSync(due)) {
       due = space.due();
     }
     if ((mustRelease() || mustGrow()) && isChangingFiles.compareAndSet(false, true)) {
