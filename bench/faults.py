@@ -121,7 +121,7 @@ def loop_disk(directory: Path, file_system: str, size_gib: int) -> Iterator[Loop
 
 
 def killed_afterwards(processes: list[int]) -> contextlib.AbstractContextManager[None]:
-    """Kills processes after the block. A negative ID stands for a process group."""
+    """Kills processes after the block. A negative ID denotes a process group."""
     return _applied('true', 'kill -s KILL -- "$@"; true', *processes)
 
 

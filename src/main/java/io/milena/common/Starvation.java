@@ -12,9 +12,10 @@ import java.util.function.LongSupplier;
  * small part of a core, as under a low CPU limit. It has no timer of its own, and takes the time as
  * an argument. Thread-safe.
  *
- * <p>A starved process cannot tell whether another node, a disk or it itself is slow. Its false
- * verdicts would start elections, connections and threads, which take the little CPU time that it
- * has. Its failure detectors therefore run slower, as in Lifeguard (Dadgar et al., DSN 2018).
+ * <p>A starved process cannot determine whether another node, a disk or it itself is slow. Its
+ * false verdicts would start elections, connections and threads, which take the little CPU time
+ * that it has. Its failure detectors therefore run slower, as in Lifeguard (Dadgar et al., DSN
+ * 2018).
  *
  * <p>Late timers fill a leaky bucket. The slowdown follows its level, so nodes that are starved
  * together slow down and recover at about the same pace, and their heartbeats stay in time.

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Appends batches to a log, and rolls the active segment when required. It is confined to the log's
  * owner thread.
  *
- * <p>An append first asks whether it {@linkplain #needsEvents needs events} in the manifest. Only
+ * <p>An append first checks whether it {@linkplain #needsEvents needs events} in the manifest. Only
  * the first batch of a segment or of a leader epoch does, and takes {@link #appendWithEvents}. All
  * others take {@link #append}, which is complete when it returns.
  */

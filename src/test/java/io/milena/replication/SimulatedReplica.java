@@ -193,7 +193,7 @@ final class SimulatedReplica implements IsrListener {
     List<Object> before = stateThatNoAppendChanges();
     try {
       FollowerAppendResult followed = core.onLeaderResponse(response, 0).run();
-      // The actor would have appended these records without asking the core.
+      // The actor would have appended these records without calling the core.
       if (onlyAppends && (log.logEndOffset() < end || !stateThatNoAppendChanges().equals(before))) {
         throw new AssertionError(node + " has done more than append for " + response + ": " + this);
       }

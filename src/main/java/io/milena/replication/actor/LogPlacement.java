@@ -61,7 +61,7 @@ final class LogPlacement implements LogOpener.Placement {
     }
     LogDirectory directory = directories.find(partition, handle.topicId());
     if (directory != null) {
-      // If the checkpoint lists this replica, another topic ID is damage, and justifies no
+      // If the checkpoint lists this replica, another topic ID is corruption, and justifies no
       // deletion.
       if (directories.checkpoints(directory).lists(handle)
           || directory.topicId(partition).orElse(handle.topicId()).equals(handle.topicId())) {

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps that take a node's replicas from its registration into service. The methods stand in
- * the order in which a starting node calls them.
+ * The steps that take a node's replicas from its registration into service. The methods are in the
+ * order in which a starting node calls them.
  */
 public final class ReplicaStartup {
 

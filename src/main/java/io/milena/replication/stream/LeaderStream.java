@@ -111,7 +111,7 @@ public final class LeaderStream {
         : Due.OFFSETS;
   }
 
-  /** Returns whether the follower has yet to be told where the leader's log starts. */
+  /** Returns whether the follower has yet to learn where the leader's log starts. */
   public boolean hasNewStart(ReplicaView view) {
     return view.log().logStartOffset() != sentLogStartOffset
         || view.log().deletedOffset() != sentDeletedOffset;

@@ -123,7 +123,7 @@ final class DirtySegments {
     return first;
   }
 
-  /** Forgets a segment that has been synced or deleted, and that nobody writes to. */
+  /** Forgets a segment that has been synced or deleted, and that no log writes to. */
   synchronized void remove(SegmentFile segment) {
     waiting.remove(segment);
     large.remove(segment);

@@ -142,7 +142,7 @@ final class JournalFiles {
         : LogFiles.names(directory).stream().filter(NAME.asMatchPredicate()).sorted().toList();
   }
 
-  /** Durably deletes the files of a journal that nobody writes to. Its state remains. */
+  /** Durably deletes the files of a journal that is closed. Its state remains. */
   static void delete(Path directory) throws IOException {
     List<String> names = names(directory);
     if (!names.isEmpty() || JournalState.readOrEmpty(directory).fileCount() > 0) {

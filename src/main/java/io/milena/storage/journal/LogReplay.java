@@ -109,7 +109,7 @@ final class LogReplay implements Closeable {
     if (segment == null && manifest.mayHaveGrown(baseOffset) && Files.exists(file(baseOffset))) {
       segment = FileChannel.open(file(baseOffset), StandardOpenOption.WRITE);
       segments.put(baseOffset, segment);
-      // A log that nobody is opening can be deleted, and another one can take its name.
+      // A log that is not being opened can be deleted, and another one can take its name.
       ManifestFile.Content now = ManifestFile.read(log);
       if (now == null || now.manifest().journalId() != manifest.journalId()) {
         throw new NoSuchFileException(log.toString());

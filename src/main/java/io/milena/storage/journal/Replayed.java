@@ -1,7 +1,7 @@
 package io.milena.storage.journal;
 
 /**
- * What the journal of a previous process shows about a log.
+ * The evidence about a log in the journal of a previous process.
  *
  * @param flushedOffset the offset below which records may have been acknowledged. They are on disk,
  *     unless the disk has lost them from both the segments and the journal.

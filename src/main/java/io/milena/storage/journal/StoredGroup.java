@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The checksum in the header covers the rest of the header and the table. The salt is a random
  * number of the journal, so that no record can pass for a group. A group fills whole blocks, so a
- * torn write cannot damage its predecessor. It repeats the entries of that predecessor, so recovery
- * knows which logs a corrupt group concerns.
+ * torn write cannot corrupt its predecessor. It repeats the entries of that predecessor, so
+ * recovery knows which logs a corrupt group concerns.
  *
  * @param sequence the number of the group, starting at 1
  * @param previous the entries of the preceding group

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the log of one replica, and sends its actor exactly one {@link ReplicaCommand.OpenResult}.
- * The steps stand in the order in which they run:
+ * The steps are in the order in which they run:
  *
  * <ol>
  *   <li>Choose the directory, and wait for the actor to replay the manifest.
@@ -49,7 +49,7 @@ final class OpenAttempt implements Runnable {
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenAttempt.class);
 
-  /** What the attempts of a node share. */
+  /** The dependencies that the attempts of a node share. */
   record Context(
       LogOpener.Placement placement,
       CorruptionRepairs corruptions,
@@ -286,7 +286,7 @@ final class OpenAttempt implements Runnable {
             LossHandling.rangesBefore(log.logEndOffset(), opened)));
   }
 
-  /** Fills the log of a restored partition. The thread that ends the download also answers. */
+  /** Fills the log of a restored partition. The thread that ends the download also responds. */
   private Outcome restore(PartitionLog log, TierPointer.Seed seed) {
     RemoteLogs remote = handle.remote();
     CompletionStage<Void> downloaded =

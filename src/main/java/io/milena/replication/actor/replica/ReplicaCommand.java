@@ -49,7 +49,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  */
 public sealed interface ReplicaCommand {
 
-  /** Tells whoever waits for this command that the log is offline, and that it is not executed. */
+  /** Reports to the sender of this command that the log is offline, and that it is not executed. */
   default void reject(TopicPartition partition) {}
 
   private static ApiException offline(TopicPartition partition) {
@@ -120,7 +120,7 @@ public sealed interface ReplicaCommand {
   /** A command that only a leader executes. */
   sealed interface ToLeader extends Operation {
 
-    /** Tells whoever waits for this command that the replica does not lead. */
+    /** Reports to the sender of this command that the replica does not lead. */
     default void rejectAsNonLeader(TopicPartition partition) {}
   }
 

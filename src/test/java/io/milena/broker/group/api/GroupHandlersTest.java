@@ -252,8 +252,8 @@ class GroupHandlersTest {
   }
 
   private static void leave(String group, String member, int version) {
-    LeaveGroupResponseData stranger = requestLeave(group, "stranger", version);
-    assertThat(version < 3 ? stranger.errorCode() : stranger.members().getFirst().errorCode())
+    LeaveGroupResponseData unknown = requestLeave(group, "unknown", version);
+    assertThat(version < 3 ? unknown.errorCode() : unknown.members().getFirst().errorCode())
         .isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
     assertThat(requestLeave(group, member, version).errorCode()).isEqualTo(Errors.NONE.code());
     // The empty group may have been removed by now, and then the whole request has the error.
