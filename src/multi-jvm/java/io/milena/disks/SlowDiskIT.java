@@ -56,6 +56,9 @@ class SlowDiskIT {
   /** Large enough that followers and consumers get it from the file, and not as a copy. */
   private static final String LARGE = "x".repeat(40_000);
 
+  /** Large enough that a log syncs its own segment instead of the journal. */
+  private static final String UNJOURNALED = "x".repeat(140_000);
+
   @TempDir Path directory;
 
   private final List<AutoCloseable> resources = new ArrayList<>();
@@ -208,7 +211,28 @@ class SlowDiskIT {
     healthy.roundTrip();
 
     disk.block(operation, "slow");
-    assertServedWhileBlocked(disk, healthy::roundTrip, sendToEach(slow, partitions));
+    String record = operation == Operation.FLUSH ? UNJOURNALED : LARGE;
+    assertServedWhileBlocked(
+        disk,
+        healthy::roundTrip,
+        IntStream.range(0, partitions).mapToObj(i -> slow.send(i, record)).toList());
+  }
+
+  @Tag(WHOLE_LIST)
+  @Test
+  void blockedBackgroundSyncDelaysNotEvenItsOwnPartition() throws Exception {
+    start();
+    TopicClient slow = topic("slow", 1, Map.of());
+    for (int i = 0; i < 10; i++) {
+      slow.roundTrip(); // The log joins the journal.
+    }
+
+    disk.block(Operation.FLUSH, "slow");
+    for (int i = 0; i < 40; i++) {
+      slow.send(0, LARGE).get(30, TimeUnit.SECONDS);
+    }
+    assertThat(slow.receive(40).get(30, TimeUnit.SECONDS)).hasSize(40);
+    assertServedWhileBlocked(disk, slow::roundTrip, List.of());
   }
 
   @Tag(WHOLE_LIST)
