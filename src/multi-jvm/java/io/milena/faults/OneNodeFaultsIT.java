@@ -17,6 +17,7 @@ import io.milena.faults.FaultCluster.Disks;
 import io.milena.faults.ReplicaFiles.CorruptedRange;
 import io.milena.node.Await;
 import io.milena.testing.process.NodeProcess;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,6 +179,13 @@ class OneNodeFaultsIT {
       ReplicaFiles files = cluster.replica(NODE, corrupt);
       Path segment;
       if (inActiveSegment) {
+        // The journal would restore the batch, so the middle of the segment must not be in it.
+        cluster.configure(
+            ConfigResource.Type.TOPIC, corrupt.topic(), Map.of("durability", "replicated"));
+        faults.awaitProgress();
+        Path active = files.segments().getLast();
+        long journaledBytes = Files.size(active);
+        Await.until(() -> Files.size(active) > 2 * journaledBytes, "half of the segment is new");
         cluster.node(NODE).kill();
         segment = files.segments().getLast();
       } else {

@@ -218,6 +218,19 @@ class JournalTest {
   }
 
   @Test
+  void aReplayRestoresABatchThatIsCorruptInItsSegment() throws Exception {
+    appendTo(first);
+    logs.disk.killProcess();
+    Path segment = LogFiles.file(journal.resolveSibling("t-0"), 0, LogFiles.LOG);
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[bytes.length - 2] ^= 1;
+    Files.write(segment, bytes);
+    logs.start(false);
+
+    verifyAll();
+  }
+
+  @Test
   void aCorruptBatchIsReportedForItsLogOnly() throws Exception {
     String lost = appendTo(first);
     appendTo(logs.logs.getLast());
