@@ -78,7 +78,7 @@
     <uplot.version>1.6.30</uplot.version>
 
     <!-- The files that only a Connect worker or the SQL server uses. They have their own jars, and are not in the node's. -->
-    <connect.classes>%regex[io/milena/connect/(converters|dryrun|install|pipeline/cdc|search|transforms|worker)/.*],io/confluent/**,org/**,META-INF/services/org.apache.kafka.*</connect.classes>
+    <connect.classes>%regex[io/milena/connect/(converters|copy|dryrun|install|pipeline/cdc|search|transforms|worker)/.*],io/confluent/**,org/**,META-INF/services/org.apache.kafka.*</connect.classes>
     <sql.classes>%regex[io/milena/sql/(bridge|catalog|embedded|engine|expression|flink|function|kafka|plan|recovery|server|state|translate)/.*],logback-sql.xml,META-INF/services/org.apache.flink.*</sql.classes>
     <testing.install.phase>install</testing.install.phase>
 
