@@ -1,5 +1,7 @@
 package io.milena.connect.search;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.OptionalLong;
@@ -9,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * One write of a {@code _bulk} request.
  *
  * @param source the document as JSON on one line, or null to delete the document
- * @param version the external version; if it is empty, the fields are merged into the stored
- *     document, because the update API accepts no external version
+ * @param version the external version, which must exceed the stored one; if it is empty, the fields
+ *     are merged into the stored document, because the update API accepts no external version
  */
 record BulkAction(Document document, @Nullable String source, OptionalLong version) {
 
@@ -27,15 +29,19 @@ record BulkAction(Document document, @Nullable String source, OptionalLong versi
     return new BulkAction(document, source, OptionalLong.of(other));
   }
 
-  /** Returns the lines of the request, each with its line break. */
-  String lines() {
+  /** Returns the lines of the request in UTF-8, each with its line break. */
+  byte[] encode() {
+    return lines().getBytes(UTF_8);
+  }
+
+  private String lines() {
     ObjectNode action = JsonNodeFactory.instance.objectNode();
     ObjectNode target =
         action
             .putObject(source == null ? "delete" : version.isPresent() ? "index" : "update")
             .put("_index", document.index)
             .put("_id", document.id);
-    version.ifPresent(each -> target.put("version", each).put("version_type", "external_gte"));
+    version.ifPresent(each -> target.put("version", each).put("version_type", "external"));
     if (source == null) {
       return action + "\n";
     }

@@ -24,6 +24,7 @@ final class BulkActions {
   private final PlainJson json = new PlainJson();
   private final String index;
   private final boolean isKeyIgnored;
+  private final boolean isPrefixed;
   private final boolean isMerged;
   private final boolean isReadable;
   private final String onTombstone;
@@ -31,6 +32,7 @@ final class BulkActions {
   BulkActions(SearchSettings settings) {
     index = settings.getString(SearchSettings.INDEX);
     isKeyIgnored = settings.getBoolean(SearchSettings.KEY_IGNORE);
+    isPrefixed = settings.getString(SearchSettings.SHARING).equals("prefix");
     isMerged = settings.getString(SearchSettings.WRITE_METHOD).equalsIgnoreCase("upsert");
     isReadable = settings.isReadable();
     onTombstone = settings.getString(SearchSettings.NULL_VALUES);
@@ -93,7 +95,8 @@ final class BulkActions {
           + "+"
           + record.originalKafkaOffset();
     }
-    String id = text(record.keySchema(), record.key());
+    String key = text(record.keySchema(), record.key());
+    String id = isPrefixed ? record.originalTopic() + "+" + key : key;
     if (id.isEmpty() || Utils.utf8Length(id) > ID_BYTES_MAX) {
       throw new DataException(
           "the key is not a valid document ID, which must have 1 to %d bytes: choose another key, or set key.ignore = true"

@@ -1,56 +1,58 @@
 package io.milena.connect.search;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.ConnectType;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
-import org.apache.kafka.common.cache.LRUCache;
 import org.apache.kafka.connect.data.Schema;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a missing index with mappings for the numbers that the engine would wrongly infer as
- * {@code long}. That type rejects the upper half of BIGINT UNSIGNED, and ignores the fraction of a
- * NUMERIC whose first value happened to have none.
+ * The dynamic templates with which an index finds numbers by their exact values. The engine would
+ * infer a 32-bit {@code float} for a fraction, and a {@code long} that drops the fraction of later
+ * values. Unlike properties, dynamic templates do not override the mappings of an index template.
  */
 final class NumberMappings {
-  private static final int INDEXES_MAX = 1_000;
+
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   /** A schema can be recursive. */
   private static final int FIELDS_MAX = 2_000;
 
+  private static final int DOUBLE_DIGITS = 15;
+  private static final int LONG_DIGITS = 18;
+
+  private static final String PREFIX = "milena:";
+  private static final String FRACTIONS = "milena-fractions";
+  private static final String INTEGERS = "milena-integers";
+
   private record Nested(String path, Schema schema) {}
 
-  private final SearchEngine engine;
-  private final LRUCache<String, Boolean> prepared = new LRUCache<>(INDEXES_MAX);
+  private NumberMappings() {}
 
-  NumberMappings(SearchEngine engine) {
-    this.engine = engine;
-  }
-
-  /** Must be called before a document with this schema is written. */
-  void prepare(String index, Schema schema) {
-    if (prepared.get(index) != null) {
-      return;
-    }
-    ObjectNode request = JsonNodeFactory.instance.objectNode();
-    // Unlike properties, dynamic templates do not override the properties of an index template.
-    ArrayNode templates = request.putObject("mappings").putArray("dynamic_templates");
+  /**
+   * Returns the templates of an index that stores documents with this schema.
+   *
+   * @param existing its current templates, which keep their precedence, or a missing node
+   */
+  static ArrayNode templates(JsonNode existing, Schema schema) {
+    Map<String, JsonNode> byName = new LinkedHashMap<>();
+    existing.forEach(each -> each.forEachEntry(byName::put));
+    // The first matching template applies, so these two must stay last.
+    byName.keySet().removeAll(List.of(FRACTIONS, INTEGERS));
     boolean isFromDebezium = String.valueOf(schema.name()).matches("(.*\\.)?(Value|Envelope)");
     Queue<Nested> pending = new ArrayDeque<>(List.of(new Nested("", schema)));
     for (int seen = 0; !pending.isEmpty() && seen + pending.size() <= FIELDS_MAX; seen++) {
       Nested next = pending.remove();
-      String type = typeOf(next.schema, isFromDebezium);
-      if (type != null) {
-        templates
-            .addObject()
-            .putObject(next.path)
-            .put("path_match", next.path)
-            .putObject("mapping")
-            .put("type", type);
+      ObjectNode mapping = mappingOf(next.schema, isFromDebezium);
+      if (mapping != null) {
+        byName.put(PREFIX + next.path, template("path_match", next.path, mapping));
       } else if (next.schema.type() == Schema.Type.ARRAY) {
         pending.add(new Nested(next.path, next.schema.valueSchema()));
       } else if (next.schema.type() == Schema.Type.STRUCT) {
@@ -60,23 +62,41 @@ final class NumberMappings {
             .forEach(field -> pending.add(new Nested(prefix + field.name(), field.schema())));
       }
     }
-    if (!templates.isEmpty()) {
-      engine.createIfPossible(index, request);
-    }
-    prepared.put(index, true);
+    byName.put(FRACTIONS, template("match_mapping_type", "double", type("double")));
+    byName.put(INTEGERS, template("match_mapping_type", "long", type("long").put("coerce", false)));
+    ArrayNode templates = NODES.arrayNode();
+    byName.forEach((name, template) -> templates.addObject().set(name, template));
+    return templates;
   }
 
-  private static @Nullable String typeOf(Schema schema, boolean isFromDebezium) {
+  /** Returns null for a field whose values the two general templates keep exact. */
+  private static @Nullable ObjectNode mappingOf(Schema schema, boolean isFromDebezium) {
     ConnectType type = ConnectType.named(schema.name());
-    if (type != ConnectType.DECIMAL || !"0".equals(schema.parameters().get("scale"))) {
-      return type == ConnectType.VARIABLE_DECIMAL ? "double" : null;
+    if (type != ConnectType.DECIMAL) {
+      return type == ConnectType.VARIABLE_DECIMAL ? longDecimal() : null;
     }
-    // Debezium declares a precision for every decimal except BIGINT UNSIGNED.
-    String precision = schema.parameters().get("connect.decimal.precision");
-    if (precision == null) {
-      return isFromDebezium ? "unsigned_long" : null;
+    boolean isInteger = "0".equals(schema.parameters().get("scale"));
+    String precision = schema.parameters().getOrDefault("connect.decimal.precision", "");
+    if (!precision.matches("\\d{1,9}")) {
+      // Debezium declares a precision for every decimal except BIGINT UNSIGNED.
+      return isInteger && isFromDebezium ? type("unsigned_long") : longDecimal();
     }
-    boolean fitsLong = precision.matches("\\d|1[0-8]");
-    return fitsLong ? null : "double";
+    int digitsMax = isInteger ? LONG_DIGITS : DOUBLE_DIGITS;
+    return Integer.parseInt(precision) <= digitsMax ? null : longDecimal();
+  }
+
+  /** No numeric type has enough digits, so the subfield {@code exact} indexes the number's text. */
+  private static ObjectNode longDecimal() {
+    ObjectNode mapping = type("double");
+    mapping.putObject("fields").set("exact", type("keyword"));
+    return mapping;
+  }
+
+  private static ObjectNode template(String condition, String value, ObjectNode mapping) {
+    return NODES.objectNode().put(condition, value).set("mapping", mapping);
+  }
+
+  private static ObjectNode type(String name) {
+    return NODES.objectNode().put("type", name);
   }
 }

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.connect.pipeline.Causes;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -24,13 +25,14 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.connect.errors.ConnectException;
@@ -70,7 +72,9 @@ final class SearchEngine implements AutoCloseable {
     /** The index reflects the action. */
     record Applied() implements Outcome {}
 
-    /** The action was not applied, because the stored document has this higher version. */
+    /**
+     * The action was not applied, because the stored document has this version, which is not lower.
+     */
     record Conflict(long version) implements Outcome {}
 
     /** The engine will never accept this document. */
@@ -80,6 +84,9 @@ final class SearchEngine implements AutoCloseable {
   private final SearchSettings settings;
   private final String url;
   private final HttpClient client;
+
+  /** The size at which a bulk request is split. A response with status 413 lowers it. */
+  private int requestBytesMax = 4 << 20;
 
   SearchEngine(SearchSettings settings) {
     this.settings = settings;
@@ -108,21 +115,43 @@ final class SearchEngine implements AutoCloseable {
     }
   }
 
-  /** Sends actions, and returns their outcomes in the same order. */
+  /**
+   * Sends actions, and returns their outcomes in the same order. They take several requests if they
+   * are large, or if the engine or a proxy has rejected a request for its size.
+   */
   List<Outcome> bulk(List<BulkAction> actions) {
-    JsonNode items =
-        read(send(
-                request("/_bulk?filter_path=items.*.status,items.*.error")
-                    .timeout(BULK_TIMEOUT)
-                    .header("Content-Type", "application/x-ndjson")
-                    .POST(
-                        HttpRequest.BodyPublishers.ofByteArray(
-                            actions.stream()
-                                .map(BulkAction::lines)
-                                .collect(Collectors.joining())
-                                .getBytes(UTF_8)))))
-            .path("items");
-    if (items.size() != actions.size()) {
+    List<byte[]> encoded = actions.stream().map(BulkAction::encode).toList();
+    List<Outcome> outcomes = new ArrayList<>();
+    while (outcomes.size() < encoded.size()) {
+      ByteArrayOutputStream body = new ByteArrayOutputStream();
+      int end = outcomes.size();
+      do {
+        body.writeBytes(encoded.get(end++));
+      } while (end < encoded.size() && body.size() + encoded.get(end).length <= requestBytesMax);
+      int count = end - outcomes.size();
+      HttpResponse<String> response =
+          send(
+              request("/_bulk?filter_path=items.*.status,items.*.error")
+                  .timeout(BULK_TIMEOUT)
+                  .header("Content-Type", "application/x-ndjson")
+                  .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteArray())));
+      if (response.statusCode() != 413) {
+        outcomes.addAll(outcomes(response, count));
+      } else if (count > 1) {
+        requestBytesMax = body.size() / 2;
+      } else {
+        outcomes.add(
+            new Outcome.Rejected(
+                "%s rejects the document as too large (%d bytes): raise http.max_content_length, or the limit of the proxy before the engine"
+                    .formatted(url, body.size())));
+      }
+    }
+    return outcomes;
+  }
+
+  private List<Outcome> outcomes(HttpResponse<String> response, int count) {
+    JsonNode items = read(response).path("items");
+    if (items.size() != count) {
       throw unexpectedServer();
     }
     return items.valueStream().map(this::outcome).toList();
@@ -160,16 +189,39 @@ final class SearchEngine implements AutoCloseable {
   }
 
   /**
-   * Creates an index, unless it exists, the user lacks the permission, or the engine rejects its
-   * definition.
+   * Returns the mapping of each index with this name or alias. The list is empty if there is none,
+   * or if the user may not see it.
    */
-  void createIfPossible(String index, JsonNode definition) {
+  List<JsonNode> mappings(String index) {
+    HttpResponse<String> response =
+        send(request("/%s/_mapping".formatted(encoded(index))).timeout(BULK_TIMEOUT));
+    return Set.of(400, 403, 404).contains(response.statusCode())
+        ? List.of()
+        : read(response).valueStream().map(each -> each.path("mappings")).toList();
+  }
+
+  /**
+   * Creates an index, unless it exists, the user lacks the permission, or the engine rejects the
+   * mapping.
+   */
+  void createIfPossible(String index, JsonNode mapping) {
+    putIfPossible("/" + encoded(index), JSON.createObjectNode().set("mappings", mapping));
+  }
+
+  /**
+   * Replaces parts of a mapping, unless the user lacks the permission or the engine rejects them.
+   */
+  void updateMappingIfPossible(String index, JsonNode parts) {
+    putIfPossible("/%s/_mapping".formatted(encoded(index)), parts);
+  }
+
+  private void putIfPossible(String path, JsonNode body) {
     HttpResponse<String> response =
         send(
-            request("/" + encoded(index))
+            request(path)
                 .timeout(BULK_TIMEOUT)
                 .header("Content-Type", "application/json")
-                .PUT(HttpRequest.BodyPublishers.ofString(definition.toString())));
+                .PUT(HttpRequest.BodyPublishers.ofString(body.toString())));
     if (response.statusCode() != 400 && response.statusCode() != 403) {
       var _ = read(response);
     }

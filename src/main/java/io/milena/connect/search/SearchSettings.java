@@ -19,6 +19,11 @@ final class SearchSettings extends AbstractConfig {
   static final String WRITE_METHOD = "write.method";
   static final String NULL_VALUES = "behavior.on.null.values";
   static final String LOGICAL_TYPES = "logical.types";
+  static final String SHARING = "index.sharing";
+
+  static final String SHARING_REMEDY =
+      "give each topic its own index, or set index.sharing to prefix (each ID begins with its"
+          + " topic) or to merge (equal keys mean the same document)";
 
   SearchSettings(Map<String, String> settings) {
     super(definition(), settings, false);
@@ -26,6 +31,11 @@ final class SearchSettings extends AbstractConfig {
 
   boolean isReadable() {
     return getString(LOGICAL_TYPES).equals("readable");
+  }
+
+  /** Returns whether an index may have the keys of only one topic as its IDs. */
+  boolean isIndexExclusive() {
+    return getString(SHARING).equals("reject") && !getBoolean(KEY_IGNORE);
   }
 
   static ConfigDef definition() {
@@ -70,6 +80,15 @@ final class SearchSettings extends AbstractConfig {
                 "use lowercase letters, digits, '.', '_' and '-'"),
             Importance.HIGH,
             "The index name. {topic} is replaced with the topic name in lowercase.")
+        .define(
+            SHARING,
+            ConfigDef.Type.STRING,
+            "reject",
+            ConfigDef.ValidString.in("reject", "prefix", "merge"),
+            Importance.MEDIUM,
+            "Whether a second topic in an index is an error (reject), each document ID begins with"
+                + " its topic (prefix), or equal keys of different topics are one document"
+                + " (merge).")
         .define(
             KEY_IGNORE,
             ConfigDef.Type.BOOLEAN,

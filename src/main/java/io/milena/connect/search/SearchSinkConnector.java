@@ -39,12 +39,27 @@ public final class SearchSinkConnector extends SinkConnector {
       credentials.keySet().removeIf(setting -> !setting.startsWith("connection."));
       try (SearchEngine engine = new SearchEngine(new SearchSettings(credentials))) {
         engine.checkConnection();
+        rejectSharing(values, given);
         rejectDataStreams(engine, given, requireNonNull(values.get(SearchSettings.INDEX)));
       } catch (ConnectException | IllegalArgumentException failure) {
         url.addErrorMessage(failure.getMessage());
       }
     }
     return new org.apache.kafka.common.config.Config(List.copyOf(values.values()));
+  }
+
+  /** Rejects what the settings alone reveal. The tasks detect the other cases. */
+  private static void rejectSharing(Map<String, ConfigValue> values, Map<String, String> given) {
+    ConfigValue index = requireNonNull(values.get(SearchSettings.INDEX));
+    List<String> topics = Pipeline.items(given, "topics");
+    if (topics.size() > 1
+        && !String.valueOf(index.value()).contains("{topic}")
+        && values.values().stream().allMatch(value -> value.errorMessages().isEmpty())
+        && new SearchSettings(given).isIndexExclusive()) {
+      index.addErrorMessage(
+          "equal keys of the topics %s would overwrite each other in index %s: %s"
+              .formatted(String.join(", ", topics), index.value(), SearchSettings.SHARING_REMEDY));
+    }
   }
 
   private static void rejectDataStreams(

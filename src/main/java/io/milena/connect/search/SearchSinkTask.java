@@ -1,6 +1,7 @@
 package io.milena.connect.search;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toSet;
 
 import io.milena.common.Backoff;
 import io.milena.connect.search.SearchEngine.Outcome;
@@ -12,7 +13,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.metrics.Gauge;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.connect.data.Struct;
@@ -21,16 +25,19 @@ import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
 import org.apache.kafka.connect.sink.SinkRecord;
 import org.apache.kafka.connect.sink.SinkTask;
+import org.apache.kafka.connect.sink.SinkTaskContext;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends each batch before it accepts the next, so every committed record is in the index or was
  * reported as an error. While the engine is unavailable, Connect retries the batch with backoff.
  *
- * <p>A stored document can have a higher version than a record: the index was filled earlier, it
- * has another writer, the topic was recreated, or records are redelivered after a crash. The sink
- * cannot distinguish these cases, so it writes the record again with the stored version. That is
- * also correct for redelivered records, because the later ones follow.
+ * <p>A stored document can have a version that is not below a record's offset: the index was filled
+ * earlier, it has another writer, the topic was recreated, records are redelivered after a crash,
+ * or another task has taken over. The task excludes the last case by confirming its {@link
+ * Ownership} after it has learned the version. It then writes the next version, which fails if the
+ * document has changed meanwhile. That is also correct for redelivered records, because the later
+ * ones follow.
  */
 public final class SearchSinkTask extends SinkTask {
 
@@ -39,7 +46,6 @@ public final class SearchSinkTask extends SinkTask {
    */
   public static final String IGNORED_TOMBSTONES = "ignored-tombstones-total";
 
-  private static final int REQUEST_CHARACTERS = 4 << 20;
   private static final Backoff BACKOFF = new Backoff(100, 5_000);
 
   /** Another writer can raise a version again between two requests. */
@@ -47,34 +53,30 @@ public final class SearchSinkTask extends SinkTask {
 
   private final AtomicLong ignoredTombstones = new AtomicLong();
   private final LongSupplier clockMs;
-  private final OwnershipLease lease;
+  private final Function<SinkTaskContext, Consumer<?, ?>> consumers;
+  private @Nullable Ownership ownership;
   private @Nullable SearchEngine engine;
   private @Nullable BulkActions actions;
-  private @Nullable NumberMappings mappings;
+  private @Nullable Indexes indexes;
+  private boolean isIndexExclusive;
+  private boolean isReadable;
   private long pauseMs;
 
-  private record Write(SinkRecord record, BulkAction action) {}
-
-  private record Rejection(SinkRecord record, DataException reason) {}
-
-  /** Delays the batch without suspending the lease again. */
-  private static final class UnresolvedConflict extends RetriableException {
-    private static final long serialVersionUID = 1;
-
-    UnresolvedConflict(BulkAction.Document document) {
-      super(
-          "document '%s' of index %s has a higher version than its record; the write is retried"
-              .formatted(document.id(), document.index()));
+  private record Write(SinkRecord record, BulkAction action) {
+    TopicPartition partition() {
+      return new TopicPartition(record.originalTopic(), record.originalKafkaPartition());
     }
   }
 
+  private record Rejection(SinkRecord record, DataException reason) {}
+
   public SearchSinkTask() {
-    this(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    this(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()), Ownership::consumerOf);
   }
 
-  SearchSinkTask(LongSupplier clockMs) {
+  SearchSinkTask(LongSupplier clockMs, Function<SinkTaskContext, Consumer<?, ?>> consumers) {
     this.clockMs = clockMs;
-    lease = new OwnershipLease(clockMs.getAsLong());
+    this.consumers = consumers;
   }
 
   @Override
@@ -82,7 +84,10 @@ public final class SearchSinkTask extends SinkTask {
     SearchSettings settings = new SearchSettings(given);
     engine = new SearchEngine(settings);
     actions = new BulkActions(settings);
-    mappings = settings.isReadable() ? new NumberMappings(engine) : null;
+    ownership = new Ownership(consumers.apply(context));
+    indexes = new Indexes(engine, clockMs);
+    isIndexExclusive = settings.isIndexExclusive();
+    isReadable = settings.isReadable();
     PluginMetrics metrics = context.pluginMetrics();
     metrics.addMetric(
         metrics.metricName(
@@ -93,15 +98,21 @@ public final class SearchSinkTask extends SinkTask {
   }
 
   @Override
+  public void open(Collection<TopicPartition> partitions) {
+    requireNonNull(ownership).open(partitions);
+  }
+
+  @Override
+  public void close(Collection<TopicPartition> partitions) {
+    requireNonNull(ownership).close(partitions);
+  }
+
+  @Override
   public void put(Collection<SinkRecord> records) {
-    lease.renew(clockMs.getAsLong());
     List<Rejection> rejections = new ArrayList<>();
     try {
       write(records, rejections);
     } catch (RetriableException failure) {
-      if (!(failure instanceof UnresolvedConflict)) {
-        lease.suspend(clockMs.getAsLong());
-      }
       pauseMs = BACKOFF.nextMs(pauseMs);
       context.timeout(pauseMs);
       throw failure;
@@ -121,32 +132,28 @@ public final class SearchSinkTask extends SinkTask {
 
   private void write(Collection<SinkRecord> records, List<Rejection> rejections) {
     List<Write> pending = new ArrayList<>();
-    int characters = 0;
     for (SinkRecord record : records) {
       try {
         BulkAction action = requireNonNull(actions).of(record).orElse(null);
         if (action == null) {
           continue;
         }
-        if (mappings != null && record.value() instanceof Struct row) {
-          mappings.prepare(action.document().index(), row.schema());
-        }
+        requireNonNull(indexes)
+            .prepare(
+                action.document().index(),
+                isIndexExclusive && record.key() != null ? record.originalTopic() : null,
+                isReadable && record.value() instanceof Struct row ? row.schema() : null);
         String source = Objects.toString(action.source(), "");
-        boolean isIncomplete = UnavailableValues.occurIn(source);
-        // The stored document must reflect all earlier records before it is read.
-        if (isIncomplete || characters >= REQUEST_CHARACTERS) {
+        if (UnavailableValues.occurIn(source)) {
+          // The stored document must reflect all earlier records before it is read.
           send(pending, rejections);
           pending.clear();
-          characters = 0;
-        }
-        if (isIncomplete) {
           action =
               action.withSource(
                   UnavailableValues.restore(
                       source, requireNonNull(engine).source(action.document())));
         }
         pending.add(new Write(record, action));
-        characters += Objects.toString(action.source(), "").length();
       } catch (DataException invalid) {
         rejections.add(new Rejection(record, invalid));
       }
@@ -155,17 +162,20 @@ public final class SearchSinkTask extends SinkTask {
   }
 
   private void send(List<Write> writes, List<Rejection> rejections) {
-    List<Write> rest = writes;
+    List<Write> rest = sendOnce(writes, rejections);
     for (int round = 1; !rest.isEmpty(); round++) {
-      rest = sendOnce(rest, rejections);
-      boolean isOwner = lease.renew(clockMs.getAsLong());
-      if (!rest.isEmpty() && (!isOwner || round == CONFLICT_ROUNDS_MAX)) {
-        throw new UnresolvedConflict(rest.getFirst().action.document());
+      if (round == CONFLICT_ROUNDS_MAX) {
+        BulkAction.Document document = rest.getFirst().action.document();
+        throw new RetriableException(
+            "another writer keeps changing document '%s' of index %s; the write is retried"
+                .formatted(document.id(), document.index()));
       }
+      requireNonNull(ownership).confirm(rest.stream().map(Write::partition).collect(toSet()));
+      rest = sendOnce(rest, rejections);
     }
   }
 
-  /** Returns the last write of each document that is still in conflict, with the stored version. */
+  /** Returns the last write of each document that is still in conflict, with the next version. */
   private List<Write> sendOnce(List<Write> writes, List<Rejection> rejections) {
     List<Outcome> outcomes =
         requireNonNull(engine).bulk(writes.stream().map(Write::action).toList());
@@ -176,7 +186,8 @@ public final class SearchSinkTask extends SinkTask {
       switch (outcomes.get(i)) {
         case Outcome.Applied _ -> conflicts.remove(action.document());
         case Outcome.Conflict(long version) ->
-            conflicts.put(action.document(), new Write(write.record, action.withVersion(version)));
+            conflicts.put(
+                action.document(), new Write(write.record, action.withVersion(version + 1)));
         case Outcome.Rejected(String reason) ->
             rejections.add(new Rejection(write.record, new DataException(reason)));
       }

@@ -4,27 +4,39 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.math.BigDecimal;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.MockConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigValue;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
 import org.apache.kafka.connect.data.Decimal;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.sink.ErrantRecordReporter;
 import org.apache.kafka.connect.sink.SinkRecord;
@@ -44,31 +56,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SearchSinkTaskTest {
 
   private static final String PLACEHOLDER = "__debezium_unavailable_value";
+  private static final TopicPartition PARTITION = new TopicPartition("T", 0);
 
   private final Queue<String> responses = new ConcurrentLinkedQueue<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final List<Long> deadLetters = new ArrayList<>();
-  private final SearchSinkTask task = new SearchSinkTask(() -> this.nowMs);
+  private final List<Map<TopicPartition, OffsetAndMetadata>> commits = new ArrayList<>();
+  private final Map<String, ObjectNode> mappings = new ConcurrentHashMap<>();
+  private final SearchSinkTask task = new SearchSinkTask(() -> this.nowMs, _ -> consumer());
+  private boolean isFenced;
+  private volatile int bodyBytesMax = Integer.MAX_VALUE;
   private Metrics metrics = new Metrics();
   private long nowMs;
   private HttpServer engine;
 
   @BeforeEach
   void start() throws IOException {
-    engine =
-        HttpServer.create(
-            new InetSocketAddress("127.0.0.1", 0),
-            0,
-            "/",
-            exchange -> {
-              requests.add(
-                  exchange.getRequestMethod().equals("GET")
-                      ? exchange.getRequestURI().toString()
-                      : new String(exchange.getRequestBody().readAllBytes(), UTF_8));
-              exchange.sendResponseHeaders(200, 0);
-              exchange.getResponseBody().write(responses.remove().getBytes(UTF_8));
-              exchange.close();
-            });
+    engine = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::handle);
     engine.start();
     ErrantRecordReporter reporter =
         (record, _) -> {
@@ -87,13 +91,63 @@ class SearchSinkTaskTest {
     configure("key.ignore", "false");
   }
 
-  private void configure(String setting, String value) {
+  private void handle(HttpExchange exchange) throws IOException {
+    byte[] body = exchange.getRequestBody().readAllBytes();
+    String[] path = exchange.getRequestURI().getPath().split("/", -1);
+    boolean isGet = exchange.getRequestMethod().equals("GET");
+    int status = 200;
+    String response = "{}";
+    if (body.length > bodyBytesMax) {
+      status = 413;
+    } else if (exchange.getRequestMethod().equals("PUT")) {
+      JsonNode parts = SearchEngine.JSON.readTree(body);
+      mappings
+          .computeIfAbsent(path[1], _ -> SearchEngine.JSON.createObjectNode())
+          .setAll((ObjectNode) (path.length == 2 ? parts.get("mappings") : parts));
+    } else if (isGet && path.length > 2 && path[2].equals("_mapping")) {
+      status = mappings.containsKey(path[1]) ? 200 : 404;
+      response = "{\"%s\": {\"mappings\": %s}}".formatted(path[1], mappings.get(path[1]));
+    } else {
+      requests.add(isGet ? exchange.getRequestURI().toString() : new String(body, UTF_8));
+      response = responses.remove();
+    }
+    exchange.sendResponseHeaders(status, 0);
+    exchange.getResponseBody().write(response.getBytes(UTF_8));
+    exchange.close();
+  }
+
+  private MockConsumer<byte[], byte[]> consumer() {
+    MockConsumer<byte[], byte[]> consumer =
+        new MockConsumer<>("earliest") {
+          @Override
+          public synchronized void commitSync(
+              Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
+            if (isFenced) {
+              throw new CommitFailedException();
+            }
+            commits.add(offsets);
+          }
+        };
+    consumer.assign(List.of(PARTITION));
+    consumer.seek(PARTITION, 1);
+    return consumer;
+  }
+
+  private void configure(String... namesAndValues) {
     task.stop();
     metrics.close();
     metrics = new Metrics();
-    task.start(
-        Map.of(
-            "connection.url", "http://127.0.0.1:" + engine.getAddress().getPort(), setting, value));
+    task.start(settings(namesAndValues));
+    task.open(List.of(PARTITION));
+  }
+
+  private Map<String, String> settings(String... namesAndValues) {
+    Map<String, String> settings = new HashMap<>();
+    settings.put("connection.url", "http://127.0.0.1:" + engine.getAddress().getPort());
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      settings.put(namesAndValues[i], namesAndValues[i + 1]);
+    }
+    return settings;
   }
 
   @AfterEach
@@ -105,32 +159,129 @@ class SearchSinkTaskTest {
 
   @ParameterizedTest
   @CsvSource({
-    "db.shop.t.Value, , unsigned_long",
-    "db.shop.t.Envelope, , unsigned_long",
-    "db.shop.t.Value, 19, double",
-    "db.shop.t.Value, 18, ",
-    "com.example.Balance, , "
+    "db.shop.t.Value, , 0, unsigned_long, ",
+    "db.shop.t.Envelope, , 0, unsigned_long, ",
+    "db.shop.t.Value, 19, 0, double, keyword",
+    "db.shop.t.Value, 18, 0, , ",
+    "db.shop.t.Value, 16, 2, double, keyword",
+    "db.shop.t.Value, 15, 2, , ",
+    "com.example.Balance, , 0, double, keyword"
   })
-  void onlyIntegersThatExceedALongGetAMapping(String schemaName, String precision, String mapping) {
+  void numbersThatExceedALongOrADoubleGetTheirOwnMapping(
+      String schemaName, String precision, int scale, String type, String exactType) {
     configure("logical.types", "readable");
-    SchemaBuilder number = Decimal.builder(0);
+
+    putDecimal(schemaName, "n", precision, scale);
+
+    JsonNode mapping = mappings.get("t").findPath("milena:n").path("mapping");
+    assertThat(mapping.path("type").textValue()).isEqualTo(type);
+    assertThat(mapping.at("/fields/exact/type").textValue()).isEqualTo(exactType);
+  }
+
+  @Test
+  void aLaterColumnGetsItsMappingBehindTheTemplatesOfTheUser() throws IOException {
+    mappings.put(
+        "t",
+        (ObjectNode)
+            SearchEngine.JSON.readTree(
+                "{\"_meta\": {\"team\": \"a\"}, \"dynamic_templates\": [{\"mine\": {}}]}"));
+    configure("logical.types", "readable");
+
+    putDecimal("t.Value", "first", "30", 2);
+    putDecimal("t.Value", "second", "30", 2);
+
+    assertThat(mappings.get("t").path("dynamic_templates"))
+        .extracting(template -> template.fieldNames().next())
+        .containsExactly(
+            "mine", "milena:first", "milena:second", "milena-fractions", "milena-integers");
+    assertThat(mappings.get("t").path("_meta"))
+        .hasToString("{\"team\":\"a\",\"milena_topic\":\"T\"}");
+  }
+
+  private void putDecimal(String schemaName, String field, String precision, int scale) {
+    SchemaBuilder number = Decimal.builder(scale);
     if (precision != null) {
       number.parameter("connect.decimal.precision", precision);
     }
-    Schema schema = SchemaBuilder.struct().name(schemaName).field("n", number.build()).build();
+    Schema schema = SchemaBuilder.struct().name(schemaName).field(field, number.build()).build();
+    Struct row = new Struct(schema).put(field, BigDecimal.ONE.setScale(scale));
     enqueueResponse(200);
-    enqueueResponse(200);
+    task.put(List.of(new SinkRecord("T", 0, null, "k", schema, row, 0)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSecondTopicDoesNotOverwriteTheDocumentsOfAnIndex(boolean isAnotherTask) {
+    configure("index", "shared");
+    enqueueResponse(201);
+    task.put(List.of(record(0, "1", Map.of())));
+    if (isAnotherTask) {
+      configure("index", "shared");
+    }
+
+    assertThatThrownBy(() -> task.put(List.of(new SinkRecord("U", 0, null, "1", null, null, 9))))
+        .isExactlyInstanceOf(ConnectException.class)
+        .hasMessageContainingAll("topic T", "topic U", "index.sharing");
+    assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void anIndexThatWasCreatedAgainIsClaimedAgain() {
+    enqueueResponse(201);
+    task.put(List.of(record(0, "1", Map.of())));
+    mappings.clear();
+    nowMs += 60_000;
+    enqueueResponse(201);
+    task.put(List.of(record(1, "1", Map.of())));
+    assertThat(mappings.get("t").at("/_meta/milena_topic").asText()).isEqualTo("T");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"prefix, T+1, U+1", "merge, 1, 1"})
+  void topicsShareAnIndexOnRequest(String sharing, String firstId, String secondId) {
+    configure("index", "shared", "index.sharing", sharing);
+    enqueueResponse(201, 201);
+    task.put(
+        List.of(record(0, "1", Map.of()), new SinkRecord("U", 0, null, "1", null, Map.of(), 9)));
+    assertThat(requests.getFirst())
+        .containsSubsequence("\"_id\":\"" + firstId + "\"", "\"_id\":\"" + secondId + "\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "index.sharing, reject, 1",
+    "index.sharing, prefix, 0",
+    "key.ignore, true, 0",
+    "topics, a, 0"
+  })
+  void validationRejectsTwoTopicsInOneIndex(String setting, String value, int errors) {
+    Stream.of("{\"version\": {\"number\": \"3\"}}", "{}", "{}").forEach(responses::add);
+    assertThat(
+            new SearchSinkConnector()
+                .validate(settings("topics", "a, b", "index", "shared", setting, value))
+                .configValues())
+        .flatExtracting(ConfigValue::errorMessages)
+        .hasSize(errors)
+        .allMatch(message -> message.contains("would overwrite each other"));
+  }
+
+  @Test
+  void aRequestThatIsTooLargeIsSplitAndOnlyAnOversizedDocumentIsRejected() {
+    bodyBytesMax = 1_000;
+    // Each character has three bytes, so only one of these documents fits into a request.
+    Map<String, String> fitting = Map.of("text", "\uD55C".repeat(200));
+    IntStream.range(0, 3).forEach(_ -> enqueueResponse(201));
 
     task.put(
         List.of(
-            new SinkRecord(
-                "T", 0, null, "k", schema, new Struct(schema).put("n", BigDecimal.ONE), 0)));
+            record(0, "a", fitting),
+            record(1, "b", Map.of("text", "\uD55C".repeat(400))),
+            record(2, "c", fitting),
+            record(3, "d", fitting)));
 
-    assertThat(requests).hasSize(mapping == null ? 1 : 2);
-    if (mapping != null) {
-      assertThat(requests.getFirst())
-          .contains("\"path_match\":\"n\",\"mapping\":{\"type\":\"%s\"}".formatted(mapping));
-    }
+    assertThat(String.join("", requests))
+        .containsSubsequence("\"_id\":\"a\"", "\"_id\":\"c\"", "\"_id\":\"d\"");
+    assertThat(deadLetters).containsExactly(1L);
   }
 
   @Test
@@ -144,11 +295,11 @@ class SearchSinkTaskTest {
     assertThat(requests)
         .containsExactly(
             """
-            {"index":{"_index":"t","_id":"7","version":5,"version_type":"external_gte"}}
+            {"index":{"_index":"t","_id":"7","version":5,"version_type":"external"}}
             {"a":"b\\nc"}
-            {"index":{"_index":"t","_id":"T+0+6","version":6,"version_type":"external_gte"}}
+            {"index":{"_index":"t","_id":"T+0+6","version":6,"version_type":"external"}}
             {}
-            {"delete":{"_index":"t","_id":"7","version":7,"version_type":"external_gte"}}
+            {"delete":{"_index":"t","_id":"7","version":7,"version_type":"external"}}
             """);
     assertThat(deadLetters).isEmpty();
   }
@@ -195,17 +346,18 @@ class SearchSinkTaskTest {
     assertThat(requests.getLast())
         .isEqualTo(
             """
-            {"index":{"_index":"t","_id":"a","version":100,"version_type":"external_gte"}}
+            {"index":{"_index":"t","_id":"a","version":101,"version_type":"external"}}
             {"n":2}
-            {"delete":{"_index":"t","_id":"b","version":900,"version_type":"external_gte"}}
+            {"delete":{"_index":"t","_id":"b","version":901,"version_type":"external"}}
             """);
     assertThat(deadLetters).isEmpty();
+    assertThat(commits).containsExactly(Map.of(PARTITION, new OffsetAndMetadata(1)));
   }
 
   @Test
   void aRedeliveredRecordDoesNotOverrideALaterOneOfItsBatch() {
     respond(conflict(2), "{\"status\": 200}");
-    task.put(List.of(record(1, "a", Map.of("n", 1)), record(2, "a", Map.of("n", 2))));
+    task.put(List.of(record(1, "a", Map.of("n", 1)), record(3, "a", Map.of("n", 2))));
     assertThat(requests).hasSize(1);
   }
 
@@ -217,25 +369,13 @@ class SearchSinkTaskTest {
         .hasMessageContaining("document 'a' of index t");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void anInterruptedTaskWaitsForARebalanceBeforeItOverridesVersions(boolean wasFrozen) {
-    List<SinkRecord> batch = List.of(record(1, "a", Map.of()));
-    if (wasFrozen) {
-      nowMs += 30_000;
-    } else {
-      enqueueResponse(503);
-      assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
-    }
-    for (int retry = 0; retry < 2; retry++, nowMs += 5_000) {
-      respond(conflict(7));
-      assertThatThrownBy(() -> task.put(batch)).isInstanceOf(RetriableException.class);
-    }
-    assertThat(requests).noneMatch(request -> request.contains("\"version\":7"));
+  @Test
+  void aTaskThatHasLostItsPartitionDoesNotOverrideTheDocumentOfItsSuccessor() {
+    isFenced = true;
     respond(conflict(7));
-    enqueueResponse(200);
-    task.put(batch);
-    assertThat(requests.getLast()).contains("\"version\":7");
+    assertThatThrownBy(() -> task.put(List.of(record(1, "a", Map.of()))))
+        .isInstanceOf(RetriableException.class);
+    assertThat(requests).hasSize(1);
   }
 
   @ParameterizedTest
@@ -328,7 +468,7 @@ class SearchSinkTaskTest {
   }
 
   private static String conflict(long version) {
-    return "{\"status\": 409, \"error\": {\"reason\": \"[a]: version conflict, current version [%d] is higher than the one provided [1]\"}}"
+    return "{\"status\": 409, \"error\": {\"reason\": \"[a]: version conflict, current version [%d] is higher or equal to the one provided [1]\"}}"
         .formatted(version);
   }
 
