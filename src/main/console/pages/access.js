@@ -23,7 +23,7 @@ const RESOURCES = choices(Object.keys(OPERATIONS_BY_RESOURCE).join(' '));
 
 function Password({ name, ...action }) {
   const submit = async ({ user = name, password }) => {
-    await requestJson('PUT', path`/users/${user}`, { body: { password } });
+    await requestJson('PUT', path`/users/${user}`, { body: { password }, headers: name ? {} : { 'If-None-Match': '*' } });
     return `Saved the password for ${user}`;
   };
   return html`
@@ -39,7 +39,7 @@ const USERS = [
   actions(
     ({ name }) => html`
     <${Password} label="Set password" variant="plain" title="New password for ${name}" name=${name} />
-    <${Delete} kind="user" variant="plain" name=${name} onDelete=${() => requestJson('DELETE', path`/users/${name}`)}>This user will no longer be able to authenticate. The user's ACLs are not deleted.<//>`,
+    <${Delete} kind="user" variant="plain" name=${name} onDelete=${() => requestJson('DELETE', path`/users/${name}`)}>This ends the user's connections, and deletes the user's tokens and the ACLs that allow the user something.<//>`,
   ),
 ];
 

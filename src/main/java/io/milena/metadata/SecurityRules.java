@@ -25,6 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
  * Validates and applies changes to ACLs, SCRAM credentials and delegation tokens, using Kafka's
@@ -148,6 +149,11 @@ final class SecurityRules {
     byUser.forEach((user, changes) -> {
       try {
         checkUser(image, changes);
+        if (changes.stream()
+            .anyMatch(
+                change -> image.security().scramCredential(user, change.mechanism()) != null)) {
+          removeTokens(draft, new KafkaPrincipal(KafkaPrincipal.USER_TYPE, user));
+        }
         changes.forEach(change -> apply(draft, change));
         results.add(new ItemResult<>(user, Errors.NONE, ""));
       } catch (Rejection e) {
@@ -155,6 +161,13 @@ final class SecurityRules {
       }
     });
     return draft.decided(new MetadataReply.ItemResults<>(results));
+  }
+
+  /** Anyone who knew a user's old password may hold the tokens that the user owns or requested. */
+  private static void removeTokens(Draft draft, KafkaPrincipal user) {
+    draft.image().security().delegationTokens().values().stream()
+        .filter(token -> token.owner().equals(user) || token.requester().equals(user))
+        .forEach(token -> add(draft, new SecurityRecord.DelegationTokenRemoved(token.id())));
   }
 
   private static void apply(Draft draft, ScramChange change) {

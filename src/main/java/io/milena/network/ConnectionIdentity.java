@@ -86,6 +86,9 @@ final class ConnectionIdentity {
   /** Whether the first request is still to come. Used only on listeners without SASL. */
   private boolean awaitsFirstRequest = true;
 
+  /** Whether the previous {@link #closeIfRevoked} found the credential revoked. */
+  private boolean wasRevoked;
+
   ConnectionIdentity(Connection connection, Transport transport) {
     this.connection = connection;
     this.loop = connection.loop;
@@ -345,10 +348,23 @@ final class ConnectionIdentity {
       connection.closeWithWarning(failure);
     } else if (user != null) {
       principal = user;
+      loop.watchRevocations();
       if (countConnection()) {
         onAuthenticated();
       }
     }
+  }
+
+  /**
+   * Closes the connection if this call and the previous one find its credential revoked. The delay
+   * lets a client that has changed its own password receive the response.
+   */
+  void closeIfRevoked() {
+    String reason = sasl == null ? null : sasl.revocationReason();
+    if (reason != null && wasRevoked) {
+      connection.abort(reason);
+    }
+    wasRevoked = reason != null;
   }
 
   private boolean isAuthenticationStep(InFlightRequest<?> request) {

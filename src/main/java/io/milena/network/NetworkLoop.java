@@ -77,6 +77,9 @@ public final class NetworkLoop implements Executor {
   /** The maximum interval between idle checks. There are at least four checks per idle timeout. */
   private static final long IDLE_CHECK_MS_MAX = 10_000;
 
+  /** A connection ends at most two such intervals after its credential. */
+  private static final long REVOCATION_CHECK_MS = 1_000;
+
   /**
    * The lower bound of the limit on connections that have not yet authenticated or sent a request.
    */
@@ -166,6 +169,8 @@ public final class NetworkLoop implements Executor {
 
   /** Set by the first {@link #report}, so that a node without monitoring does not measure. */
   private boolean measuresIdleTime;
+
+  private boolean watchesRevocations;
 
   private long idleNanos;
 
@@ -599,6 +604,19 @@ public final class NetworkLoop implements Executor {
       // Catch Errors too, so that the loop's other connections are not affected.
       log.error("A task on the network thread failed", e);
     }
+  }
+
+  /** Starts the periodic check of credentials, which a node without SASL clients does not need. */
+  void watchRevocations() {
+    if (!watchesRevocations) {
+      watchesRevocations = true;
+      schedule(REVOCATION_CHECK_MS, this::closeRevoked);
+    }
+  }
+
+  private void closeRevoked() {
+    schedule(REVOCATION_CHECK_MS, this::closeRevoked);
+    List.copyOf(connections).forEach(connection -> connection.identity.closeIfRevoked());
   }
 
   private void closeIdle() {

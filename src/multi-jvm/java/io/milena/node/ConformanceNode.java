@@ -48,6 +48,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler;
 import org.assertj.core.util.introspection.FieldSupport;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -73,10 +74,14 @@ public final class ConformanceNode implements NodeHandle {
           services = given;
           return new Feature.Service() {};
         };
+    Map<String, String> withKafkasDefaults = new HashMap<>(settings);
+    withKafkasDefaults.putIfAbsent(
+        "sasl.server.callback.handler.class",
+        OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
     ClassLoader previous = Thread.currentThread().getContextClassLoader();
     Thread.currentThread().setContextClassLoader(Node.class.getClassLoader());
     try {
-      node = TestNode.start(data, settings, probe);
+      node = TestNode.start(data, withKafkasDefaults, probe);
     } finally {
       Thread.currentThread().setContextClassLoader(previous);
     }

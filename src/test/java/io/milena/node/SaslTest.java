@@ -37,6 +37,7 @@ import org.apache.kafka.common.errors.UnsupportedSaslMechanismException;
 import org.apache.kafka.common.security.oauthbearer.FileJwtRetriever;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.apache.kafka.common.security.token.delegation.DelegationToken;
@@ -56,6 +57,11 @@ class SaslTest {
           + " user_node=\"of-nodes\" user_ana=\"secret\";";
 
   @TempDir Path directory;
+
+  private static final Map<String, String> UNSIGNED_TOKENS =
+      Map.of(
+          LISTENER + "oauthbearer.sasl.server.callback.handler.class",
+          OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
 
   private final List<TestNode> nodes = new ArrayList<>();
 
@@ -164,7 +170,7 @@ class SaslTest {
 
   @Test
   void aNodeJoinsWithTheTokenOfItsLoginHandler() throws Exception {
-    Map<String, String> settings = new HashMap<>();
+    Map<String, String> settings = new HashMap<>(UNSIGNED_TOKENS);
     settings.put("sasl.mechanism.inter.broker.protocol", "OAUTHBEARER");
     settings.put(
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
@@ -297,8 +303,10 @@ class SaslTest {
   }
 
   @Test
-  void acceptsUnsecuredTokensWithoutJwksEndpoint() throws Exception {
-    TestNode node = start("OAUTHBEARER", Map.of());
+  void acceptsUnsignedTokensOnlyOnRequest() throws Exception {
+    assertThatThrownBy(() -> start("OAUTHBEARER", Map.of()))
+        .hasMessageContaining("cannot verify tokens: set sasl.oauthbearer.jwks.endpoint.url");
+    TestNode node = start("OAUTHBEARER", UNSIGNED_TOKENS);
     String jaas =
         OAuthBearerLoginModule.class.getName() + " required unsecuredLoginStringClaim_sub=\"ana\";";
     try (Admin admin = admin(node, "OAUTHBEARER", jaas)) {

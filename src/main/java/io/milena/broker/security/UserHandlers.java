@@ -30,6 +30,7 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /** Handles DescribeUserScramCredentials and AlterUserScramCredentials (KIP-554). */
@@ -107,10 +108,23 @@ public final class UserHandlers {
                 new ScramChange(
                     it.name(), ScramMechanism.fromType(it.mechanism()), Optional.empty())));
     request.upsertions().forEach(it -> changes.add(toChange(it)));
+    List<AlterUserScramCredentialsResult> results = new ArrayList<>();
+    String caller = context.principal().getName();
+    if (context.principal().getPrincipalType().equals(KafkaPrincipal.USER_TYPE)
+        && deletesUser(changes, caller)) {
+      // The caller is an administrator, so one always remains.
+      changes.removeIf(change -> change.user().equals(caller));
+      results.add(
+          new AlterUserScramCredentialsResult()
+              .setUser(caller)
+              .setErrorCode(Errors.POLICY_VIOLATION.code())
+              .setErrorMessage(
+                  "Users cannot delete themselves, because no administrator might remain:"
+                      + " authenticate as another user who has Alter on the cluster"));
+    }
     return metadata
         .submit(context.tenant(), new MetadataCommand.AlterScramCredentials(changes))
         .thenApply(reply -> {
-          List<AlterUserScramCredentialsResult> results = new ArrayList<>();
           reply
               .results()
               .forEach(result -> {
@@ -126,6 +140,15 @@ public final class UserHandlers {
               });
           return new AlterUserScramCredentialsResponseData().setResults(results);
         });
+  }
+
+  /** Returns whether the changes would leave an existing user without any credential. */
+  private boolean deletesUser(List<ScramChange> changes, String user) {
+    var credentials = metadata.image().security().scramCredentials().get(user);
+    List<ScramChange> own = changes.stream().filter(change -> change.user().equals(user)).toList();
+    return credentials != null
+        && own.stream().allMatch(change -> change.credential().isEmpty())
+        && own.stream().map(ScramChange::mechanism).toList().containsAll(credentials.keySet());
   }
 
   private static ScramChange toChange(ScramCredentialUpsertion upsertion) {

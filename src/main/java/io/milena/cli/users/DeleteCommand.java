@@ -7,11 +7,13 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.cli.TerminalPrompt;
+import io.milena.security.UserGrants;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
+import org.apache.kafka.common.errors.SecurityDisabledException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,8 +25,8 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description =
-        "Delete users. Their ACLs remain and apply to a new user of the same name: see 'acls"
-            + " list'.",
+        "Delete users, with their delegation tokens and the ACLs that allow them something. Their"
+            + " connections end within seconds.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena users delete ana"})
 final class DeleteCommand implements Callable<Integer> {
@@ -53,6 +55,7 @@ final class DeleteCommand implements Callable<Integer> {
                   .toList();
           Failures.await(
               admin.alterUserScramCredentials(deletions).all(), "delete user '" + user + "'");
+          removeGrants(admin, user);
           several.done(user, "deleted");
         } catch (CliException e) {
           if (e.exitCode() == ExitCode.NOT_FOUND && isMissingAccepted) {
@@ -64,5 +67,18 @@ final class DeleteCommand implements Callable<Integer> {
       }
     }
     return several.finish();
+  }
+
+  private static void removeGrants(Admin admin, String user) {
+    try {
+      Failures.await(
+          admin.deleteAcls(List.of(UserGrants.of(user))).all(),
+          "remove the ACLs of the deleted user '%s' (use 'bin/milena acls remove')"
+              .formatted(user));
+    } catch (CliException failure) {
+      if (!(failure.getCause() instanceof SecurityDisabledException)) {
+        throw failure;
+      }
+    }
   }
 }

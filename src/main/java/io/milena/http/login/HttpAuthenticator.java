@@ -10,6 +10,7 @@ import io.milena.network.PeerLog;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.network.sasl.RequestAuthenticator.Verdict;
+import io.milena.network.sasl.Revocation;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -126,6 +127,7 @@ public final class HttpAuthenticator {
 
     private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
     private long knownUntilNanos;
+    private Revocation revocation = Revocation.NEVER;
 
     /** The principal of requests without credentials, once there was one. */
     private @Nullable KafkaPrincipal ofConnection;
@@ -148,7 +150,7 @@ public final class HttpAuthenticator {
           || (credentials.isEmpty()
               && (!isRequired || !certified.equals(KafkaPrincipal.ANONYMOUS)))) {
         known = NO_LOGIN;
-        socket.authenticatedFor(Long.MAX_VALUE);
+        socket.authenticatedFor(Long.MAX_VALUE, Revocation.NEVER);
         socket.admitted();
         try {
           return CompletableFuture.completedFuture(
@@ -163,7 +165,9 @@ public final class HttpAuthenticator {
         return CompletableFuture.failedFuture(unauthorized("authentication is required"));
       }
       byte[] digest = digest(credentials);
-      if (MessageDigest.isEqual(digest, known) && clock.monotonicNanos() - knownUntilNanos < 0) {
+      if (MessageDigest.isEqual(digest, known)
+          && clock.monotonicNanos() - knownUntilNanos < 0
+          && !revocation.isRevoked()) {
         return CompletableFuture.completedFuture(principal);
       }
       try {
@@ -178,7 +182,8 @@ public final class HttpAuthenticator {
           principal = verdict.principal();
           long goodForMs =
               Math.min(users.sessionMaxMs(), verdict.expiresMs() - clock.wallClockMs());
-          socket.authenticatedFor(goodForMs);
+          revocation = verdict.revocation();
+          socket.authenticatedFor(goodForMs, revocation);
           knownUntilNanos =
               clock.monotonicNanos()
                   + Durations.toNanos(Math.min(goodForMs, REMEMBERED.toMillis()));
@@ -221,9 +226,7 @@ public final class HttpAuthenticator {
             .toCompletableFuture();
       }
       return CompletableFuture.completedFuture(
-          new Verdict(
-              null,
-              0,
+          Verdict.rejected(
               "its Authorization header is neither Basic with NAME:PASSWORD"
                   + (users.takesTokens()
                       ? " nor Bearer with a token"

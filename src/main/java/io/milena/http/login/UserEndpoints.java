@@ -11,6 +11,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.security.ScramPasswords;
+import io.milena.security.UserGrants;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -18,10 +19,13 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteAclsRequest;
 
 /**
  * Serves {@code /users}, which manages passwords through the Kafka SCRAM APIs as the client's
@@ -73,15 +77,19 @@ public final class UserEndpoints {
     return bodies
         .json(exchange)
         .thenCompose(body -> {
+          String name = exchange.path("name");
+          if (exchange.request().getHeader("If-None-Match").isPresent()
+              && node.metadata().image().security().scramCredentials().containsKey(name)) {
+            throw new HttpFailure(
+                412, 412, "user '%s' already exists: set its password instead".formatted(name));
+          }
           String password = Utf8.requireWellFormed(body.path("password").asText());
           if (password.isEmpty()) {
             throw HttpFailure.badRequest("the password is empty: send {\"password\": \"...\"}");
           }
           AlterUserScramCredentialsRequestData request = new AlterUserScramCredentialsRequestData();
           for (ScramMechanism mechanism : ScramPasswords.MECHANISMS) {
-            request
-                .upsertions()
-                .add(ScramPasswords.upsertion(exchange.path("name"), mechanism, password));
+            request.upsertions().add(ScramPasswords.upsertion(name, mechanism, password));
           }
           return alter(exchange, request);
         });
@@ -100,7 +108,22 @@ public final class UserEndpoints {
           .deletions()
           .add(new ScramCredentialDeletion().setName(name).setMechanism(mechanism.type()));
     }
-    return alter(exchange, request);
+    return alter(exchange, request)
+        .thenCompose(deleted -> removeGrants(exchange, name).thenApply(_ -> deleted));
+  }
+
+  private static CompletionStage<?> removeGrants(Exchange exchange, String user) {
+    return exchange
+        .apis()
+        .call(
+            ApiKeys.DELETE_ACLS,
+            new DeleteAclsRequestData()
+                .setFilters(List.of(DeleteAclsRequest.deleteAclsFilter(UserGrants.of(user)))),
+            DeleteAclsResponseData.class)
+        .thenAccept(response ->
+            response.filterResults().stream()
+                .filter(result -> result.errorCode() != Errors.SECURITY_DISABLED.code())
+                .forEach(result -> HttpFailure.check(result.errorCode(), result.errorMessage())));
   }
 
   private static CompletionStage<HttpResponse> alter(

@@ -5,6 +5,7 @@ import io.milena.common.Clock;
 import io.milena.common.Durations;
 import io.milena.common.threads.ThreadScratch;
 import io.milena.network.PeerLog;
+import io.milena.network.sasl.Revocation;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.NoTlsException;
 import io.milena.network.transport.PlainTransport;
@@ -51,6 +52,10 @@ public final class HttpSocket {
 
   private static final long NEVER = Long.MAX_VALUE;
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
+
+  /** Lets a client that has changed its own password receive the response. */
+  private static final Duration REVOCATION_GRACE = Duration.ofSeconds(1);
+
   private static final int READ_BYTES = 128 * 1024;
   private static final byte[] NOTHING = {};
 
@@ -134,6 +139,11 @@ public final class HttpSocket {
   private volatile @Nullable ByteString lastBytes;
   private volatile @Nullable ByteString closingFrame;
   private volatile long sessionExpiresAt = NEVER;
+  private volatile Revocation revocation = Revocation.NEVER;
+
+  /** When the loop first found the latest request's credential revoked. */
+  private long revokedAt = NEVER;
+
   private volatile boolean isUpgraded;
   private volatile Runnable onClose = () -> {};
   private volatile @Nullable FramingException framingFailure;
@@ -306,8 +316,12 @@ public final class HttpSocket {
     framingFailure = failure;
   }
 
-  /** Sets how long the latest request's authentication is valid. Streams end when it expires. */
-  public void authenticatedFor(long timeMs) {
+  /**
+   * Sets how long the latest request's authentication is valid. Streams end when it expires, and
+   * the connection ends when its credential is revoked.
+   */
+  public void authenticatedFor(long timeMs, Revocation revocation) {
+    this.revocation = revocation;
     sessionExpiresAt =
         timeMs > FOR_EVER.toMillis() ? NEVER : clock.monotonicNanos() + Durations.toNanos(timeMs);
   }
@@ -690,6 +704,13 @@ public final class HttpSocket {
     }
     if (streamEndsAt != NEVER && now - streamEndsAt >= 0) {
       return "its authentication has expired";
+    }
+    if (!revocation.isRevoked()) {
+      revokedAt = NEVER;
+    } else if (revokedAt == NEVER) {
+      revokedAt = now;
+    } else if (now - revokedAt >= REVOCATION_GRACE.toNanos()) {
+      return "its password has been changed or deleted";
     }
     if (headSince != NEVER && now - headSince > limits.headTimeout().toNanos()) {
       return "the headers of a request took longer than " + limits.headTimeout();

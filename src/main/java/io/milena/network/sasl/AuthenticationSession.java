@@ -103,6 +103,11 @@ public final class AuthenticationSession implements SaslAuthentication {
     return authentication.rejectionReason(apiKey, authenticator.clock().monotonicNanos());
   }
 
+  /** Returns why the session must end, as a clause for the log, if its credential was revoked. */
+  public @Nullable String revocationReason() {
+    return authentication.revocationReason();
+  }
+
   @Override
   public CompletionStage<SaslHandshakeResponseData> handshake(
       ConnectionContext connection, SaslHandshakeRequestData request, short version) {

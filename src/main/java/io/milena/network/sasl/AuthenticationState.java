@@ -46,6 +46,8 @@ final class AuthenticationState {
   /** The monotonic time at which the session expires, or null if it never does. */
   private @Nullable Long endNanos;
 
+  private Revocation revocation = Revocation.NEVER;
+
   private String failure = "";
 
   AuthenticationState(AuthenticationSettings rules) {
@@ -93,13 +95,25 @@ final class AuthenticationState {
               ? null
               : "the client sent %s during SASL authentication".formatted(name(apiKey));
       case BARE_TOKENS -> null;
-      case DONE ->
-          endNanos == null || nowNanos - endNanos <= 0 || apiKey == ApiKeys.SASL_HANDSHAKE.id
-              ? null
-              : "the session of %s has expired without re-authentication: use a client that supports re-authentication (KIP-368), or increase connections.max.reauth.ms"
-                  .formatted(principal);
+      case DONE -> apiKey == ApiKeys.SASL_HANDSHAKE.id ? null : endOfSession(apiKey, nowNanos);
       case FAILED -> "authentication failed";
     };
+  }
+
+  private @Nullable String endOfSession(short apiKey, long nowNanos) {
+    if (endNanos != null && nowNanos - endNanos > 0) {
+      return "the session of %s has expired without re-authentication: use a client that supports re-authentication (KIP-368), or increase connections.max.reauth.ms"
+          .formatted(principal);
+    }
+    // These two are frequent, and cannot extend the access, so the periodic check suffices.
+    return apiKey == ApiKeys.PRODUCE.id || apiKey == ApiKeys.FETCH.id ? null : revocationReason();
+  }
+
+  /** Returns why the session must end, as a clause for the log, if its credential was revoked. */
+  @Nullable String revocationReason() {
+    return revocation.isRevoked()
+        ? "the password or token of %s has been changed or deleted".formatted(principal)
+        : null;
   }
 
   private static String name(short apiKey) {
@@ -133,6 +147,7 @@ final class AuthenticationState {
     phase = Phase.DONE;
     principal = null;
     endNanos = null;
+    revocation = Revocation.NEVER;
   }
 
   /** Applies the mechanism's outcome for a token, and returns the response. */
@@ -175,6 +190,7 @@ final class AuthenticationState {
     boolean ends = lifetimeMs < Long.MAX_VALUE;
     endNanos = ends ? nowNanos + Durations.toNanos(lifetimeMs) : null;
     principal = it.principal();
+    revocation = it.revocation();
     phase = Phase.DONE;
     return new SaslAuthenticateResponseData()
         .setAuthBytes(it.token())

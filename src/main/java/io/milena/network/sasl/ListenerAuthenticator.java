@@ -34,6 +34,7 @@ public final class ListenerAuthenticator {
 
   private final AuthenticationSettings rules;
   private final Map<String, Users> users;
+  private final Credentials credentials;
   private final @Nullable PrincipalPlugin principals;
   private final Clock clock;
   private final ThreadPoolExecutor threads;
@@ -46,10 +47,12 @@ public final class ListenerAuthenticator {
   ListenerAuthenticator(
       AuthenticationSettings rules,
       Map<String, Users> users,
+      Credentials credentials,
       @Nullable PrincipalPlugin principals,
       Clock clock) {
     this.principals = principals;
     this.rules = rules;
+    this.credentials = credentials;
     this.users = Map.copyOf(users);
     this.clock = clock;
     // Use at most half of the cores, so that authenticated clients are still served.
@@ -143,8 +146,11 @@ public final class ListenerAuthenticator {
     }
     PrincipalPlugin custom = principals;
     return custom == null
-        ? new SaslExchange(mechanism, known)
+        ? new SaslExchange(mechanism, known, credentials)
         : new SaslExchange(
-            mechanism, known, server -> custom.build(client.address(), client.session(), server));
+            mechanism,
+            known,
+            credentials,
+            server -> custom.build(client.address(), client.session(), server));
   }
 }

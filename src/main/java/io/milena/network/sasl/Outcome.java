@@ -17,7 +17,8 @@ sealed interface Outcome {
    *     never does
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Accepted(byte[] token, KafkaPrincipal principal, @Nullable Long expiresMs)
+  record Accepted(
+      byte[] token, KafkaPrincipal principal, @Nullable Long expiresMs, Revocation revocation)
       implements Outcome {}
 
   /**

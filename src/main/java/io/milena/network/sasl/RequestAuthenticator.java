@@ -34,7 +34,17 @@ public final class RequestAuthenticator {
    * @param failureReason the log message for a failure, which names the user, the problem and the
    *     remedy
    */
-  public record Verdict(@Nullable KafkaPrincipal principal, long expiresMs, String failureReason) {}
+  public record Verdict(
+      @Nullable KafkaPrincipal principal,
+      long expiresMs,
+      Revocation revocation,
+      String failureReason) {
+
+    /** Returns the result of a failed attempt. */
+    public static Verdict rejected(String failureReason) {
+      return new Verdict(null, 0, Revocation.NEVER, failureReason);
+    }
+  }
 
   /** Returns whether OAuth bearer tokens are accepted. */
   public boolean takesTokens() {
@@ -96,11 +106,16 @@ public final class RequestAuthenticator {
             outcome = exchange.evaluate(ERROR_ACKNOWLEDGEMENT);
           }
           return switch (outcome) {
-            case Outcome.Accepted(_, KafkaPrincipal principal, Long expiresMs) ->
-                new Verdict(principal, expiresMs == null ? Long.MAX_VALUE : expiresMs, "");
-            case Outcome.Rejected(_, String reason) -> new Verdict(null, 0, reason);
+            case Outcome.Accepted(
+                    _,
+                    KafkaPrincipal principal,
+                    Long expiresMs,
+                    Revocation revocation) ->
+                new Verdict(
+                    principal, expiresMs == null ? Long.MAX_VALUE : expiresMs, revocation, "");
+            case Outcome.Rejected(_, String reason) -> Verdict.rejected(reason);
             case Outcome.Challenge _ ->
-                new Verdict(null, 0, "the SASL exchange did not complete in one step");
+                Verdict.rejected("the SASL exchange did not complete in one step");
           };
         },
         authenticator.threads());

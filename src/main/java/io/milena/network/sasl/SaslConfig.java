@@ -152,7 +152,7 @@ public final class SaslConfig {
                     config.settings,
                     BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
                     BrokerSecurityConfigs.DEFAULT_SASL_SERVER_MAX_RECEIVE_SIZE));
-    return new ListenerAuthenticator(rules, users, principals, clock);
+    return new ListenerAuthenticator(rules, users, config.credentials, principals, clock);
   }
 
   /**
@@ -496,6 +496,15 @@ public final class SaslConfig {
                     unreachable.getCause() == null ? unreachable : unreachable.getCause()));
       }
       return new TokenUsers(validator);
+    }
+    if (values.get(SERVER_HANDLER) != OAuthBearerUnsecuredValidatorCallbackHandler.class) {
+      throw new ConfigException(
+          "listener %s enables OAUTHBEARER, but cannot verify tokens: set %s. To let any client impersonate any user in a development cluster, set %s=%s"
+              .formatted(
+                  listener.value(),
+                  SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL,
+                  settingName(mechanism, SERVER_HANDLER),
+                  OAuthBearerUnsecuredValidatorCallbackHandler.class.getName()));
     }
     LOG.warn(
         "Listener {} accepts unsigned OAUTHBEARER tokens, so any client can impersonate any user:"

@@ -39,6 +39,7 @@ final class SaslExchange implements AuthenticateCallbackHandler {
   private static final int SHOWN_CHARACTERS_MAX = 100;
 
   private final Users users;
+  private final Credentials credentials;
   private final String mechanism;
   private final Function<SaslServer, KafkaPrincipal> principals;
 
@@ -50,23 +51,32 @@ final class SaslExchange implements AuthenticateCallbackHandler {
 
   private @Nullable String reason;
 
+  private Revocation revocation = Revocation.NEVER;
+
   /**
    * Creates an exchange.
    *
    * @param mechanism PLAIN, OAUTHBEARER, GSSAPI or a SCRAM mechanism
+   * @param credentials the credentials whose revocation ends the session
    * @param principals builds the principal once the server has authenticated the client
    */
-  SaslExchange(String mechanism, Users users, Function<SaslServer, KafkaPrincipal> principals) {
+  SaslExchange(
+      String mechanism,
+      Users users,
+      Credentials credentials,
+      Function<SaslServer, KafkaPrincipal> principals) {
+    this.credentials = credentials;
     this.principals = principals;
     this.users = users;
     this.mechanism = mechanism;
   }
 
   /** Creates an exchange whose principal is the authenticated user name. */
-  SaslExchange(String mechanism, Users users) {
+  SaslExchange(String mechanism, Users users, Credentials credentials) {
     this(
         mechanism,
         users,
+        credentials,
         server -> new KafkaPrincipal(KafkaPrincipal.USER_TYPE, users.userName(server)));
   }
 
@@ -108,7 +118,8 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     return new Outcome.Accepted(
         response,
         principal,
-        (Long) server.getNegotiatedProperty(CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY));
+        (Long) server.getNegotiatedProperty(CREDENTIAL_LIFETIME_MS_SASL_NEGOTIATED_PROPERTY_KEY),
+        revocation);
   }
 
   private String reason(Throwable rejected) {
@@ -151,6 +162,7 @@ final class SaslExchange implements AuthenticateCallbackHandler {
     for (Callback callback : callbacks) {
       if (callback instanceof NameCallback name) {
         user = name.getDefaultName();
+        revocation = Revocation.of(credentials, String.valueOf(user));
       }
     }
     try {

@@ -28,7 +28,7 @@ class AuthenticationStateTest {
   private final AuthenticationState authentication = new AuthenticationState(RULES);
 
   private static Outcome accepted(KafkaPrincipal principal, Long expiresMs) {
-    return new Outcome.Accepted(TOKEN, principal, expiresMs);
+    return new Outcome.Accepted(TOKEN, principal, expiresMs, Revocation.NEVER);
   }
 
   private boolean serves(ApiKeys api, long nowNanos) {

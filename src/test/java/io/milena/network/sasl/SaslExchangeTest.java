@@ -156,7 +156,8 @@ class SaslExchangeTest {
   }
 
   private SaslExchange scramServer(ScramMechanism mechanism) {
-    return new SaslExchange(mechanism.mechanismName(), new ScramUsers(mechanism, credentials));
+    return new SaslExchange(
+        mechanism.mechanismName(), new ScramUsers(mechanism, credentials), credentials);
   }
 
   /** KIP-48. */
@@ -206,7 +207,8 @@ class SaslExchangeTest {
 
   private static boolean plain(Users users, String user, String password) {
     Outcome outcome =
-        new SaslExchange("PLAIN", users).evaluate(("\0" + user + "\0" + password).getBytes(UTF_8));
+        new SaslExchange("PLAIN", users, Credentials.NONE)
+            .evaluate(("\0" + user + "\0" + password).getBytes(UTF_8));
     if (outcome instanceof Outcome.Rejected rejected) {
       assertThat(rejected.message())
           .isEqualTo("Authentication failed: Invalid username or password");
@@ -240,7 +242,7 @@ class SaslExchangeTest {
         token.append(only != null ? only : parts[random.nextInt(parts.length)]);
       }
       all.forEach((mechanism, users) -> {
-        SaslExchange exchange = new SaslExchange(mechanism, users);
+        SaslExchange exchange = new SaslExchange(mechanism, users, Credentials.NONE);
         assertThat(exchange.evaluate(token.toString().getBytes(UTF_8)))
             .as("%s, seed %d", mechanism, seed)
             .isNotInstanceOf(Outcome.Accepted.class);
