@@ -34,8 +34,9 @@
     <kafka.version>4.4.0</kafka.version>
     <mima.version>2.4.48</mima.version>
     <commons.compress.version>1.28.0</commons.compress.version>
+    <commons.io.version>2.22.0</commons.io.version>
     <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
-    <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,commons-io,org.slf4j</resolver.groups>
+    <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,org.slf4j</resolver.groups>
     <!-- The SQL server runs with the libraries in src/main/resources/io/milena/sql/cli/libraries.txt, which must have these versions. -->
     <!-- The table modules of Flink 2.3.1 and 2.4.0 do not resolve, and no Kafka connector has been released for 2.4. -->
     <flink.version>2.3.0</flink.version>
@@ -425,6 +426,11 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>url-connection-client</artifactId>
       <version>${aws.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+      <version>${commons.io.version}</version>
     </dependency>
     <!-- Matches regular expressions from clients in guaranteed linear time. -->
     <dependency>

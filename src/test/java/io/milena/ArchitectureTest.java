@@ -540,7 +540,7 @@ class ArchitectureTest {
             "org.apache.kafka.connect..",
             "org.eclipse.aether..",
             "eu.maveniverse..",
-            "org.apache.commons..",
+            "org.apache.commons.[codec|compress|lang3]..",
             "jakarta..",
             "org.eclipse.jetty..",
             "org.glassfish..",

@@ -1,5 +1,6 @@
 package io.milena.cli;
 
+import io.milena.common.files.PropertiesFile;
 import io.milena.common.protocol.ClientIds;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
@@ -8,10 +9,8 @@ import io.milena.network.transport.ServerCertificateChain;
 import io.milena.network.transport.TlsContext;
 import io.milena.schema.client.RegistryClient;
 import java.io.IOException;
-import java.io.Reader;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -31,6 +30,7 @@ import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -267,7 +267,22 @@ public final class Connection {
       localNodeProperties(addresses).ifPresent(local -> given.putAll(known(local)));
     }
     override(given, properties);
+    // Kafka's clients ignore the spaces around a value, except in a password.
+    given.computeIfPresent(
+        CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, (_, value) -> value.toString().strip());
+    if (protocol(given).name.startsWith("SASL")) {
+      requireValidJaas(given.getProperty(SaslConfigs.SASL_JAAS_CONFIG));
+    }
     return given;
+  }
+
+  /** The error of Kafka's parser would quote a part of the password. */
+  private static void requireValidJaas(@Nullable String jaas) {
+    if (jaas != null) {
+      var _ =
+          SaslConfig.ofClient(
+              Map.of(SaslConfigs.SASL_MECHANISM, "PLAIN", SaslConfigs.SASL_JAAS_CONFIG, jaas));
+    }
   }
 
   /** Kafka rejects both forms of a trust store together, so either one replaces the other. */
@@ -296,10 +311,8 @@ public final class Connection {
   }
 
   private static Properties load(Path file) {
-    Properties loaded = new Properties();
-    try (Reader reader = Files.newBufferedReader(file)) {
-      loaded.load(reader);
-      return loaded;
+    try {
+      return Utils.mkProperties(PropertiesFile.read(file));
     } catch (IOException | IllegalArgumentException e) {
       throw new CliException(
           ExitCode.USAGE, "--command-config: " + Failures.reason(Failures.unwrap(e)), e);

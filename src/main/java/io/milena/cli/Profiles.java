@@ -1,7 +1,7 @@
 package io.milena.cli;
 
+import io.milena.common.files.PropertiesFile;
 import java.io.IOException;
-import java.io.Reader;
 import java.io.Writer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.CommonClientConfigs;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,16 +75,16 @@ public record Profiles(Path directory) {
    * @throws CliException if it does not exist or has no address
    */
   public Map<String, String> read(String name) {
-    Properties properties = new Properties();
-    try (Reader reader = Files.newBufferedReader(existing(name))) {
-      properties.load(reader);
+    Map<String, String> properties;
+    try {
+      properties = PropertiesFile.read(existing(name));
     } catch (IOException | IllegalArgumentException failure) {
       throw Failures.failed("read " + file(name), failure);
     }
     if (!properties.containsKey(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG)) {
       throw CliException.usage(file(name) + " has no address: add bootstrap.servers to it");
     }
-    return Utils.propsToStringMap(properties);
+    return properties;
   }
 
   /** Creates a profile that only its owner can read, and returns its file. */

@@ -3,13 +3,14 @@ package io.milena.cli.users;
 import io.milena.cli.CliException;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.common.files.TextFile;
 import io.milena.security.ScramPasswords;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.stream.Stream;
@@ -63,14 +64,13 @@ final class PasswordInput {
     Console console = System.console();
     try {
       if (file != null) {
-        try (BufferedReader reader = Files.newBufferedReader(file)) {
-          return firstLine(reader);
-        }
+        return firstLine(new StringReader(TextFile.read(file)));
       }
       if (console == null || !console.isTerminal()) {
-        return firstLine(
-            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)));
+        return firstLine(TextFile.reader(System.in));
       }
+    } catch (CharacterCodingException _) {
+      throw CliException.usage("the password on standard input is not UTF-8 text");
     } catch (IOException failure) {
       throw Failures.failed("read the password", failure);
     }
@@ -81,8 +81,8 @@ final class PasswordInput {
     return password == null ? "" : new String(password);
   }
 
-  private static String firstLine(BufferedReader reader) throws IOException {
-    String line = reader.readLine();
+  private static String firstLine(Reader text) throws IOException {
+    String line = new BufferedReader(text).readLine();
     return line == null ? "" : line;
   }
 }

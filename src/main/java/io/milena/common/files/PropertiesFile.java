@@ -3,7 +3,6 @@ package io.milena.common.files;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
@@ -14,10 +13,15 @@ public final class PropertiesFile {
 
   private PropertiesFile() {}
 
-  /** Returns the properties as a map that the caller may change. */
+  /**
+   * Returns the properties as a map that the caller may change.
+   *
+   * @throws IOException also if the file is not {@linkplain TextFile text}
+   * @throws IllegalArgumentException if it has a malformed Unicode escape
+   */
   public static Map<String, String> read(Path file) throws IOException {
     Properties properties = new Properties();
-    properties.load(new StringReader(Files.readString(file)));
+    properties.load(new StringReader(TextFile.read(file)));
     return Utils.propsToStringMap(properties);
   }
 

@@ -3,15 +3,13 @@ package io.milena.link.cli;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
+import io.milena.common.files.PropertiesFile;
+import io.milena.common.files.TextFile;
 import io.milena.link.api.LinkRequest;
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Properties;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -42,11 +40,7 @@ final class SourceOptions {
     Map<String, String> settings = new HashMap<>();
     try {
       if (file != null) {
-        try (Reader reader = Files.newBufferedReader(file)) {
-          Properties properties = new Properties();
-          properties.load(reader);
-          settings.putAll(Utils.propsToStringMap(properties));
-        }
+        settings.putAll(PropertiesFile.read(file));
       }
       includePem(settings, "ssl.truststore.", "certificates");
       includePem(settings, "ssl.keystore.", "certificate.chain", "key");
@@ -64,7 +58,7 @@ final class SourceOptions {
         "PEM".equals(settings.get(prefix + "type")) ? settings.remove(prefix + "location") : null;
     if (location != null) {
       for (String content : contents) {
-        settings.put(prefix + content, Files.readString(Path.of(location)));
+        settings.put(prefix + content, TextFile.read(Path.of(location)));
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.milena.node.joining;
 
+import io.milena.common.files.PropertiesFile;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.network.sasl.Credentials;
@@ -9,8 +10,6 @@ import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import io.milena.security.ScramPasswords;
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +44,8 @@ public final class InitialUsers {
     }
     if (config.akka().hasPath(SETTING)) {
       Path file = Path.of(config.akka().getString(SETTING));
-      try (Reader reader = Files.newBufferedReader(file)) {
-        passwords.load(reader);
+      try {
+        passwords.putAll(PropertiesFile.read(file));
       } catch (IOException | IllegalArgumentException unreadable) {
         throw StartupException.wrongConfiguration(
             SETTING + " names " + file + ", which cannot be read: " + unreadable, unreadable);

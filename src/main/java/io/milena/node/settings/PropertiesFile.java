@@ -2,8 +2,6 @@ package io.milena.node.settings;
 
 import io.milena.security.ServerPlugins;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
@@ -13,6 +11,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Reads a Kafka broker configuration file ({@code server.properties}) in the syntax of {@link
@@ -52,13 +51,11 @@ final class PropertiesFile {
   }
 
   private static Properties load(Path file) {
-    Properties properties = new Properties();
-    try (InputStream bytes = Files.newInputStream(file)) {
-      properties.load(bytes);
+    try {
+      return Utils.mkProperties(io.milena.common.files.PropertiesFile.read(file));
     } catch (IOException | IllegalArgumentException failure) {
       throw unreadable(file, failure);
     }
-    return properties;
   }
 
   private static String substitute(String value, Map<String, String> environment) {

@@ -12,9 +12,11 @@ import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
+import io.milena.common.files.TextFile;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.NodeRole;
 import io.milena.tier.TierSettings;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -168,9 +170,13 @@ record Sources(Config merged, Map<String, String> kafka, Map<String, String> ori
 
   private static Config parse(Path path) {
     try {
+      // The parser would replace invalid bytes. A pipe can be read only once.
+      if (Files.isRegularFile(path)) {
+        TextFile.requireUtf8(path);
+      }
       return ConfigFactory.parseFile(
           path.toFile(), ConfigParseOptions.defaults().setSyntax(ConfigSyntax.CONF));
-    } catch (ConfigException failure) {
+    } catch (IOException | ConfigException failure) {
       throw StartupException.wrongConfiguration(
           "configuration file " + path + " cannot be read: " + failure.getMessage(), failure);
     }

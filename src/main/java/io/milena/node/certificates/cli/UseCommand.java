@@ -6,12 +6,12 @@ import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.common.files.TextFile;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.Pem;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -81,8 +81,8 @@ final class UseCommand implements Callable<Integer> {
           output.note("trusted: %s, in %s".formatted(authority, each.file(TRUSTED)));
         }
         if (key != null && certificate != null) {
-          String ownKey = Files.readString(key);
-          String chain = Files.readString(certificate);
+          String ownKey = TextFile.read(key);
+          String chain = TextFile.read(certificate);
           check(each, ownKey, chain);
 
           each.installListenerCertificate(ownKey, chain);
@@ -100,7 +100,7 @@ final class UseCommand implements Callable<Integer> {
 
   private static List<X509Certificate> authorities(Path file) throws IOException {
     try {
-      List<X509Certificate> found = Pem.certificates(Files.readString(file));
+      List<X509Certificate> found = Pem.certificates(TextFile.read(file));
       if (found.isEmpty()) {
         throw CliException.usage(file + " contains no PEM certificate");
       }
