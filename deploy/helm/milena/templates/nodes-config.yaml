@@ -43,9 +43,11 @@
 {{- end }}
 {{- /* A smaller cluster raises its defaults as it grows. */}}
 {{- $defaults := eq $contacts 3 | ternary (dict "default.replication.factor" 3 "min.insync.replicas" 2) dict }}
-{{- if .Values.security.enabled }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (printf "%s.svc" $service) (include "milena.bootstrapHost" .) }}
+{{- if not .Values.security.enabled }}
+{{- $_ := set $defaults "milena.http-port.allowed-hosts" (append $hosts $external.bootstrapHost | compact | join ",") }}
+{{- else }}
 {{- $hosts = concat $hosts (list $external.bootstrapHost (get $config "milena.certificate-hosts" | include "milena.text")) }}
 {{- $_ := set $managed "milena.certificate-hosts" (compact $hosts | join ",") }}
 {{- $_ := set $managed "milena.cluster.ca-directory" "/etc/milena/ca" }}

@@ -194,6 +194,26 @@ class SecuredContainerTest {
   }
 
   @Test
+  void bitnamisDefaultPasswordIsNeverUsed() throws Exception {
+    Map<String, String> variables =
+        new HashMap<>(
+            Map.of(
+                "KAFKA_CFG_LISTENERS", "INTERNAL://127.0.0.1:0",
+                "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP", "INTERNAL:SASL_PLAINTEXT",
+                "KAFKA_CFG_INTER_BROKER_LISTENER_NAME", "INTERNAL"));
+    assertThat(ContainerScripts.configure(2, root, variables))
+        .contains("Set KAFKA_INTER_BROKER_PASSWORD");
+
+    variables.put("KAFKA_INTER_BROKER_PASSWORD", "between");
+    ContainerScripts.configure(0, root, variables);
+    String address = start(config(root)).kafkaAddresses().getFirst().toString();
+
+    for (String mechanism : List.of("PLAIN", "SCRAM-SHA-512")) {
+      assertThat(admits(address, login(mechanism, "user", "bitnami"))).isFalse();
+    }
+  }
+
+  @Test
   void newNodesAuthenticateEachOtherByScramAtTheirControllerListeners() throws Exception {
     int[] ports = {FreePorts.next(), FreePorts.next()};
     List<CompletableFuture<Node>> starting = new ArrayList<>();

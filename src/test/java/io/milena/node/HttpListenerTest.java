@@ -80,4 +80,23 @@ class HttpListenerTest {
       assertThat(roundTrip(port, "{odd}.evil.example")).startsWith("HTTP/1.1 40");
     }
   }
+
+  @Test
+  void aPortForOtherMachinesAcceptsOnlyNamesThatNoWebsiteCanHave(@TempDir Path other)
+      throws Exception {
+    try (TestNode node = TestNode.start(other, Map.of("milena.http", "0.0.0.0:0"))) {
+      int port = URI.create(node.http()).getPort();
+      for (String host :
+          List.of(
+              "schema-registry",
+              "m.prod.svc",
+              "m.prod.svc.cluster.local",
+              "host.docker.internal")) {
+        assertThat(roundTrip(port, host)).as(host).startsWith("HTTP/1.1 200");
+      }
+      for (String host : List.of("evil.example", "m.svc.evil.example", "local.example", "com.")) {
+        assertThat(roundTrip(port, host)).as(host).startsWith("HTTP/1.1 403");
+      }
+    }
+  }
 }

@@ -23,23 +23,28 @@ public final class HostNames {
   private static final Pattern FIXED =
       Pattern.compile("[0-9.]*|\\[[0-9a-f:.]+]|([a-z0-9.-]+\\.)?localhost");
 
-  private final Set<String> names = new HashSet<>();
+  /** Names that public DNS cannot resolve, as those of containers and of Kubernetes Services. */
+  private static final Pattern PRIVATE =
+      Pattern.compile("[a-z0-9_-]+|[a-z0-9._-]+\\.(internal|local|svc|home\\.arpa)");
 
-  private HostNames() {}
+  private final Set<String> names = new HashSet<>();
+  private final boolean allowsPrivateNames;
+
+  private HostNames(boolean allowsPrivateNames) {
+    this.allowsPrivateNames = allowsPrivateNames;
+  }
 
   /**
-   * Returns the allowed names. If none are configured, any name is allowed when authentication or
-   * TLS already blocks such pages, or when remote clients may use names that the node cannot know.
+   * Returns the allowed names. If none are configured, a port with TLS allows any, because the
+   * browser checks the name against the certificate, and a port for other machines also allows the
+   * names of private networks.
    */
-  public static HostNames of(
-      HttpSettings settings, InetSocketAddress address, boolean isAuthenticationRequired) {
-    HostNames known = new HostNames();
+  public static HostNames of(HttpSettings settings, InetSocketAddress address) {
+    HostNames known =
+        new HostNames(settings.hosts().isEmpty() && !address.getAddress().isLoopbackAddress());
     known.names.addAll(settings.ownHosts());
     known.names.addAll(settings.hosts());
-    if (settings.hosts().isEmpty()
-        && (isAuthenticationRequired
-            || settings.tls() != null
-            || !address.getAddress().isLoopbackAddress())) {
+    if (settings.hosts().isEmpty() && settings.tls() != null) {
       known.names.add(ANY);
     }
     return known;
@@ -54,7 +59,9 @@ public final class HostNames {
     int colon = host.lastIndexOf(':');
     String name =
         (colon > host.lastIndexOf(']') ? host.substring(0, colon) : host).toLowerCase(Locale.ROOT);
-    if (!names.contains(name) && !FIXED.matcher(name).matches()) {
+    if (!names.contains(name)
+        && !FIXED.matcher(name).matches()
+        && !(allowsPrivateNames && PRIVATE.matcher(name).matches())) {
       throw new HttpFailure(
           403,
           403,

@@ -226,7 +226,7 @@ public final class HttpPort {
         new Router(
             endpoints,
             metrics,
-            HostNames.of(settings, listening.address(), node.isAuthenticationRequired()),
+            HostNames.of(settings, listening.address()),
             new Cors(settings.corsOrigins(), authenticator.isEnabled()),
             authenticator,
             node.authorizer(),
