@@ -1,6 +1,8 @@
 package io.milena.broker.coordinator;
 
+import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 
 /** An event in the cluster that coordinated entities may have to react to. */
 public sealed interface CoordinatorEvent {
@@ -11,6 +13,13 @@ public sealed interface CoordinatorEvent {
       topics = Set.copyOf(topics);
     }
   }
+
+  /**
+   * Partitions were added to topics.
+   *
+   * @param previousCounts the number of partitions that each of these topics had before
+   */
+  record PartitionsAdded(Map<Uuid, Integer> previousCounts) implements CoordinatorEvent {}
 
   /**
    * A transaction has ended in the partition that stores the entities. The records written in it

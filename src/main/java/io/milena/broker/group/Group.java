@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
@@ -400,7 +401,7 @@ public final class Group implements CoordinatorStateMachine {
       if (isUnused() && expired.size() == offsets.tombstonesForAll().size()) {
         appendDeletion(Effects.NO_REQUEST, new Delete(groupId), out);
       } else {
-        appendTombstones(expired, out);
+        appendIfAny(expired, out);
       }
     }
     return out;
@@ -440,7 +441,12 @@ public final class Group implements CoordinatorStateMachine {
     switch (event) {
       case CoordinatorEvent.TopicsDeleted(Set<String> topics) -> {
         if (!isStopped && !isDeleting) {
-          appendTombstones(offsets.tombstonesForTopics(topics), out);
+          appendIfAny(offsets.tombstonesForTopics(topics), out);
+        }
+      }
+      case CoordinatorEvent.PartitionsAdded(Map<Uuid, Integer> previousCounts) -> {
+        if (!isStopped && !isDeleting) {
+          appendIfAny(startsOfAddedPartitions(previousCounts, now.wallClockMs()), out);
         }
       }
       case CoordinatorEvent.TransactionEnded(long producerId, boolean committed) ->
@@ -454,12 +460,23 @@ public final class Group implements CoordinatorStateMachine {
     return switch (event) {
       case CoordinatorEvent.TopicsDeleted(Set<String> topics) ->
           !offsets.tombstonesForTopics(topics).isEmpty();
+      case CoordinatorEvent.PartitionsAdded(Map<Uuid, Integer> previousCounts) ->
+          !startsOfAddedPartitions(previousCounts, 0).isEmpty();
       case CoordinatorEvent.TransactionEnded(long producerId, boolean _) ->
           offsets.table().hasPending(producerId);
     };
   }
 
-  private void appendTombstones(List<GroupRecord> records, Effects out) {
+  private List<GroupRecord> startsOfAddedPartitions(Map<Uuid, Integer> counts, long wallClockMs) {
+    Map<TopicPartition, CommittedOffset> starts =
+        AddedPartitions.starts(counts, context.offsets(), context.metadata(), wallClockMs);
+    appends.forEachOffset((partition, _) -> starts.remove(partition));
+    return starts.entrySet().stream()
+        .<GroupRecord>map(it -> new GroupRecord.OffsetStored(groupId, it.getKey(), it.getValue()))
+        .toList();
+  }
+
+  private void appendIfAny(List<GroupRecord> records, Effects out) {
     if (!records.isEmpty()) {
       appends.begin(records, (_, _, _) -> {}, out);
     }

@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -148,22 +149,29 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
       budgets.claimForReplicas(newer, topic);
     }
     Set<String> deleted = new HashSet<>();
+    Map<Uuid, Integer> grown = new TreeMap<>();
     for (Uuid id : changed.topics()) {
       TopicImage before = older.topic(id);
-      if (before != null && newer.topic(id) == null) {
+      TopicImage after = newer.topic(id);
+      if (before != null && after == null) {
         deleted.add(before.name());
+      } else if (before != null
+          && after != null
+          && after.partitions().size() > before.partitions().size()) {
+        grown.put(id, before.partitions().size());
       }
     }
     if (!deleted.isEmpty()) {
-      leaderships
-          .values()
-          .forEach(it ->
-              it.actor()
-                  .tell(
-                      new PartitionActor.DeliverEvent(
-                          new CoordinatorEvent.TopicsDeleted(deleted))));
+      deliver(new CoordinatorEvent.TopicsDeleted(deleted));
+    }
+    if (!grown.isEmpty()) {
+      deliver(new CoordinatorEvent.PartitionsAdded(grown));
     }
     return reconcile();
+  }
+
+  private void deliver(CoordinatorEvent event) {
+    leaderships.values().forEach(it -> it.actor().tell(new PartitionActor.DeliverEvent(event)));
   }
 
   private Behavior<Command> onEarly(int partition, StateMachineActor.Serve<?> serve) {

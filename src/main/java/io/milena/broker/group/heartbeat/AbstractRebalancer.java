@@ -1,19 +1,16 @@
 package io.milena.broker.group.heartbeat;
 
 import io.milena.broker.coordinator.Moment;
-import io.milena.broker.group.CommittedOffset;
+import io.milena.broker.group.AddedPartitions;
 import io.milena.broker.group.GroupContext;
 import io.milena.broker.group.GroupState;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.RebalanceHistory;
 import io.milena.metadata.config.group.MembershipConfig;
-import io.milena.metadata.image.TopicImage;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -337,31 +334,11 @@ public abstract class AbstractRebalancer<M extends Member, T> {
       }
     });
     context.write(records.targetEpoch().key(), new TargetEpoch(state.epoch(), now.wallClockMs()));
-    // The previous counts also cover the topics whose last subscriber has just left.
-    assignedCounts.forEach((topicId, count) -> commitStartOfAddedPartitions(topicId, count, now));
+    // The previous counts also cover the topics whose last subscriber has just left. The
+    // event about added partitions does not suffice, because it can arrive after this assignment.
+    AddedPartitions.starts(assignedCounts, context.offsets(), context.metadata(), now.wallClockMs())
+        .forEach(context::writeOffset);
     assignedCounts = partitionCounts;
-  }
-
-  /**
-   * Commits offset 0 for the partitions that were added to a topic for which the group has offsets.
-   * With {@code auto.offset.reset=latest}, their owners would otherwise skip the records that were
-   * produced before the assignment reached them.
-   */
-  private void commitStartOfAddedPartitions(Uuid topicId, int assignedCount, Moment now) {
-    TopicImage topic = context.metadata().topic(topicId);
-    Map<Integer, CommittedOffset> committed =
-        topic == null ? null : context.offsets().get(topic.name());
-    if (topic == null || committed == null) {
-      return;
-    }
-    for (int index = assignedCount; index < topic.partitions().size(); index++) {
-      CommittedOffset existing = committed.get(index);
-      if (existing == null || existing.isOfDeletedTopic(topic.name(), context.metadata())) {
-        context.writeOffset(
-            new TopicPartition(topic.name(), index),
-            new CommittedOffset(0, -1, "", now.wallClockMs(), OptionalLong.empty(), topicId));
-      }
-    }
   }
 
   // ---- reconciliation
