@@ -356,3 +356,58 @@ tests:
         exp_samples:
           - {labels: '{alertname="MilenaNoActiveController", namespace="prod", milena_cluster="a"}', value: 1}
           - {labels: '{alertname="MilenaConsumerGroupBehind", namespace="prod", milena_cluster="a"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'milena_pipeline_state{instance="n1", group="g", pipeline="a", state="waiting"}', values: 0 0 1x9}
+      - {series: 'milena_pipeline_state{instance="n2", group="g", pipeline="b", state="waiting"}', values: 0 0 1x9}
+      - {series: 'milena_pipeline_state{instance="n1", group="h", pipeline="a", state="paused"}', values: 1x11}
+    alert_rule_test: [{alertname: MilenaConnectWorkersDown, eval_time: 3m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaConnectWorkersDown", alertstate="firing"})', eval_time: 5m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_pipeline_state{group="g", pipeline="a", state="retrying"}', values: 1 1 1 0x8}
+      - {series: 'milena_pipeline_state{group="g", pipeline="a", state="failed"}', values: 0 0 0 1x8}
+      - {series: 'milena_pipeline_state{group="g", pipeline="b", state="running"}', values: 1x11}
+    alert_rule_test: [{alertname: MilenaPipelineFailing, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaPipelineFailing", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_pipeline_skipped_records_total{group="g", pipeline="a"}', values: 5 5 5 6x5}
+      - {series: 'milena_pipeline_dead_letters{group="g", pipeline="a"}', values: 0x8}
+    alert_rule_test: [{alertname: MilenaPipelineSkippedRecords, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaPipelineSkippedRecords", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_pipeline_delay_seconds{group="g", pipeline="a"}', values: 5 900x14}
+      - {series: 'milena_pipeline_delay_seconds{group="g", pipeline="b"}', values: 599x15}
+    alert_rule_test: [{alertname: MilenaPipelineBehind, eval_time: 10m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaPipelineBehind", alertstate="firing"})', eval_time: 12m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_pipeline_slot_retained_bytes{group="g", pipeline="a"}', values: 0 2000000000x19}
+      - {series: 'milena_pipeline_slot_retained_bytes{group="g", pipeline="b"}', values: 2000000000x5 0x14}
+    alert_rule_test: [{alertname: MilenaSlotRetainsWal, eval_time: 15m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaSlotRetainsWal", alertstate="firing"})', eval_time: 17m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_sql_query_state{service="s", query="a", state="stopped"}', values: 0 0 1x9}
+      - {series: 'milena_sql_query_state{service="s", query="b", state="stopped"}', values: 0 0 1x9}
+    alert_rule_test: [{alertname: MilenaSqlServerDown, eval_time: 3m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaSqlServerDown", alertstate="firing"})', eval_time: 5m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_sql_query_state{service="s", query="a", state="error"}', values: 1x9}
+      - {series: 'milena_sql_query_state{service="s", query="b", state="running"}', values: 1x9}
+    alert_rule_test: [{alertname: MilenaQueryFailing, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaQueryFailing", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_sql_query_skipped_records_total{service="s", query="a"}', values: 5x8}
+      - {series: 'milena_sql_query_late_records_total{service="s", query="a"}', values: 0 0 0 1x5}
+    alert_rule_test: [{alertname: MilenaQuerySkippedRecords, eval_time: 2m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaQuerySkippedRecords", alertstate="firing"})', eval_time: 4m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_sql_query_lag_seconds{service="s", query="a"}', values: 5 900x14}
+    alert_rule_test: [{alertname: MilenaQueryBehind, eval_time: 10m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaQueryBehind", alertstate="firing"})', eval_time: 12m, exp_samples: [{value: 1}]}]

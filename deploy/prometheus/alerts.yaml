@@ -412,3 +412,82 @@ groups:
           summary: "More than 10% of the {{ $labels.operation }} requests of {{ $labels.instance }} to the bucket fail"
           description: "Check the store and the credentials. 'bin/milena tier' shows the error."
           runbook_url: docs/operations/runbook.md#milenastorerequestsfailing
+      - alert: MilenaConnectWorkersDown
+        expr: max by (namespace, milena_cluster, group) (milena_pipeline_state{state="waiting"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The pipelines of worker group {{ $labels.group }} have no worker"
+          description: "No data is copied, and PostgreSQL retains its log for each source. Run 'bin/milena connect start'."
+          runbook_url: docs/operations/runbook.md#milenaconnectworkersdown
+      - alert: MilenaPipelineFailing
+        expr: max by (namespace, milena_cluster, group, pipeline) (milena_pipeline_state{state=~"failed|retrying|rejected"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Pipeline {{ $labels.pipeline }} is not copying data"
+          description: "'bin/milena connect status' shows the cause and the remedy."
+          runbook_url: docs/operations/runbook.md#milenapipelinefailing
+      - alert: MilenaPipelineSkippedRecords
+        expr: |
+          max by (namespace, milena_cluster, group, pipeline) (
+            milena_pipeline_dead_letters > 0
+            or increase(milena_pipeline_skipped_records_total[1h]) > 0
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: "Pipeline {{ $labels.pipeline }} has skipped records"
+          description: "Its copy differs from its source. 'bin/milena connect errors' lists the dead letters of a sink."
+          runbook_url: docs/operations/runbook.md#milenapipelineskippedrecords
+      - alert: MilenaPipelineBehind
+        expr: max by (namespace, milena_cluster, group, pipeline) (milena_pipeline_delay_seconds) > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pipeline {{ $labels.pipeline }} is {{ $value | humanizeDuration }} behind"
+          description: "'bin/milena connect status' shows the delay of each pipeline."
+          runbook_url: docs/operations/runbook.md#milenapipelinebehind
+      - alert: MilenaSlotRetainsWal
+        expr: max by (namespace, milena_cluster, group, pipeline) (milena_pipeline_slot_retained_bytes) > 1073741824
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "PostgreSQL retains {{ $value | humanize1024 }}B of WAL for pipeline {{ $labels.pipeline }}"
+          description: "The disk of the database fills until the pipeline catches up or is removed."
+          runbook_url: docs/operations/runbook.md#milenaslotretainswal
+      - alert: MilenaSqlServerDown
+        expr: max by (namespace, milena_cluster, service) (milena_sql_query_state{state="stopped"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The persistent queries of SQL service {{ $labels.service }} have no server"
+          description: "Their results are outdated. Run 'bin/milena sql start'."
+          runbook_url: docs/operations/runbook.md#milenasqlserverdown
+      - alert: MilenaQueryFailing
+        expr: max by (namespace, milena_cluster, service, query) (milena_sql_query_state{state="error"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Query {{ $labels.query }} has failed"
+          description: "SHOW QUERIES in 'bin/milena sql' shows the cause."
+          runbook_url: docs/operations/runbook.md#milenaqueryfailing
+      - alert: MilenaQuerySkippedRecords
+        expr: |
+          max by (namespace, milena_cluster, service, query) (
+            increase(milena_sql_query_skipped_records_total[1h]) > 0
+            or increase(milena_sql_query_late_records_total[1h]) > 0
+            or increase(milena_sql_query_expression_errors_total[1h]) > 0
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: "Query {{ $labels.query }} has rejected records"
+          description: "Its result omits them. Its dead letters have each record with the cause."
+          runbook_url: docs/operations/runbook.md#milenaqueryskippedrecords
+      - alert: MilenaQueryBehind
+        expr: max by (namespace, milena_cluster, service, query) (milena_sql_query_lag_seconds) > 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Query {{ $labels.query }} is {{ $value | humanizeDuration }} behind"
+          description: "SHOW QUERIES in 'bin/milena sql' shows its state and its lag."
+          runbook_url: docs/operations/runbook.md#milenaquerybehind
