@@ -206,7 +206,7 @@ class ArchitectureTest {
         .or()
         .resideInAnyPackage(
             "io.milena.[common|storage|security|network|cli]..",
-            "io.milena.schema.[json|payload|type]",
+            "io.milena.schema.[data|json|mapping|payload|type]",
             "io.milena.broker.monitor",
             "io.milena.connect.pipeline..",
             SQL_DIALECT,
@@ -334,7 +334,7 @@ class ArchitectureTest {
         .resideInAnyPackage(PURE_CORES)
         .or()
         .resideInAnyPackage(
-            "io.milena.schema.[json|payload|type]",
+            "io.milena.schema.[data|json|mapping|payload|type]",
             "io.milena.broker.monitor",
             "io.milena.security.quota")
         .should()
@@ -456,7 +456,7 @@ class ArchitectureTest {
             "io.milena.[sql|connect]..",
             "io.milena.node.[launch|debug]",
             "io.milena.common.notation",
-            "io.milena.schema.payload")
+            "io.milena.schema.[data|payload]")
         .and()
         .doNotHaveSimpleName("Durations")
         .should()

@@ -6,7 +6,7 @@ import io.milena.common.budget.RecordLimits;
  * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in
  * bytes. Without a limit, a few bytes could declare a billion empty records.
  */
-final class Budget {
+public final class Budget {
 
   /** The same limit as in the Protobuf library. */
   private static final int DEPTH_MAX = 100;
@@ -16,7 +16,7 @@ final class Budget {
   private static final long MAX = Math.min(32 * 1024 * 1024, 2L * RecordLimits.TEXT_BYTES_MAX);
 
   /** The minimum cost of a value. */
-  static final int VALUE = 8;
+  public static final int VALUE = 8;
 
   private long left;
   private int depth;
@@ -24,7 +24,7 @@ final class Budget {
   /**
    * @param size the size of the input, in bytes
    */
-  Budget(int size) {
+  public Budget(int size) {
     left = forSize(size);
   }
 
@@ -32,7 +32,7 @@ final class Budget {
     return Math.min(MAX, BASE + PER_BYTE * size);
   }
 
-  void spend(long cost) {
+  public void spend(long cost) {
     left -= cost;
     if (left < 0) {
       throw new InvalidPayloadException("the payload is too large when decoded");
@@ -40,7 +40,7 @@ final class Budget {
   }
 
   /** Records the start of a nested record, list or map. */
-  void enter() {
+  public void enter() {
     if (++depth > DEPTH_MAX) {
       left = -1;
       throw new InvalidPayloadException(
@@ -48,7 +48,7 @@ final class Budget {
     }
   }
 
-  void leave() {
+  public void leave() {
     depth--;
   }
 

@@ -18,6 +18,11 @@ public final class InvalidPayloadException extends RuntimeException {
     this.reason = reason.length() > MESSAGE_MAX ? reason.substring(0, MESSAGE_MAX) + "..." : reason;
   }
 
+  /** Returns a failure that also names the field whose value caused this one. */
+  public InvalidPayloadException inField(String name) {
+    return new InvalidPayloadException("field '%s': %s".formatted(name, reason));
+  }
+
   @Override
   public String getMessage() {
     return reason;

@@ -50,7 +50,7 @@ record ProtobufCodec(
     }
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
-        TypeRegistry.newBuilder().add(file.getMessageTypes()).add(UnknownAny.TYPE).build(),
+        UnknownAny.typesOf(file),
         schema.text().contains("connect.name") ? ProtobufParameters.of(schema) : Map.of(),
         false,
         false);
@@ -174,13 +174,7 @@ record ProtobufCodec(
     JsonFormat.Printer printer =
         hasDeclaredNames ? JsonFormat.printer().preservingProtoFieldNames() : JsonFormat.printer();
     try {
-      return new UnknownAny(types)
-          .print(
-              printer
-                  .usingTypeRegistry(types)
-                  .alwaysPrintFieldsWithNoPresence()
-                  .omittingInsignificantWhitespace(),
-              DynamicMessage.parseFrom(type, payload));
+      return new UnknownAny(types).print(printer, DynamicMessage.parseFrom(type, payload));
     } catch (InvalidProtocolBufferException | RuntimeException wrong) {
       // For example, a timestamp after the year 9999, or a message that only shares its name with a
       // well-known type.

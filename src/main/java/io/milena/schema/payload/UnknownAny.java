@@ -19,11 +19,16 @@ import java.net.URL;
  * Base64. Protobuf's printer rejects the whole message for it, so it is first packed into a known
  * type that has the same two fields.
  */
-record UnknownAny(TypeRegistry types) {
+public record UnknownAny(TypeRegistry types) {
   /** The substitute type, which must be among the {@link #types}. */
-  static final Descriptor TYPE = describe();
+  private static final Descriptor TYPE = describe();
 
   private static final String URL = "milena/" + TYPE.getFullName();
+
+  /** Returns the messages of a file and of its imports, and the substitute type. */
+  public static TypeRegistry typesOf(FileDescriptor file) {
+    return TypeRegistry.newBuilder().add(file.getMessageTypes()).add(TYPE).build();
+  }
 
   private static Descriptor describe() {
     DescriptorProto.Builder message =
@@ -44,7 +49,13 @@ record UnknownAny(TypeRegistry types) {
   }
 
   /** Prints a message whose size and depth {@link ProtobufCheck} has accepted. */
-  String print(JsonFormat.Printer printer, Message message) throws InvalidProtocolBufferException {
+  public String print(JsonFormat.Printer naming, Message message)
+      throws InvalidProtocolBufferException {
+    JsonFormat.Printer printer =
+        naming
+            .usingTypeRegistry(types)
+            .alwaysPrintFieldsWithNoPresence()
+            .omittingInsignificantWhitespace();
     try {
       return printer.print(message);
     } catch (InvalidProtocolBufferException _) {

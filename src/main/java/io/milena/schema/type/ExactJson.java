@@ -1,14 +1,19 @@
 package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.common.budget.RecordLimits;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 
 /**
@@ -19,6 +24,14 @@ public final class ExactJson {
 
   /** Arithmetic with 1e999999999 takes hours. */
   private static final int EXPONENT_MAX = 1_000;
+
+  /** The largest scale of a decimal in a record. That of PostgreSQL's NUMERIC is 16,383. */
+  public static final int DATA_SCALE_MAX = 20_000;
+
+  /** PostgreSQL's NUMERIC has up to 147,455 digits. */
+  private static final int DATA_DIGITS_MAX = 150_000;
+
+  private static final int EXPANSION_MAX = 1_000_000;
 
   private static final int DEPTH_MAX = 500;
 
@@ -40,7 +53,67 @@ public final class ExactJson {
           .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .build();
 
+  private static final JsonMapper DATA =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                  .enable(StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER)
+                  .streamReadConstraints(
+                      JSON.getFactory()
+                          .streamReadConstraints()
+                          .rebuild()
+                          .maxNumberLength(DATA_DIGITS_MAX)
+                          .build())
+                  .build())
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+          .build();
+
   private ExactJson() {}
+
+  /**
+   * Like {@link #read}, but for the data of a record. Its numbers may be as large as a database's,
+   * and -0.0 keeps its sign.
+   */
+  public static JsonNode readData(String text) throws JsonProcessingException {
+    try (JsonParser in = new DataParser(DATA.createParser(text))) {
+      return DATA.readValue(in, JsonNode.class);
+    } catch (JsonProcessingException malformed) {
+      throw malformed;
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    } catch (NumberFormatException _) {
+      throw outOfRange();
+    }
+  }
+
+  private static final class DataParser extends JsonParserDelegate {
+    /** The digits that the exponents of large numbers may still add. */
+    private long expansionLeft = EXPANSION_MAX;
+
+    DataParser(JsonParser parser) {
+      super(parser);
+    }
+
+    @Override
+    public NumberTypeFP getNumberTypeFP() throws IOException {
+      boolean isNegative = getTextCharacters()[getTextOffset()] == '-';
+      int length = getTextLength();
+      BigDecimal number = getDecimalValue();
+      long scale = Math.abs((long) number.scale());
+      expansionLeft -= scale > EXPONENT_MAX ? Math.max(0, scale - length) : 0;
+      if (scale > DATA_SCALE_MAX || expansionLeft < 0) {
+        throw outOfRange();
+      }
+      return isNegative && number.signum() == 0 ? NumberTypeFP.DOUBLE64 : NumberTypeFP.BIG_DECIMAL;
+    }
+
+    /** Only a negative zero is read as a double. */
+    @Override
+    public double getDoubleValue() {
+      return -0.0;
+    }
+  }
 
   /** Parses a text that consists of exactly one JSON value. */
   public static JsonNode read(String text) throws JsonProcessingException {
