@@ -9,6 +9,7 @@ const PAGES = { node: 'cluster', topic: 'topics', group: 'groups' };
 
 /** A pipeline of a worker group other than the default is named GROUP/NAME. */
 function link(about, name) {
+  if (about === 'query') return '#/sql';
   if (about !== 'pipeline') return path`#/${PAGES[about]}/${name}`;
   const [pipeline, group] = name.split('/').reverse();
   return path`#/pipelines/${pipeline}` + search({ group });

@@ -17,6 +17,7 @@ export const QUERY_COLUMNS = [
   { label: 'Query', cell: query => html`<${Text} of=${query.id} />` },
   { label: 'State', cell: query => html`<${Badge} tone=${TONES[query.state]}>${words(query.state)}<//>` },
   figure('Lag', 'lag'),
+  figure('Delay', 'delayMs', duration),
   figure('Rate', 'recordsPerSecond', rate),
   figure('Skipped', 'skippedRecords'),
   figure('Late', 'lateRecords'),

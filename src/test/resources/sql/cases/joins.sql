@@ -38,7 +38,7 @@ SELECT o.id, c.id FROM jn_orders o JOIN jn_customers c ON qty = max_qty EMIT CHA
 < ["o3","bo"]
 < ["o9","ana"]
 SELECT city, WINDOWSTART, SUM(qty) FROM jn_orders JOIN jn_customers c ON customer = c.id
-  WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY city EMIT FINAL;
+  WINDOW TUMBLING (SIZE 1 MINUTE, GRACE PERIOD 0 SECONDS) GROUP BY city EMIT FINAL;
 ~ ["Oslo",0,2]
 ~ ["Rome",0,3]
 

@@ -82,8 +82,11 @@ class QueryChainsIT {
               + " FINAL",
           "TABLE $HOPPED"
               + WINDOWED
-              + "$COPY WINDOW HOPPING (SIZE 6 SECONDS, ADVANCE BY 2 SECONDS) GROUP BY k EMIT FINAL",
-          "TABLE $SESSIONS" + WINDOWED + "$COPY WINDOW SESSION (3 SECONDS) GROUP BY k EMIT FINAL");
+              + "$COPY WINDOW HOPPING (SIZE 6 SECONDS, ADVANCE BY 2 SECONDS, GRACE PERIOD 0"
+              + " SECONDS) GROUP BY k EMIT FINAL",
+          "TABLE $SESSIONS"
+              + WINDOWED
+              + "$COPY WINDOW SESSION (3 SECONDS, GRACE PERIOD 0 SECONDS) GROUP BY k EMIT FINAL");
 
   private enum Way {
     LIVE,

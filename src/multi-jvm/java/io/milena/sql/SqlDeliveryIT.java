@@ -101,7 +101,7 @@ class SqlDeliveryIT {
     client.execute(
         """
         CREATE TABLE ${n} WITH (PARTITIONS = 1) AS
-        SELECT k, COUNT(*) c FROM ${n}A WINDOW TUMBLING (SIZE 10 SECONDS) GROUP BY k EMIT FINAL\
+        SELECT k, COUNT(*) c FROM ${n}A WINDOW TUMBLING (SIZE 10 SECONDS, GRACE PERIOD 0 SECONDS) GROUP BY k EMIT FINAL\
         """);
     inTransaction(producer -> List.of(at("A", 0, 0), at("A", 0, 10)).forEach(producer::send));
     // The first window closes only when the other partitions are idle.

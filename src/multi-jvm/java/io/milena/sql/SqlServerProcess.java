@@ -10,6 +10,7 @@ import io.milena.connect.Scripts;
 import io.milena.http.peer.HttpAddressApi;
 import io.milena.network.peer.PrivateClient;
 import io.milena.node.Await;
+import io.milena.sql.cli.SqlLibraries;
 import io.milena.sql.client.ServerDirectory;
 import io.milena.sql.client.SqlClient;
 import java.io.File;
@@ -109,6 +110,21 @@ public final class SqlServerProcess implements AutoCloseable {
     // A test run that is interrupted must not leave a server behind.
     Runtime.getRuntime().addShutdownHook(new Thread(this::sendKill));
     command(0, "sql start --daemon", options);
+  }
+
+  /** Like {@link #start}, with the built checkout of another release. */
+  public void startRelease(Path checkout) throws Exception {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::sendKill));
+    var _ = SqlLibraries.install(checkout);
+    new Scripts(
+            Map.of(
+                "MILENA_SQL_DATA",
+                directory.path().toString(),
+                "MILENA_BOOTSTRAP",
+                bootstrap,
+                "MILENA_SQL_LIBRARIES",
+                SqlLibraries.install().getParent().toString()))
+        .run(0, checkout.resolve("bin/milena") + " sql start --daemon");
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.milena.sql;
 
 import io.milena.sql.model.Definition;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Parser;
@@ -36,8 +37,8 @@ public final class TestCatalog implements Catalog {
   public Translation translate(String statement) {
     return switch (parse(statement)) {
       case Statement.Select select -> Translator.select(select.query(), this);
-      case Statement.CreateAs create -> Translator.createAs(create, this);
-      case Statement.InsertSelect insert -> Translator.insertInto(insert, this);
+      case Statement.CreateAs create -> Translator.createAs(create, PlanVersion.LATEST, this);
+      case Statement.InsertSelect insert -> Translator.insertInto(insert, PlanVersion.LATEST, this);
       default -> throw new AssertionError("The statement has no query: " + statement);
     };
   }

@@ -45,6 +45,7 @@ public record Finding(
     NODE,
     TOPIC,
     PIPELINE,
+    QUERY,
     GROUP
   }
 

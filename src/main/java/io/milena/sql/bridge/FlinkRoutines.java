@@ -6,7 +6,6 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.function.Aggregator;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Routine;
-import io.milena.sql.plan.RowCounters;
 import io.milena.sql.plan.Translation;
 import java.util.List;
 import org.apache.flink.table.api.DataTypes;
@@ -34,31 +33,40 @@ public final class FlinkRoutines {
 
   /** Registers the routines, in an order in which each refers only to earlier ones. */
   public static void register(
-      StreamTableEnvironment tables, Translation translation, RowCounters.Locator counters) {
-    translation.routines().forEach((name, routine) -> register(tables, name, routine, counters));
+      StreamTableEnvironment tables, Translation translation, Rejections.Locator rejections) {
+    FlinkValues flink = new FlinkValues(translation.version());
+    translation
+        .routines()
+        .forEach((name, routine) -> register(tables, name, routine, flink, rejections));
   }
 
   private static void register(
-      StreamTableEnvironment tables, String name, Routine routine, RowCounters.Locator counters) {
+      StreamTableEnvironment tables,
+      String name,
+      Routine routine,
+      FlinkValues flink,
+      Rejections.Locator rejections) {
     switch (routine) {
       case Routine.Scalar scalar ->
-          tables.createTemporarySystemFunction(name, new Scalar(counters, new Opaque<>(scalar)));
+          tables.createTemporarySystemFunction(
+              name, new Scalar(flink, rejections, new Opaque<>(scalar)));
       case Routine.Table table ->
           tables.createTemporarySystemFunction(
-              name, new Table(counters, new Opaque<>(table.rows())));
+              name, new Table(flink, rejections, new Opaque<>(table.rows())));
       case Routine.Aggregate aggregate ->
-          tables.createTemporarySystemFunction(name, new Aggregate(new Opaque<>(aggregate)));
+          tables.createTemporarySystemFunction(name, new Aggregate(flink, new Opaque<>(aggregate)));
       case Routine.Operator operator ->
-          ProcessorOperator.register(tables, name, operator, counters);
-      case Routine.Skip _ -> tables.createTemporarySystemFunction(name, new Skip(counters));
+          ProcessorOperator.register(tables, name, operator, flink, rejections);
+      case Routine.Skip _ -> tables.createTemporarySystemFunction(name, new Skip(rejections));
     }
   }
 
-  private static TypeInference.Builder signature(List<SqlType> arguments, SqlType result) {
-    DataType[] types = arguments.stream().map(FlinkTypes::of).toArray(DataType[]::new);
+  private static TypeInference.Builder signature(
+      FlinkValues flink, List<SqlType> arguments, SqlType result) {
+    DataType[] types = arguments.stream().map(flink::type).toArray(DataType[]::new);
     return TypeInference.newBuilder()
         .inputTypeStrategy(InputTypeStrategies.explicitSequence(types))
-        .outputTypeStrategy(TypeStrategies.explicit(FlinkTypes.of(result)));
+        .outputTypeStrategy(TypeStrategies.explicit(flink.type(result)));
   }
 
   private static List<SqlType> inputs(Routine.Scalar routine) {
@@ -67,18 +75,21 @@ public final class FlinkRoutines {
 
   /** Calls a {@link Routine.Scalar}. */
   public static final class Scalar extends ScalarFunction {
-    private final Opaque<RowCounters.Locator> counters;
+    private final FlinkValues flink;
+    private final Opaque<Rejections.Locator> rejections;
     private final Opaque<Routine.Scalar> routine;
     private transient @Nullable Invocation invocation;
 
-    private Scalar(RowCounters.Locator counters, Opaque<Routine.Scalar> routine) {
-      this.counters = new Opaque<>(counters);
+    private Scalar(
+        FlinkValues flink, Rejections.Locator rejections, Opaque<Routine.Scalar> routine) {
+      this.flink = flink;
+      this.rejections = new Opaque<>(rejections);
       this.routine = routine;
     }
 
     @Override
     public TypeInference getTypeInference(DataTypeFactory factory) {
-      return signature(inputs(routine.value), routine.value.type()).build();
+      return signature(flink, inputs(routine.value), routine.value.type()).build();
     }
 
     @Override
@@ -94,20 +105,20 @@ public final class FlinkRoutines {
 
     @Override
     public void open(FunctionContext context) {
-      invocation = new Invocation(routine.value, counters.value.get());
+      invocation = new Invocation(routine.value, flink, rejections.value.get());
     }
 
     public @Nullable Object eval(@Nullable Object... arguments) {
-      return FlinkValues.toFlink(routine.value.type(), requireNonNull(invocation).call(arguments));
+      return flink.toFlink(routine.value.type(), requireNonNull(invocation).call(arguments));
     }
   }
 
   /** Implements {@link Routine.Skip}. */
   public static final class Skip extends ScalarFunction {
-    private final Opaque<RowCounters.Locator> counters;
+    private final Opaque<Rejections.Locator> rejections;
 
-    private Skip(RowCounters.Locator counters) {
-      this.counters = new Opaque<>(counters);
+    private Skip(Rejections.Locator rejections) {
+      this.rejections = new Opaque<>(rejections);
     }
 
     /** Flink must neither move nor repeat the call. */
@@ -117,19 +128,21 @@ public final class FlinkRoutines {
     }
 
     public boolean eval() {
-      counters.value.get().onSkipped();
+      rejections.value.get().onNullGroup();
       return false;
     }
   }
 
   /** Calls a {@link Routine.Table}. */
   public static final class Table extends TableFunction<Object> {
-    private final Opaque<RowCounters.Locator> counters;
+    private final FlinkValues flink;
+    private final Opaque<Rejections.Locator> rejections;
     private final Opaque<Routine.Scalar> rows;
     private transient @Nullable Invocation invocation;
 
-    private Table(RowCounters.Locator counters, Opaque<Routine.Scalar> rows) {
-      this.counters = new Opaque<>(counters);
+    private Table(FlinkValues flink, Rejections.Locator rejections, Opaque<Routine.Scalar> rows) {
+      this.flink = flink;
+      this.rejections = new Opaque<>(rejections);
       this.rows = rows;
     }
 
@@ -139,28 +152,30 @@ public final class FlinkRoutines {
 
     @Override
     public TypeInference getTypeInference(DataTypeFactory factory) {
-      return signature(inputs(rows.value), rowType()).build();
+      return signature(flink, inputs(rows.value), rowType()).build();
     }
 
     @Override
     public void open(FunctionContext context) {
-      invocation = new Invocation(rows.value, counters.value.get());
+      invocation = new Invocation(rows.value, flink, rejections.value.get());
     }
 
     public void eval(@Nullable Object... arguments) {
       if (requireNonNull(invocation).call(arguments) instanceof List<?> structs) {
-        structs.forEach(struct -> collect(FlinkValues.toFlink(rowType(), struct)));
+        structs.forEach(struct -> collect(flink.toFlink(rowType(), struct)));
       }
     }
   }
 
   /** Calls a {@link Routine.Aggregate}. */
   public static final class Aggregate extends AggregateFunction<Object, Accumulator> {
+    private final FlinkValues flink;
     private final Opaque<Routine.Aggregate> routine;
     private final Opaque<SqlType> stateType;
     private final Opaque<SqlType> resultType;
 
-    private Aggregate(Opaque<Routine.Aggregate> routine) {
+    private Aggregate(FlinkValues flink, Opaque<Routine.Aggregate> routine) {
+      this.flink = flink;
       this.routine = routine;
       this.stateType = new Opaque<>(aggregator().stateType());
       this.resultType = new Opaque<>(aggregator().resultType());
@@ -173,10 +188,10 @@ public final class FlinkRoutines {
     @Override
     public TypeInference getTypeInference(DataTypeFactory factory) {
       DataType state =
-          FlinkTypes.of(new SqlType.Struct(List.of(new SqlType.Field("value", stateType.value))));
+          flink.type(new SqlType.Struct(List.of(new SqlType.Field("value", stateType.value))));
       DataType accumulator =
           DataTypes.STRUCTURED(Accumulator.class, DataTypes.FIELD("state", state));
-      return signature(List.of(routine.value.input()), resultType.value)
+      return signature(flink, List.of(routine.value.input()), resultType.value)
           .accumulatorTypeStrategy(TypeStrategies.explicit(accumulator))
           .build();
     }
@@ -187,15 +202,15 @@ public final class FlinkRoutines {
     }
 
     public void accumulate(Accumulator accumulator, @Nullable Object argument) {
-      Object input = FlinkValues.fromFlink(routine.value.input(), argument);
+      Object input = flink.fromFlink(routine.value.input(), argument);
       if (input != null) {
-        accumulator.value = aggregator().add(accumulator.decode(stateType.value), input);
+        accumulator.value = aggregator().add(accumulator.decode(flink, stateType.value), input);
       }
     }
 
     public void retract(Accumulator accumulator, @Nullable Object argument) {
-      Object input = FlinkValues.fromFlink(routine.value.input(), argument);
-      Object state = accumulator.decode(stateType.value);
+      Object input = flink.fromFlink(routine.value.input(), argument);
+      Object state = accumulator.decode(flink, stateType.value);
       if (input != null && state != null) {
         accumulator.value = ((Aggregator.Retractable) aggregator()).remove(state, input);
       }
@@ -203,8 +218,8 @@ public final class FlinkRoutines {
 
     public void merge(Accumulator accumulator, Iterable<Accumulator> others) {
       for (Accumulator other : others) {
-        Object first = accumulator.decode(stateType.value);
-        Object second = other.copy(stateType.value);
+        Object first = accumulator.decode(flink, stateType.value);
+        Object second = other.copy(flink, stateType.value);
         accumulator.value =
             first == null ? second : second == null ? first : aggregator().merge(first, second);
       }
@@ -212,8 +227,8 @@ public final class FlinkRoutines {
 
     @Override
     public @Nullable Object getValue(Accumulator accumulator) {
-      return FlinkValues.toFlink(
-          resultType.value, aggregator().result(accumulator.decode(stateType.value)));
+      return flink.toFlink(
+          resultType.value, aggregator().result(accumulator.decode(flink, stateType.value)));
     }
   }
 
@@ -224,12 +239,13 @@ public final class FlinkRoutines {
   public static final class Accumulator {
     private @Nullable RowData state;
     private @Nullable SqlType decodedType;
+    private @Nullable FlinkValues decoder;
     private @Nullable Object value;
 
     public @Nullable RowData getState() {
       return decodedType == null
           ? state
-          : GenericRowData.of(FlinkValues.toFlink(decodedType, value));
+          : GenericRowData.of(requireNonNull(decoder).toFlink(decodedType, value));
     }
 
     public void setState(@Nullable RowData state) {
@@ -237,17 +253,18 @@ public final class FlinkRoutines {
       decodedType = null;
     }
 
-    private @Nullable Object decode(SqlType type) {
+    private @Nullable Object decode(FlinkValues flink, SqlType type) {
       if (decodedType == null) {
-        value = copy(type);
+        value = copy(flink, type);
+        decoder = flink;
         decodedType = type;
       }
       return value;
     }
 
-    private @Nullable Object copy(SqlType type) {
+    private @Nullable Object copy(FlinkValues flink, SqlType type) {
       RowData row = getState();
-      return row == null ? null : FlinkValues.field(type, row, 0);
+      return row == null ? null : flink.field(type, row, 0);
     }
   }
 }

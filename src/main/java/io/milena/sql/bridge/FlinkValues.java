@@ -1,8 +1,11 @@
 package io.milena.sql.bridge;
 
+import io.milena.sql.expression.Types;
 import io.milena.sql.expression.Values;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.plan.PlanVersion;
+import java.io.Serializable;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -14,6 +17,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.flink.table.api.DataTypes;
 import org.apache.flink.table.data.ArrayData;
 import org.apache.flink.table.data.DecimalData;
 import org.apache.flink.table.data.GenericArrayData;
@@ -23,14 +27,56 @@ import org.apache.flink.table.data.MapData;
 import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.data.StringData;
 import org.apache.flink.table.data.TimestampData;
+import org.apache.flink.table.types.DataType;
 import org.jspecify.annotations.Nullable;
 
-/** Converts between the Java values that {@link SqlType} describes and Flink's internal ones. */
-public final class FlinkValues {
-  private FlinkValues() {}
+/**
+ * Converts SQL types, and the Java values that they describe, to and from Flink's internal ones.
+ *
+ * @param version decides how times and structs are represented, on which checkpoints depend
+ */
+public record FlinkValues(PlanVersion version) implements Serializable {
+  /** Returns the nullable Flink type for a SQL type. */
+  public DataType type(SqlType type) {
+    return external(type).toInternal();
+  }
+
+  private DataType external(SqlType type) {
+    return switch (type) {
+      // Flink has no columns of the type NULL, and any other type can hold the value.
+      case Primitive.NULL, Primitive.BOOLEAN -> DataTypes.BOOLEAN();
+      case Primitive.INTEGER -> DataTypes.INT();
+      case Primitive.BIGINT -> DataTypes.BIGINT();
+      case Primitive.DOUBLE -> DataTypes.DOUBLE();
+      case Primitive.STRING, Primitive.DECIMAL -> DataTypes.STRING();
+      case Primitive.BYTES -> DataTypes.BYTES();
+      case Primitive.DATE -> DataTypes.DATE();
+      // Flink's TIME has milliseconds, whatever its precision is.
+      case Primitive.TIME -> hasNanos() ? DataTypes.BIGINT() : DataTypes.TIME(precision());
+      case Primitive.TIMESTAMP -> DataTypes.TIMESTAMP(precision());
+      case SqlType.Decimal decimal -> DataTypes.DECIMAL(decimal.precision(), decimal.scale());
+      case SqlType.ArrayOf array -> DataTypes.ARRAY(external(array.element()));
+      case SqlType.MapOf map -> DataTypes.MAP(external(map.key()), external(map.value()));
+      // Producers choose the names of fields, so Flink's generated code must not contain them.
+      case SqlType.Struct struct ->
+          DataTypes.ROW(
+              (version == PlanVersion.V2 ? struct : Types.tuple(struct.components()))
+                  .fields().stream()
+                      .map(field -> DataTypes.FIELD(field.name(), external(field.type())))
+                      .toList());
+    };
+  }
+
+  private boolean hasNanos() {
+    return version != PlanVersion.V2;
+  }
+
+  private int precision() {
+    return hasNanos() ? 9 : 3;
+  }
 
   /** Returns Flink's representation of a value. */
-  public static @Nullable Object toFlink(SqlType type, @Nullable Object value) {
+  public @Nullable Object toFlink(SqlType type, @Nullable Object value) {
     if (value == null) {
       return null;
     }
@@ -59,7 +105,7 @@ public final class FlinkValues {
     };
   }
 
-  private static Object primitiveToFlink(Primitive type, Object value) {
+  private Object primitiveToFlink(Primitive type, Object value) {
     return switch (type) {
       case NULL, BOOLEAN, INTEGER, BIGINT -> value;
       // Flink groups and joins by the bits of a value. Adding zero turns -0.0 into 0.0.
@@ -67,13 +113,20 @@ public final class FlinkValues {
       case STRING -> StringData.fromString((String) value);
       case BYTES -> Values.bytes((ByteBuffer) value);
       case DATE -> (int) ((LocalDate) value).toEpochDay();
-      case TIME -> ((LocalTime) value).get(ChronoField.MILLI_OF_DAY);
-      case TIMESTAMP -> TimestampData.fromEpochMillis(((Instant) value).toEpochMilli());
+      case DECIMAL -> StringData.fromString(SortableDecimal.encode((BigDecimal) value));
+      case TIME ->
+          hasNanos()
+              ? (Object) ((LocalTime) value).toNanoOfDay()
+              : (Object) ((LocalTime) value).get(ChronoField.MILLI_OF_DAY);
+      case TIMESTAMP ->
+          hasNanos()
+              ? TimestampData.fromInstant((Instant) value)
+              : TimestampData.fromEpochMillis(((Instant) value).toEpochMilli());
     };
   }
 
   /** Returns a row with a value of each type. */
-  public static GenericRowData toRow(List<SqlType> types, List<? extends @Nullable Object> values) {
+  public GenericRowData toRow(List<SqlType> types, List<? extends @Nullable Object> values) {
     GenericRowData row = new GenericRowData(types.size());
     for (int i = 0; i < types.size(); i++) {
       row.setField(i, toFlink(types.get(i), values.get(i)));
@@ -82,7 +135,7 @@ public final class FlinkValues {
   }
 
   /** Returns a copy of one of Flink's values. Its lists and maps are mutable. */
-  public static @Nullable Object fromFlink(SqlType type, @Nullable Object value) {
+  public @Nullable Object fromFlink(SqlType type, @Nullable Object value) {
     if (value == null) {
       return null;
     }
@@ -109,25 +162,29 @@ public final class FlinkValues {
     };
   }
 
-  private static Object primitiveFromFlink(Primitive type, Object value) {
+  private Object primitiveFromFlink(Primitive type, Object value) {
     return switch (type) {
       case NULL, BOOLEAN, INTEGER, BIGINT, DOUBLE -> value;
       case STRING -> value.toString();
       case BYTES -> ByteBuffer.wrap((byte[]) value);
       case DATE -> LocalDate.ofEpochDay((Integer) value);
-      case TIME -> LocalTime.MIDNIGHT.with(ChronoField.MILLI_OF_DAY, (Integer) value);
-      case TIMESTAMP -> Instant.ofEpochMilli(((TimestampData) value).getMillisecond());
+      case DECIMAL -> SortableDecimal.decode(value.toString());
+      case TIME ->
+          hasNanos()
+              ? LocalTime.ofNanoOfDay((Long) value)
+              : LocalTime.MIDNIGHT.with(ChronoField.MILLI_OF_DAY, (Integer) value);
+      case TIMESTAMP -> ((TimestampData) value).toInstant();
     };
   }
 
   /** Returns the leading fields of a row, one for each type. */
-  public static List<@Nullable Object> fromRow(List<SqlType> types, RowData row) {
+  public List<@Nullable Object> fromRow(List<SqlType> types, RowData row) {
     List<@Nullable Object> values = new ArrayList<>(types.size());
     types.forEach(type -> values.add(field(type, row, values.size())));
     return values;
   }
 
-  static @Nullable Object field(SqlType type, RowData row, int i) {
+  @Nullable Object field(SqlType type, RowData row, int i) {
     if (row.isNullAt(i)) {
       return null;
     }
@@ -135,12 +192,13 @@ public final class FlinkValues {
         type,
         switch (type) {
           case Primitive.NULL, Primitive.BOOLEAN -> row.getBoolean(i);
-          case Primitive.INTEGER, Primitive.DATE, Primitive.TIME -> row.getInt(i);
+          case Primitive.INTEGER, Primitive.DATE -> row.getInt(i);
+          case Primitive.TIME -> hasNanos() ? (Object) row.getLong(i) : (Object) row.getInt(i);
           case Primitive.BIGINT -> row.getLong(i);
           case Primitive.DOUBLE -> row.getDouble(i);
-          case Primitive.STRING -> row.getString(i);
+          case Primitive.STRING, Primitive.DECIMAL -> row.getString(i);
           case Primitive.BYTES -> row.getBinary(i);
-          case Primitive.TIMESTAMP -> row.getTimestamp(i, FlinkTypes.PRECISION);
+          case Primitive.TIMESTAMP -> row.getTimestamp(i, precision());
           case SqlType.Decimal decimal -> row.getDecimal(i, decimal.precision(), decimal.scale());
           case SqlType.ArrayOf _ -> row.getArray(i);
           case SqlType.MapOf _ -> row.getMap(i);
@@ -148,7 +206,7 @@ public final class FlinkValues {
         });
   }
 
-  private static List<@Nullable Object> elements(SqlType type, ArrayData array) {
+  private List<@Nullable Object> elements(SqlType type, ArrayData array) {
     List<@Nullable Object> elements = new ArrayList<>(array.size());
     for (int i = 0; i < array.size(); i++) {
       elements.add(array.isNullAt(i) ? null : fromFlink(type, element(type, array, i)));
@@ -156,15 +214,16 @@ public final class FlinkValues {
     return elements;
   }
 
-  private static Object element(SqlType type, ArrayData array, int i) {
+  private Object element(SqlType type, ArrayData array, int i) {
     return switch (type) {
       case Primitive.NULL, Primitive.BOOLEAN -> array.getBoolean(i);
-      case Primitive.INTEGER, Primitive.DATE, Primitive.TIME -> array.getInt(i);
+      case Primitive.INTEGER, Primitive.DATE -> array.getInt(i);
+      case Primitive.TIME -> hasNanos() ? (Object) array.getLong(i) : (Object) array.getInt(i);
       case Primitive.BIGINT -> array.getLong(i);
       case Primitive.DOUBLE -> array.getDouble(i);
-      case Primitive.STRING -> array.getString(i);
+      case Primitive.STRING, Primitive.DECIMAL -> array.getString(i);
       case Primitive.BYTES -> array.getBinary(i);
-      case Primitive.TIMESTAMP -> array.getTimestamp(i, FlinkTypes.PRECISION);
+      case Primitive.TIMESTAMP -> array.getTimestamp(i, precision());
       case SqlType.Decimal decimal -> array.getDecimal(i, decimal.precision(), decimal.scale());
       case SqlType.ArrayOf _ -> array.getArray(i);
       case SqlType.MapOf _ -> array.getMap(i);

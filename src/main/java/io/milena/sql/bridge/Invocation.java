@@ -1,46 +1,50 @@
 package io.milena.sql.bridge;
 
 import io.milena.sql.expression.Slot;
+import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Routine;
-import io.milena.sql.plan.RowCounters;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Evaluates an expression for the rows of one task, and counts its errors. */
+/** Evaluates an expression for the rows of one task, and reports its errors. */
 final class Invocation {
-  private static final Logger LOG = LoggerFactory.getLogger(Invocation.class);
-
   private final Routine.Scalar routine;
+  private final FlinkValues flink;
+  private final Rejections rejections;
+  private final List<Throwable> errors = new ArrayList<>();
   private final @Nullable Object[] frame;
-  private final RowCounters counters;
-  private long errors;
 
-  Invocation(Routine.Scalar routine, RowCounters counters) {
+  Invocation(Routine.Scalar routine, FlinkValues flink, Rejections rejections) {
     this.routine = routine;
-    this.counters = counters;
-    this.frame = Slot.newFrame(routine.inputs(), this::report);
+    this.flink = flink;
+    this.rejections = rejections;
+    this.frame = Slot.newFrame(routine.inputs(), errors::add);
   }
 
   @Nullable Object call(@Nullable Object[] arguments) {
     List<Slot> inputs = routine.inputs();
     for (int i = 0; i < arguments.length; i++) {
-      frame[inputs.get(i).index()] = FlinkValues.fromFlink(inputs.get(i).type(), arguments[i]);
+      frame[inputs.get(i).index()] = flink.fromFlink(inputs.get(i).type(), arguments[i]);
     }
-    return routine.evaluator().evaluate(frame);
+    Object result = routine.evaluator().evaluate(frame);
+    if (!errors.isEmpty()) {
+      report();
+    }
+    return result;
   }
 
-  /** Logs the errors 1, 2, 4, 8 and so on. Their messages can contain data, so they are omitted. */
-  private void report(Throwable error) {
-    counters.onError(error);
-    errors++;
-    if (Long.bitCount(errors) == 1) {
-      LOG.info(
-          "Errors in an expression of the columns {} have made {} values NULL: {}",
-          routine.inputs().stream().map(Slot::name).toList(),
-          errors,
-          error.getClass().getSimpleName());
-    }
+  /**
+   * Runs after the evaluation, because an enclosing function would catch the failure of the job.
+   */
+  private void report() {
+    List<Slot> inputs = routine.inputs();
+    Throwable first = errors.getFirst();
+    errors.clear();
+    rejections.onError(
+        first,
+        new SqlType.Struct(
+            inputs.stream().map(slot -> new SqlType.Field(slot.name(), slot.type())).toList()),
+        inputs.stream().map(slot -> frame[slot.index()]).toList());
   }
 }

@@ -6,7 +6,6 @@ import io.milena.sql.expression.Types;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.plan.Routine;
-import io.milena.sql.plan.RowCounters;
 import io.milena.sql.state.Horizon;
 import io.milena.sql.state.Processor;
 import java.io.Serializable;
@@ -58,12 +57,15 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
   private static final long TIMER_RESOLUTION_MS = Duration.ofHours(1).toMillis();
 
   private final Opaque<Routine.Operator> routine;
-  private final Opaque<RowCounters.Locator> counters;
+  private final FlinkValues flink;
+  private final Opaque<Rejections.Locator> rejections;
   private transient @Nullable ListState<Long> savedHorizon;
   private transient @Nullable Keyed context;
 
-  private ProcessorOperator(Opaque<Routine.Operator> routine, RowCounters.Locator counters) {
-    this.counters = new Opaque<>(counters);
+  private ProcessorOperator(
+      Opaque<Routine.Operator> routine, FlinkValues flink, Rejections.Locator rejections) {
+    this.flink = flink;
+    this.rejections = new Opaque<>(rejections);
     this.routine = routine;
   }
 
@@ -73,15 +75,20 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
       StreamTableEnvironment tables,
       String name,
       Routine.Operator routine,
-      RowCounters.Locator counters) {
+      FlinkValues flink,
+      Rejections.Locator rejections) {
     Opaque<Routine.Operator> opaque = new Opaque<>(routine);
-    DataType input = FlinkTypes.of(Types.tuple(inputTypes(routine)));
+    DataType input = flink.type(Types.tuple(inputTypes(routine)));
     DataStream<?> results =
         tables
             .<RowData>toDataStream(tables.sqlQuery(routine.sql()), input)
-            .keyBy(new Key(new Opaque<>(new BinaryRows(routine.keys()))), typeInfo(routine.keys()))
+            .keyBy(
+                new Key(new Opaque<>(new BinaryRows(flink, routine.keys()))),
+                typeInfo(flink, routine.keys()))
             .transform(
-                name, typeInfo(outputTypes(routine)), new ProcessorOperator(opaque, counters))
+                name,
+                typeInfo(flink, outputTypes(routine)),
+                new ProcessorOperator(opaque, flink, rejections))
             .uid(routine.processor().getClass().getSimpleName() + " " + name);
     tables.createTemporaryView(
         name,
@@ -101,8 +108,8 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     return Stream.concat(routine.keys().stream(), routine.results().stream()).toList();
   }
 
-  private static InternalTypeInfo<RowData> typeInfo(List<SqlType> types) {
-    return InternalTypeInfo.of((RowType) FlinkTypes.of(Types.tuple(types)).getLogicalType());
+  private static InternalTypeInfo<RowData> typeInfo(FlinkValues flink, List<SqlType> types) {
+    return InternalTypeInfo.of((RowType) flink.type(Types.tuple(types)).getLogicalType());
   }
 
   @Override
@@ -130,7 +137,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
   @Override
   public void processElement(StreamRecord<RowData> element) throws Exception {
     Keyed keyed = requireNonNull(context);
-    List<@Nullable Object> row = FlinkValues.fromRow(keyed.inputTypes, element.getValue());
+    List<@Nullable Object> row = flink.fromRow(keyed.inputTypes, element.getValue());
     int keys = routine.value.keys().size();
     long streamTime = (Long) requireNonNull(row.get(keys));
     keyed.key = row.subList(0, keys);
@@ -159,7 +166,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
   @Override
   public void onEventTime(InternalTimer<RowData, VoidNamespace> timer) {
     Keyed keyed = requireNonNull(context);
-    keyed.key = FlinkValues.fromRow(routine.value.keys(), timer.getKey());
+    keyed.key = flink.fromRow(routine.value.keys(), timer.getKey());
     keyed.input = null;
     routine.value.processor().expire(keyed);
   }
@@ -170,15 +177,17 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
   /** Converts values to binary rows, which are equal if their values are. */
   private static final class BinaryRows implements Serializable {
     private final List<SqlType> types;
+    private final FlinkValues flink;
     private final RowDataSerializer serializer;
 
-    BinaryRows(List<SqlType> types) {
+    BinaryRows(FlinkValues flink, List<SqlType> types) {
+      this.flink = flink;
       this.types = types;
-      this.serializer = typeInfo(types).toRowSerializer();
+      this.serializer = typeInfo(flink, types).toRowSerializer();
     }
 
     RowData of(List<? extends @Nullable Object> values) {
-      return serializer.toBinaryRow(FlinkValues.toRow(types, values)).copy();
+      return serializer.toBinaryRow(flink.toRow(types, values)).copy();
     }
   }
 
@@ -191,7 +200,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
 
     @Override
     public RowData getKey(RowData row) {
-      return keys.value.of(FlinkValues.fromRow(keys.value.types, row));
+      return keys.value.of(keys.value.flink.fromRow(keys.value.types, row));
     }
   }
 
@@ -199,7 +208,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     private final List<SqlType> inputTypes = inputTypes(routine.value);
     private final List<SqlType> outputTypes = outputTypes(routine.value);
     private final SqlType.MapOf type = routine.value.processor().stateType();
-    private final BinaryRows names = new BinaryRows(List.of(type.key()));
+    private final BinaryRows names = new BinaryRows(flink, List.of(type.key()));
     private final Horizon horizon;
     private final MapState<RowData, RowData> state;
     private final InternalTimerService<VoidNamespace> timers;
@@ -212,7 +221,9 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
           getRuntimeContext()
               .getMapState(
                   new MapStateDescriptor<>(
-                      "entries", typeInfo(List.of(type.key())), typeInfo(List.of(type.value()))));
+                      "entries",
+                      typeInfo(flink, List.of(type.key())),
+                      typeInfo(flink, List.of(type.value()))));
       this.timers =
           getInternalTimerService(
               "expiration", VoidNamespaceSerializer.INSTANCE, ProcessorOperator.this);
@@ -225,7 +236,16 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
 
     @Override
     public void onError(Throwable error) {
-      counters.value.get().onError(error);
+      rejections.value.get().onError(error, Types.tuple(inputTypes), inputValues());
+    }
+
+    @Override
+    public void onExpired() {
+      rejections.value.get().onExpired(Types.tuple(inputTypes), inputValues());
+    }
+
+    private List<?> inputValues() {
+      return flink.fromRow(inputTypes, requireNonNull(input).getValue());
     }
 
     @Override
@@ -236,7 +256,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     @Override
     public @Nullable Object get(Object name) {
       RowData value = unchecked(() -> state.get(names.of(List.of(name))));
-      return value == null ? null : FlinkValues.field(type.value(), value, 0);
+      return value == null ? null : flink.field(type.value(), value, 0);
     }
 
     @Override
@@ -244,15 +264,15 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
       Map<Object, Object> entries = new LinkedHashMap<>();
       for (Map.Entry<RowData, RowData> entry : unchecked(state::entries)) {
         entries.put(
-            requireNonNull(FlinkValues.field(type.key(), entry.getKey(), 0)),
-            requireNonNull(FlinkValues.field(type.value(), entry.getValue(), 0)));
+            requireNonNull(flink.field(type.key(), entry.getKey(), 0)),
+            requireNonNull(flink.field(type.value(), entry.getValue(), 0)));
       }
       return entries;
     }
 
     @Override
     public void put(Object name, Object value) {
-      RowData row = GenericRowData.of(FlinkValues.toFlink(type.value(), value));
+      RowData row = GenericRowData.of(flink.toFlink(type.value(), value));
       ThrowingRunnable.unchecked(() -> state.put(names.of(List.of(name)), row)).run();
     }
 
@@ -286,7 +306,7 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
     private void collect(RowKind kind, List<@Nullable Object> values) {
       List<@Nullable Object> all = new ArrayList<>(key);
       all.addAll(values);
-      GenericRowData row = FlinkValues.toRow(outputTypes, all);
+      GenericRowData row = flink.toRow(outputTypes, all);
       row.setRowKind(kind);
       output.collect(input == null ? new StreamRecord<>(row) : input.copy(row));
     }

@@ -2,9 +2,11 @@ package io.milena.sql.catalog;
 
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.PlanVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +42,12 @@ public record StoredQuery(
     boolean isPaused,
     @Nullable String planVersion) {
 
-  /**
-   * The only version that this release runs. A change to the columns, the operators or the state of
-   * a translation needs a new one, because checkpoints and records depend on them.
-   */
-  public static final String PLAN_VERSION = "V2";
+  /** Returns the rules of the translation, unless this release lacks them. */
+  public Optional<PlanVersion> knownVersion() {
+    return Stream.of(PlanVersion.values())
+        .filter(each -> each.name().equals(planVersion))
+        .findFirst();
+  }
 
   /** Rejects an incomplete entry of the metastore, and a UUID that is not safe as a file name. */
   public StoredQuery {

@@ -27,6 +27,9 @@ import org.apache.kafka.common.config.TopicConfig;
  */
 public final class TopicCatalog implements Catalog {
 
+  /** The number of records from each end of a topic from which its columns are inferred. */
+  private static final int SAMPLED_RECORDS = 5_000;
+
   private final Cluster cluster;
   private final Metastore.Snapshot stored;
   private final Predicate<String> isOwner;
@@ -141,7 +144,19 @@ public final class TopicCatalog implements Catalog {
             .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
             .contains(TopicConfig.CLEANUP_POLICY_COMPACT);
     try {
-      return TopicInference.infer(name, isCompacted, cluster.sample(topic), cluster.schemas());
+      Definition inferred =
+          TopicInference.infer(
+              name, isCompacted, cluster.sample(topic, SAMPLED_RECORDS), cluster.schemas());
+      if (inferred.kind() == Definition.Kind.TABLE
+          && !isCompacted
+          && topic.operations().contains(AclOperation.DESCRIBE_CONFIGS)
+          && cluster.startOffsets(topic.partitions()).values().stream()
+              .anyMatch(start -> start > 0)) {
+        throw new StatementException(
+            "Topic '%s' is a captured table, but it is not compacted and has lost its oldest records, so rows can be missing. Set its cleanup.policy to compact and take a new snapshot, or declare it with CREATE TABLE to read the remaining rows."
+                .formatted(name));
+      }
+      return inferred;
     } catch (InvalidPayloadException unusable) {
       throw new StatementException(
           "Cannot derive the columns of topic '%s': %s. Declare them with CREATE STREAM."

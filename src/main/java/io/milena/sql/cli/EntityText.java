@@ -89,7 +89,16 @@ final class EntityText {
   private static List<String> queries(JsonNode queries) {
     Table table =
         new Table(
-            "ID", "STATE", "SINK", "LAG", "RECORDS/S", "SKIPPED", "LATE", "ERRORS", "CHECKPOINT");
+            "ID",
+            "STATE",
+            "SINK",
+            "LAG",
+            "DELAY",
+            "RECORDS/S",
+            "SKIPPED",
+            "LATE",
+            "ERRORS",
+            "CHECKPOINT");
     List<String> failures = new ArrayList<>();
     for (JsonNode query : queries) {
       JsonNode age = query.path("checkpointAgeMs");
@@ -98,6 +107,9 @@ final class EntityText {
           query.path("state").asText(),
           query.at("/sinks/0").asText(),
           query.path("lag").asText("-"),
+          query.path("delayMs").isNumber()
+              ? Duration.ofMillis(query.path("delayMs").asLong()).toSeconds() + " s"
+              : "-",
           query.path("recordsPerSecond").asText(),
           query.path("skippedRecords").asText(),
           query.path("lateRecords").asText(),

@@ -7,6 +7,7 @@ import io.milena.sql.flink.JobPlanner;
 import io.milena.sql.flink.Offsets;
 import io.milena.sql.flink.ResultBuffer;
 import io.milena.sql.flink.RunningJob;
+import io.milena.sql.flink.Tolerance;
 import io.milena.sql.format.RecordText;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.CachedSchemas;
@@ -99,23 +100,42 @@ final class ClientQueries {
         late.addAll(persistent.graph().awaitStatements(scan.definition().topic()));
       }
     }
+    String incomplete =
+        "The result would be incomplete, because %s had not caught up. See SHOW QUERIES."
+            .formatted(String.join(", ", late));
+    if (!late.isEmpty() && !toleratesErrors(request)) {
+      throw new StatementException(
+          incomplete + " Try again, or SET 'errors.tolerance' = 'all' to read the rows so far.");
+    }
     if (translation.direct() == null) {
       runJob(request, translation, sink);
     } else {
       pull(request, translation, translation.direct(), sink);
     }
     if (!late.isEmpty()) {
-      sink.warning(
-          "The result may be incomplete, because %s had not caught up. See SHOW QUERIES."
-              .formatted(String.join(", ", late)));
+      sink.warning(incomplete);
+    }
+  }
+
+  private static boolean toleratesErrors(Request request) {
+    return Setting.toleratesErrors(request.session().settings());
+  }
+
+  /** Fails a query that has skipped records. */
+  private static void requireNone(List<String> warnings) {
+    if (!warnings.isEmpty()) {
+      throw new StatementException(
+          "The result would be incomplete. %s Correct the columns or the query, or SET 'errors.tolerance' = 'all' to skip such records."
+              .formatted(String.join(" ", warnings)));
     }
   }
 
   private void pull(Request request, Translation translation, DirectQuery query, RowSink sink)
       throws IOException {
-    Definition definition = translation.scans().getFirst().definition();
+    Scan scan = translation.scans().getFirst();
+    Definition definition = scan.definition();
     List<List<@Nullable Object>> rows;
-    Optional<String> warning;
+    List<String> warnings = new ArrayList<>();
     try (TableCache.Lease lease = tables.lease(request.cluster(), definition)) {
       MaterializedTable table = lease.table();
       table.refresh();
@@ -124,7 +144,14 @@ final class ClientQueries {
           key == null
               ? table.rows()
               : table.lookUp(RowCodec.indexes(definition, Column.Role.KEY), key);
-      warning = table.skipped().warning();
+      table.skipped().warning().ifPresent(warnings::add);
+    }
+    SkippedRecords skipped = new SkippedRecords(request.cluster().deadLetters(), false, "invalid");
+    rows = skipped.retainValid(rows, scan.used());
+    skipped.warning().ifPresent(warnings::add);
+    boolean isStrict = !toleratesErrors(request);
+    if (isStrict) {
+      requireNone(warnings);
     }
     Translation.Output output = translation.output();
     sink.header("pull_" + UUID.randomUUID(), output.columns().subList(0, output.visible()), false);
@@ -133,12 +160,17 @@ final class ClientQueries {
     for (Iterator<List<@Nullable Object>> each = rows.iterator();
         remaining > 0 && each.hasNext(); ) {
       List<?> row = query.apply(each.next(), counters);
+      if (isStrict && counters.errors() > 0) {
+        throw new StatementException(counters.failure().orElseThrow());
+      }
       if (row != null) {
         sink.row(row.subList(0, output.visible()), false);
         remaining--;
       }
     }
-    var _ = send(warning, sink);
+    for (String warning : warnings) {
+      sink.warning(warning);
+    }
     var _ = send(counters.warning(), sink);
   }
 
@@ -157,26 +189,27 @@ final class ClientQueries {
     try {
       JobContext context =
           new JobContext(
+              translation,
               request.cluster(),
               tables,
-              new SkippedRecords(request.cluster().deadLetters(), false));
-      if (translation.mode() == Mode.PUSH) {
-        context = context.waitingFor(persistent.graph());
-      }
+              Tolerance.of(toleratesErrors(request)),
+              translation.mode() == Mode.PUSH ? persistent.graph() : null);
       List<Topic> topics =
           translation.scans().stream()
               .map(scan -> request.cluster().require(scan.definition().topic(), AclOperation.READ))
               .toList();
-      job =
-          flink.submit(
-              JobPlanner.forClient(translation, context, offsets(request, translation, topics)));
+      job = flink.submit(JobPlanner.forClient(context, offsets(request, translation, topics)));
       Translation.Output output = translation.output();
       if (output.updating()) {
         sink.updatesBy(output.key());
       }
       sink.header(
           id, output.columns().subList(0, output.visible()), translation.mode() == Mode.PUSH);
-      deliver(whileAllowed(id, request.cluster(), topics), job, context, translation, sink);
+      // A push query never has a final result, so a warning suffices if its client gets it.
+      boolean isStrict =
+          !toleratesErrors(request) && (translation.mode() == Mode.ONE_SHOT || !sink.hasWarnings());
+      deliver(
+          whileAllowed(id, request.cluster(), topics), job, context, translation, isStrict, sink);
     } finally {
       running.remove(id);
       if (job == null) {
@@ -250,6 +283,7 @@ final class ClientQueries {
       RunningJob job,
       JobContext context,
       Translation translation,
+      boolean isStrict,
       RowSink sink)
       throws IOException, InterruptedException {
     Translation.Output output = translation.output();
@@ -257,7 +291,8 @@ final class ClientQueries {
     ResultBuffer results = context.results();
     job.end().thenRun(results::wakeUp);
     Set<String> warnings = new HashSet<>();
-    boolean hasReportedErrors = false;
+    // Other errors have skipped their rows, and are reported with those.
+    boolean hasReportedErrors = !context.makesErrorsNull();
     long remaining = Objects.requireNonNullElse(output.limit(), Long.MAX_VALUE);
     while (remaining > 0 && isOpen.getAsBoolean() && !(job.end().isDone() && results.isEmpty())) {
       ResultBuffer.Change change = results.poll(Duration.ZERO);
@@ -271,10 +306,16 @@ final class ClientQueries {
         sink.flush();
         change = results.poll(POLL_TIMEOUT);
       }
+      if (isStrict && context.hasSkipped()) {
+        requireNone(context.warnings());
+      }
       if (change != null) {
         sink.row(visible(change, output), change.isDeletion());
         remaining--;
       }
+    }
+    if (isStrict && remaining > 0) {
+      requireNone(context.warnings());
     }
     warn(job, context, warnings, sink);
     if (!hasReportedErrors) {
@@ -298,9 +339,7 @@ final class ClientQueries {
   private static void warn(RunningJob job, JobContext context, Set<String> sent, RowSink sink)
       throws IOException {
     List<String> warnings =
-        Stream.concat(
-                context.allSkipped().stream().flatMap(skipped -> skipped.warning().stream()),
-                Stream.ofNullable(job.report().problem()))
+        Stream.concat(context.warnings().stream(), Stream.ofNullable(job.report().problem()))
             .toList();
     for (String warning : warnings) {
       if (sent.add(warning)) {

@@ -12,6 +12,7 @@ import io.milena.sql.catalog.StoredType;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.format.SchemaLookup;
 import io.milena.sql.format.SchemaTypes;
+import io.milena.sql.format.TopicInference;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Column;
@@ -19,6 +20,7 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
@@ -35,7 +37,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -46,6 +47,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes the statements that change what is stored, one at a time. */
 final class Definitions {
+
+  private static final int DECLARED_SAMPLE_RECORDS = 32;
 
   private final Metastore metastore;
   private final PersistentQueries persistent;
@@ -87,7 +90,8 @@ final class Definitions {
     Translation.Sink sink =
         Declarations.declare(
             create, (topic, format, isKey) -> registeredColumns(request, topic, format, isKey));
-    Definition definition = sink.definition();
+    Definition definition =
+        sink.definition().withDefaults(foundOptions(request, sink.definition()));
     if (existing != null && !writers(request, existing.definition()).isEmpty()) {
       throw new SqlException(
           create.position(), "A query writes to " + create.name() + ".", "TERMINATE it first.");
@@ -111,6 +115,23 @@ final class Definitions {
         request,
         new StoredSource(definition, request.text(), create.readOnly(), request.user().name()));
     return created(request, label(definition), null);
+  }
+
+  /**
+   * Returns what the records of a declared stream or table imply for the formats of the results of
+   * its queries.
+   */
+  private static Map<String, String> foundOptions(Request request, Definition declared) {
+    Cluster cluster = request.cluster();
+    return cluster
+        .find(declared.topic())
+        .filter(topic ->
+            topic.operations().contains(AclOperation.READ)
+                && (declared.valueFormat() == Format.JSON || declared.valueFormat().hasSchema()))
+        .map(topic ->
+            TopicInference.optionsFor(
+                declared, cluster.sample(topic, DECLARED_SAMPLE_RECORDS), cluster.schemas()))
+        .orElse(Map.of());
   }
 
   /** Returns whether an earlier statement of a dry run would have created a topic. */
@@ -163,9 +184,17 @@ final class Definitions {
         && isKept(request, existing, create.ifExists(), create.kind(), create.name())) {
       return Entities.status(request, label(existing.definition()) + " already exists.", null);
     }
+    // A replacement continues in the topic and in the savepoint of its predecessor.
+    PlanVersion version =
+        existing == null
+            ? PlanVersion.LATEST
+            : writers(request, existing.definition()).stream()
+                .findFirst()
+                .flatMap(StoredQuery::knownVersion)
+                .orElse(PlanVersion.LATEST);
     Translation translation =
         Setting.applyCache(
-            Translator.createAs(create, request.catalog()), request.session().settings());
+            Translator.createAs(create, version, request.catalog()), request.session().settings());
     Translation.Sink sink = requireNonNull(translation.sink());
     Definition definition = sink.definition();
     String prefix =
@@ -176,13 +205,16 @@ final class Definitions {
       requireSameTopicForReaders(request, existing.definition(), definition, create.position());
       Replacements.requireCompatible(existing.definition(), definition, create.position());
     }
-    String warning = "";
+
     if (definition.kind() == Definition.Kind.TABLE) {
       requireEmptyTopic(request, definition, create.position());
     } else if (query.startOffsets().isEmpty() && hasEarlierRecords(request, definition)) {
-      warning =
-          " Warning: Topic '%s' already has records. The query reads from the beginning, so it repeats any rows that an earlier query has written there."
-              .formatted(definition.topic());
+      throw new SqlException(
+          create.position(),
+          "Topic '%s' already has records. The query reads from the beginning, so it would repeat any rows that an earlier query has written there."
+              .formatted(definition.topic()),
+          "Choose another KAFKA_TOPIC, or SET 'auto.offset.reset' = 'latest'. To add the rows"
+              + " nevertheless, declare a stream on the topic and use INSERT INTO ... SELECT.");
     }
     var _ = new RowCodec(definition, request.cluster().schemas());
     PersistentQueries.Prepared job = persistent.prepare(request.user(), query, translation);
@@ -191,23 +223,24 @@ final class Definitions {
     registerSchemas(request, definition);
     store(request, new StoredSource(definition, request.text(), false, request.user().name()));
     start(request, job);
-    String what = label(definition) + " with query " + query.id();
-    return Entities.status(
-        request,
-        createdMessage(request, what) + warning + lookupWarning(request, query),
-        query.id());
+    return created(request, label(definition) + " with query " + query.id(), query.id());
   }
 
-  private String lookupWarning(Request request, StoredQuery query) {
-    return query.joinedTables().stream()
-        .filter(table ->
-            request.stored().queries().values().stream()
-                .filter(writer -> !persistent.canAwait(writer))
-                .anyMatch(writer -> writer.sink().topic().equals(table.topic())))
-        .map(table ->
-            " Warning: A query in another process writes %s, so the join misses the updates that it has not written yet. Join that query's source if this matters."
-                .formatted(table.name()))
-        .collect(Collectors.joining());
+  /** A join can wait only for the queries of its own server. */
+  private void requireLocalWriters(Request request, StoredQuery query, Position position) {
+    for (Definition table : query.joinedTables()) {
+      if (!Setting.toleratesErrors(query.properties())
+          && request.stored().queries().values().stream()
+              .anyMatch(writer ->
+                  !persistent.canAwait(writer) && writer.sink().topic().equals(table.topic()))) {
+        throw new SqlException(
+            position,
+            "A query in another process writes %s, so the join would miss the updates that it has not written yet."
+                .formatted(table.name()),
+            "Create both queries on one server, or accept that with SET 'errors.tolerance' ="
+                + " 'all'.");
+      }
+    }
   }
 
   /** A query keeps the definitions with which it was created, so it would read the old topic. */
@@ -276,7 +309,7 @@ final class Definitions {
           position,
           "Query %s cannot be replaced. Only a query without state can be, by one that reads and writes the same topics."
               .formatted(previous.id()),
-          "Run DROP %s %s DELETE TOPIC and create it again, or choose another name."
+          "Create the new query under another name, let its sinks write to empty targets, and then DROP %s %s. Do not reuse the topic: its readers would keep the rows that the new query does not produce."
               .formatted(old.kind(), old.name()));
     }
     return query.replacing(previous);
@@ -292,7 +325,7 @@ final class Definitions {
       return Entities.status(
           request, "Query " + applied.get().id() + " already exists.", applied.get().id());
     }
-    Translation translation = Translator.insertInto(insert, request.catalog());
+    Translation translation = Translator.insertInto(insert, PlanVersion.LATEST, request.catalog());
     Definition target = requireNonNull(translation.sink()).definition();
     requireWritable(request, target, insert.position());
     String id =
@@ -382,21 +415,24 @@ final class Definitions {
       }
     }
     request.cluster().find(sink.topic()).ifPresent(topic -> topic.require(AclOperation.WRITE));
-    return new StoredQuery(
-        id,
-        UUID.randomUUID().toString(),
-        persistent.serverId(),
-        request.user().name(),
-        request.text(),
-        request.catalog().resolved(),
-        request.stored().customTypes(),
-        sink,
-        sources,
-        topicIds,
-        Map.copyOf(request.session().settings()),
-        startOffsets,
-        false,
-        StoredQuery.PLAN_VERSION);
+    StoredQuery query =
+        new StoredQuery(
+            id,
+            UUID.randomUUID().toString(),
+            persistent.serverId(),
+            request.user().name(),
+            request.text(),
+            request.catalog().resolved(),
+            request.stored().customTypes(),
+            sink,
+            sources,
+            topicIds,
+            Setting.forNewQuery(request.session().settings()),
+            startOffsets,
+            false,
+            translation.version().name());
+    requireLocalWriters(request, query, position);
+    return query;
   }
 
   /**
@@ -627,6 +663,10 @@ final class Definitions {
       if (control.action() == Statement.QueryAction.TERMINATE) {
         persistent.terminate(query);
       } else {
+        if (control.action() == Statement.QueryAction.RESUME
+            && Setting.toleratesErrors(request.session().settings())) {
+          persistent.acceptDowntime(query);
+        }
         persistent.update(query.withPaused(control.action() == Statement.QueryAction.PAUSE));
       }
     }

@@ -8,12 +8,13 @@ import io.milena.sql.catalog.StoredSource;
 import io.milena.sql.catalog.TopicCatalog;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
+import io.milena.sql.flink.Tolerance;
 import io.milena.sql.function.Functions;
 import io.milena.sql.function.SqlFunction;
-import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Statement;
@@ -185,8 +186,10 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
     Translation translation =
         switch (statement) {
           case Statement.Select select -> Translator.select(select.query(), request.catalog());
-          case Statement.CreateAs create -> Translator.createAs(create, request.catalog());
-          case Statement.InsertSelect insert -> Translator.insertInto(insert, request.catalog());
+          case Statement.CreateAs create ->
+              Translator.createAs(create, PlanVersion.LATEST, request.catalog());
+          case Statement.InsertSelect insert ->
+              Translator.insertInto(insert, PlanVersion.LATEST, request.catalog());
           default ->
               throw new SqlException(
                   statement.position(), "This statement has no plan.", "EXPLAIN a query.");
@@ -206,12 +209,11 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
     Entities.addFields(
         description, translation.output().columns().subList(0, translation.output().visible()));
     JobContext unused =
-        new JobContext(
-            request.cluster(), tables, new SkippedRecords(request.cluster().deadLetters(), false));
+        new JobContext(translation, request.cluster(), tables, Tolerance.of(false), null);
     description.put(
         "executionPlan",
         translation.direct() == null
-            ? JobPlanner.explain(translation, unused)
+            ? JobPlanner.explain(unused)
             : "The server reads the table's current rows from memory, without a Flink job.");
     return Entities.of(request, "queryDescription").set("queryDescription", description);
   }

@@ -6,6 +6,7 @@ import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.catalog.Metastore;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.http.QueryHealth;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
@@ -190,6 +191,11 @@ public final class Engine implements AutoCloseable {
           throw new SqlException(
               other.position(), "This statement returns no rows.", "Send it to /ksql.");
     }
+  }
+
+  /** Returns the health of this server's persistent queries, whoever owns them. */
+  public List<QueryHealth> health() {
+    return persistent.health();
   }
 
   /** Stops a SELECT or PRINT of a user. Returns whether it was running. */

@@ -112,12 +112,13 @@ final class Entities {
             .put("queryType", "PERSISTENT")
             .put("queryString", query.statement() + ";")
             .put("state", status.state().name())
-            .put("processingGuarantee", Setting.GUARANTEE.in(query.properties()))
+            .put("processingGuarantee", Setting.GUARANTEE.in(Setting.of(query)))
             .put("lag", status.lag())
+            .put("delayMs", status.delayMs())
             .put("recordsPerSecond", Math.round(status.recordsPerSecond() * 10) / 10.0)
-            .put("skippedRecords", status.skipped())
-            .put("lateRecords", status.late())
-            .put("expressionErrors", status.errors())
+            .put("skippedRecords", status.totals().skipped())
+            .put("lateRecords", status.totals().late())
+            .put("expressionErrors", status.totals().errors())
             .put("checkpointAgeMs", status.checkpointAgeMs());
     entity.putObject("statusCount").put(status.state().name(), 1);
     entity.putArray("sinks").add(query.sink().name());

@@ -6,6 +6,7 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.PlannedJob;
+import io.milena.sql.http.QueryHealth;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
@@ -147,6 +148,14 @@ final class PersistentQueries implements AutoCloseable {
     reconcile();
   }
 
+  /** Lets the next job of a query continue without the records that were deleted meanwhile. */
+  synchronized void acceptDowntime(StoredQuery query) {
+    QueryRun run = runs.get(query.uuid());
+    if (run != null) {
+      run.acceptDowntime();
+    }
+  }
+
   /** Removes a query and its checkpoints. */
   synchronized void terminate(StoredQuery query) {
     metastore.putQuery(query.id(), null);
@@ -283,6 +292,13 @@ final class PersistentQueries implements AutoCloseable {
   /** Returns whether the joins of this server's queries can wait for another query. */
   boolean canAwait(StoredQuery writer) {
     return writer.serverId().equals(serverId());
+  }
+
+  /** Returns the health of the queries of this server, as their owners see it. */
+  List<QueryHealth> health() {
+    return runs.values().stream()
+        .map(run -> run.status(users.apply(run.query().owner()).cluster()).health(run.query().id()))
+        .toList();
   }
 
   QueryStatus status(StoredQuery query, Cluster cluster) {

@@ -201,8 +201,9 @@ final class QueryGraph implements TableWriters {
     for (QueryRun run : upstream(topic, marks::containsKey)) {
       if (!catchUp(run, deadline)) {
         late.add(run.query().id());
+      } else {
+        behind.remove(run, marks.get(run));
       }
-      behind.remove(run, marks.get(run));
     }
     return late;
   }

@@ -15,17 +15,19 @@ import io.milena.sql.flink.PlannedJob;
 import io.milena.sql.flink.RunSettings;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.flink.TableWriters;
+import io.milena.sql.flink.Tolerance;
 import io.milena.sql.kafka.Cluster;
-import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlException;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.Checkpoints;
 import io.milena.sql.recovery.JobReport;
+import io.milena.sql.recovery.QueryTotals;
 import io.milena.sql.recovery.RunDirectory;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
@@ -34,17 +36,19 @@ import io.milena.sql.translate.Catalog;
 import io.milena.sql.translate.Translator;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.flink.util.ExceptionUtils;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.jspecify.annotations.Nullable;
@@ -78,12 +82,14 @@ final class QueryRun {
   private volatile QueryStatus.@Nullable Failure failure;
   private volatile double recordsPerSecond;
 
-  /** The last report of a job that has ended, and the records that all of those have skipped. */
-  private volatile JobReport finalReport = JobReport.NONE;
+  /** The totals, and the report of the current job up to which they count. */
+  private record Tally(QueryTotals totals, JobReport counted) {
+    Tally with(JobReport report) {
+      return new Tally(totals.plus(counted, report, System.currentTimeMillis()), report);
+    }
+  }
 
-  private final AtomicLong skippedEarlier = new AtomicLong();
-  private final AtomicLong lateEarlier = new AtomicLong();
-  private final AtomicLong errorsEarlier = new AtomicLong();
+  private volatile Tally tally;
 
   /** The number of positions that the job reports once all of its sources have started. */
   private volatile int readerCount;
@@ -91,6 +97,7 @@ final class QueryRun {
   private RunDirectory directory;
   private @Nullable String reportedProblem;
   private int failures;
+  private boolean acceptsDowntime;
   private long retryNanos = System.nanoTime();
   private long startedNanos;
   private long verifiedNanos;
@@ -109,6 +116,7 @@ final class QueryRun {
     this.tables = tables;
     this.writers = writers;
     this.directory = checkpoints.nextRun();
+    this.tally = new Tally(QueryTotals.read(checkpoints.totals()), JobReport.NONE);
   }
 
   /**
@@ -119,8 +127,9 @@ final class QueryRun {
   static Translation translate(StoredQuery query) {
     String problem;
     try {
-      Translation translation = translateStatement(query);
-      if (!StoredQuery.PLAN_VERSION.equals(query.planVersion())) {
+      Translation translation =
+          query.knownVersion().map(version -> translateStatement(query, version)).orElse(null);
+      if (translation == null) {
         problem = "It was created by a release with other query plans.";
       } else if (requireNonNull(translation.sink()).definition().equals(query.sink())) {
         return translation;
@@ -135,12 +144,12 @@ final class QueryRun {
             .formatted(query.id(), problem));
   }
 
-  private static Translation translateStatement(StoredQuery query) {
+  private static Translation translateStatement(StoredQuery query, PlanVersion version) {
     Catalog catalog = TopicCatalog.of(query.definitions());
     return switch (Parser.parse(Script.Entry.of(query.statement()), query.types())) {
       case Statement.CreateAs create ->
-          Setting.applyCache(Translator.createAs(create, catalog), query.properties());
-      case Statement.InsertSelect insert -> Translator.insertInto(insert, catalog);
+          Setting.applyCache(Translator.createAs(create, version, catalog), Setting.of(query));
+      case Statement.InsertSelect insert -> Translator.insertInto(insert, version, catalog);
       default ->
           throw new StatementException(
               "The stored statement of " + query.id() + " is not a query.");
@@ -154,7 +163,7 @@ final class QueryRun {
   }
 
   static boolean isExactlyOnce(StoredQuery query) {
-    return Setting.GUARANTEE.in(query.properties()).startsWith("exactly_once");
+    return Setting.GUARANTEE.in(Setting.of(query)).startsWith("exactly_once");
   }
 
   StoredQuery query() {
@@ -184,25 +193,38 @@ final class QueryRun {
   /** Plans the next run, which continues at the newest checkpoint. */
   PlannedJob plan(User owner, Translation translation) {
     directory = checkpoints.nextRun();
-    Cluster cluster = owner.cluster();
+    Tolerance tolerance =
+        new Tolerance(
+            Setting.toleratesErrors(query.properties()),
+            acceptsDowntime,
+            Duration.ofMillis(checkpointAgeMs().orElse(0L)));
     return JobPlanner.forTopic(
-        translation,
-        new JobContext(cluster, tables, new SkippedRecords(cluster.deadLetters(), true))
-            .waitingFor(writers),
+        new JobContext(translation, owner.cluster(), tables, tolerance, writers),
         new Offsets(startOffsets(), Map.of()),
         new RunSettings(
             "Milena SQL " + query.id(),
             directory,
             checkpoints.latest().orElse(null),
-            duration(Setting.COMMIT_INTERVAL),
+            Collections.max(
+                List.of(duration(Setting.COMMIT_INTERVAL), PromptCommits.IDLE_INTERVAL)),
             isExactlyOnce(query)
                 ? new RunSettings.Transactions(
                     transactionalIdPrefix(query), duration(Setting.TRANSACTION_TIMEOUT))
                 : null));
   }
 
+  private Optional<Long> checkpointAgeMs() {
+    return checkpoints.latestTimeMs().map(time -> Math.max(0, System.currentTimeMillis() - time));
+  }
+
+  /** Lets the next job continue without the records that were deleted, and starts it at once. */
+  void acceptDowntime() {
+    acceptsDowntime = job().isEmpty() || tally.counted().positions().isEmpty();
+    retryNanos = System.nanoTime();
+  }
+
   private Duration duration(Setting setting) {
-    return Duration.ofMillis(Long.parseLong(setting.in(query.properties())));
+    return Duration.ofMillis(Long.parseLong(setting.in(Setting.of(query))));
   }
 
   private Map<TopicPartition, Long> startOffsets() {
@@ -227,6 +249,9 @@ final class QueryRun {
     checkpoints.prune(directory);
     RunningJob started = flink.submitPersistent(planned);
     job = started;
+    if (duration(Setting.COMMIT_INTERVAL).compareTo(PromptCommits.IDLE_INTERVAL) < 0) {
+      PromptCommits.start(started, planned.context().writes(), duration(Setting.COMMIT_INTERVAL));
+    }
     startedNanos = verifiedNanos = measuredNanos = System.nanoTime();
     measuredRecords = started.report().processed();
     recordsPerSecond = 0;
@@ -309,6 +334,8 @@ final class QueryRun {
       measuredRecords = report.processed();
       measuredNanos = now;
       noteProblem(report);
+      count(report);
+      acceptsDowntime &= !isComplete(report);
       checkpoints.prune(directory);
     }
   }
@@ -332,14 +359,22 @@ final class QueryRun {
   private void onEnded(RunningJob ended) throws IOException {
     JobReport report = ended.report();
     noteProblem(report);
-    if (isComplete(report)) {
-      finalReport = report;
-    }
     job = null;
-    skippedEarlier.addAndGet(report.skipped());
-    lateEarlier.addAndGet(report.late());
-    errorsEarlier.addAndGet(report.errors());
-    directory.revokeLease();
+    try {
+      count(report);
+    } finally {
+      tally = new Tally(tally.totals(), JobReport.NONE);
+      directory.revokeLease();
+    }
+  }
+
+  private void count(JobReport report) throws IOException {
+    QueryTotals stored = tally.totals();
+    QueryTotals totals = tally.with(report).totals();
+    tally = new Tally(isComplete(report) ? totals.at(report.positions()) : totals, report);
+    if (!tally.totals().equals(stored)) {
+      tally.totals().write(checkpoints.totals());
+    }
   }
 
   /** Records a failure, and delays the next start by a time that doubles with each failure. */
@@ -390,23 +425,31 @@ final class QueryRun {
     }
   }
 
-  /** Returns the status, which takes a request for the end offsets. */
+  /** Returns the status, which takes requests for the end offsets and the next records. */
   QueryStatus status(Cluster cluster) {
+    Tally counted = tally;
     Optional<JobReport> current = job().map(RunningJob::report);
     boolean isReading = current.filter(report -> !report.positions().isEmpty()).isPresent();
-    JobReport positions = isReading ? current.orElseThrow() : finalReport;
+    QueryTotals totals = current.map(counted::with).orElse(counted).totals();
+    JobReport positions = current.filter(this::isComplete).orElse(JobReport.at(totals.positions()));
+    Long lag = null;
+    Long delayMs = null;
+    try {
+      if (!positions.positions().isEmpty()) {
+        Map<TopicPartition, Long> ends = cluster.endOffsets(positions.partitions());
+        lag = positions.lag(ends);
+        delayMs = delayMs(positions.behind(ends), cluster);
+      }
+    } catch (StatementException | KafkaException _) {
+      // The query reports the same problem as its failure.
+    }
     return new QueryStatus(
         state(current.isPresent(), isReading),
-        isComplete(positions) ? lag(positions, cluster) : null,
+        lag,
+        delayMs,
         current.isPresent() ? recordsPerSecond : 0,
-        skippedEarlier.get()
-            + current.map(report -> report.skipped() + report.skippedInTables()).orElse(0L),
-        lateEarlier.get() + current.map(JobReport::late).orElse(0L),
-        errorsEarlier.get() + current.map(JobReport::errors).orElse(0L),
-        checkpoints
-            .latestTimeMs()
-            .map(time -> Math.max(0, System.currentTimeMillis() - time))
-            .orElse(null),
+        totals.withSkipped(current.map(JobReport::skippedInTables).orElse(0L)),
+        checkpointAgeMs().orElse(null),
         failure);
   }
 
@@ -421,11 +464,8 @@ final class QueryRun {
     return hasJob ? QueryStatus.State.RUNNING : QueryStatus.State.STARTING;
   }
 
-  private static @Nullable Long lag(JobReport report, Cluster cluster) {
-    try {
-      return report.lag(cluster.endOffsets(report.partitions()));
-    } catch (StatementException _) {
-      return null; // The query reports the same problem as its failure.
-    }
+  private static long delayMs(Map<TopicPartition, Long> behind, Cluster cluster) {
+    long nowMs = System.currentTimeMillis();
+    return behind.isEmpty() ? 0 : Math.max(0, nowMs - cluster.nextTimestamp(behind).orElse(nowMs));
   }
 }

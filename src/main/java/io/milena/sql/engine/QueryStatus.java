@@ -1,24 +1,24 @@
 package io.milena.sql.engine;
 
+import io.milena.sql.http.QueryHealth;
+import io.milena.sql.recovery.QueryTotals;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The health of a persistent query.
  *
  * @param lag the number of offsets that remain to be read, or null if that is unknown
- * @param skipped the number of invalid or deleted records since the server started
- * @param late the number of records since the server started that missed the grace period
- * @param errors the number of values since the server started that an error has made NULL
+ * @param delayMs the age of the oldest unread record, or null if that is unknown
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
  * @param failure the most recent failure since the server started, even if the query has recovered
  */
 record QueryStatus(
     State state,
     @Nullable Long lag,
+    @Nullable Long delayMs,
     double recordsPerSecond,
-    long skipped,
-    long late,
-    long errors,
+    QueryTotals totals,
     @Nullable Long checkpointAgeMs,
     @Nullable Failure failure) {
 
@@ -38,6 +38,19 @@ record QueryStatus(
   record Failure(long timeMs, String message) {}
 
   static QueryStatus of(State state) {
-    return new QueryStatus(state, null, 0, 0, 0, 0, null, null);
+    return new QueryStatus(state, null, null, 0, QueryTotals.NONE, null, null);
+  }
+
+  /** Omits the failure, which can quote records. */
+  QueryHealth health(String id) {
+    return new QueryHealth(
+        id,
+        state.name().toLowerCase(Locale.ROOT),
+        lag,
+        delayMs,
+        totals.skipped(),
+        totals.late(),
+        totals.errors(),
+        totals.lastLossMs());
   }
 }

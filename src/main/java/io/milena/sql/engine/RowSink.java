@@ -31,6 +31,9 @@ public interface RowSink {
   /** Reports a problem that does not stop the query, such as skipped records. */
   void warning(String message) throws IOException;
 
+  /** Returns whether {@link #warning} reaches the client. */
+  boolean hasWarnings();
+
   /** Sends the rows so far. Without new rows, it must still detect that the client has left. */
   void flush() throws IOException;
 }

@@ -1,5 +1,6 @@
 package io.milena.sql.engine;
 
+import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Names;
 import io.milena.sql.plan.Translation;
@@ -12,8 +13,11 @@ import java.util.stream.Stream;
 /** The properties that a session can set. Flink's and Kafka's other settings are not accessible. */
 public enum Setting {
   OFFSET_RESET("auto.offset.reset", "earliest", "earliest|latest"),
-  GUARANTEE("processing.guarantee", "at_least_once", "at_least_once|exactly_once|exactly_once_v2"),
-  COMMIT_INTERVAL("commit.interval.ms", "2000", "[1-9]\\d{1,7}"),
+  GUARANTEE(
+      "processing.guarantee", "exactly_once_v2", "at_least_once|exactly_once|exactly_once_v2"),
+  COMMIT_INTERVAL("commit.interval.ms", "100", "[1-9]\\d{1,7}"),
+  /** The name and the values are those of Kafka Connect. */
+  TOLERANCE("errors.tolerance", "none", "none|all"),
   TRANSACTION_TIMEOUT("transaction.timeout.ms", "900000", "[1-9]\\d{3,8}"),
   /** Scripts for earlier releases, which also had Flink's dialect, may set this. */
   DIALECT("sql.dialect", "ksql", "ksql"),
@@ -79,6 +83,31 @@ public enum Setting {
                       : pattern.replace("|", " or ")));
     }
     return lowerCase;
+  }
+
+  /**
+   * Returns a session's settings with the defaults that a later release must not change for its
+   * query.
+   */
+  static Map<String, String> forNewQuery(Map<String, String> settings) {
+    Map<String, String> fixed = new TreeMap<>(settings);
+    Stream.of(GUARANTEE, COMMIT_INTERVAL).forEach(each -> fixed.put(each.key, each.in(settings)));
+    return fixed;
+  }
+
+  /**
+   * Returns the settings of a query. One of plan version 2 has omitted the defaults of its time.
+   */
+  static Map<String, String> of(StoredQuery query) {
+    Map<String, String> settings =
+        new TreeMap<>(Map.of(GUARANTEE.key, "at_least_once", COMMIT_INTERVAL.key, "2000"));
+    settings.putAll(query.properties());
+    return settings;
+  }
+
+  /** Returns whether the user has asked to skip whatever cannot be processed. */
+  static boolean toleratesErrors(Map<String, String> settings) {
+    return TOLERANCE.in(settings).equals("all");
   }
 
   /** Adds a record cache to a query if the settings enable one. */

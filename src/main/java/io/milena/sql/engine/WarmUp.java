@@ -4,14 +4,15 @@ import io.milena.sql.embedded.EmbeddedFlink;
 import io.milena.sql.flink.JobContext;
 import io.milena.sql.flink.JobPlanner;
 import io.milena.sql.flink.Offsets;
+import io.milena.sql.flink.Tolerance;
 import io.milena.sql.kafka.Cluster;
-import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +33,7 @@ public final class WarmUp {
    * @throws StatementException if Flink rejects the query, for example because a library is corrupt
    */
   public static void run(EmbeddedFlink flink, Cluster cluster) {
-    JobContext context =
-        new JobContext(
-            cluster, new TableCache(0), new SkippedRecords(cluster.deadLetters(), false));
+
     Translation.Output output =
         new Translation.Output(
             List.of(Column.value("n", Primitive.INTEGER)),
@@ -46,8 +45,17 @@ public final class WarmUp {
             ChangeTime.OWN);
     Translation translation =
         new Translation(
-            Mode.ONE_SHOT, "SELECT 1 AS n", List.of(), Map.of(), true, output, null, null);
-    var _ =
-        flink.submit(JobPlanner.forClient(translation, context, new Offsets(Map.of(), Map.of())));
+            Mode.ONE_SHOT,
+            PlanVersion.LATEST,
+            "SELECT 1 AS n",
+            List.of(),
+            Map.of(),
+            true,
+            output,
+            null,
+            null);
+    JobContext context =
+        new JobContext(translation, cluster, new TableCache(0), Tolerance.of(false), null);
+    var _ = flink.submit(JobPlanner.forClient(context, new Offsets(Map.of(), Map.of())));
   }
 }

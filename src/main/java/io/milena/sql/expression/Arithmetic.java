@@ -23,6 +23,9 @@ public final class Arithmetic {
   /** The places that a product keeps if it exceeds 38 digits. This leaves 12 before the point. */
   private static final int WIDE_PRODUCT_SCALE = 26;
 
+  /** The fewest places of a quotient of decimals without a precision. */
+  private static final int UNCONSTRAINED_QUOTIENT_SCALE = 20;
+
   private Arithmetic() {}
 
   static Term negate(Term operand) {
@@ -60,8 +63,22 @@ public final class Arithmetic {
             name,
             result,
             operands,
-            a -> apply(operator, Casts.toDecimal(a.get(0)), Casts.toDecimal(a.get(1)), result));
+            a ->
+                Casts.fit(
+                    apply(
+                        operator,
+                        Casts.toDecimal(a.get(0)),
+                        Casts.toDecimal(a.get(1)),
+                        result.scale()),
+                    result,
+                    RoundingMode.UNNECESSARY));
       }
+      case Primitive.DECIMAL ->
+          Term.strict(
+              name,
+              type,
+              operands,
+              a -> unconstrained(operator, Casts.toDecimal(a.get(0)), Casts.toDecimal(a.get(1))));
       case Primitive.DOUBLE ->
           Term.strict(name, type, operands, a -> apply(operator, a.real(0), a.real(1)));
       case Primitive.BIGINT ->
@@ -129,16 +146,24 @@ public final class Arithmetic {
         });
   }
 
-  private static BigDecimal apply(Operator operator, BigDecimal a, BigDecimal b, Decimal type) {
-    BigDecimal result =
-        switch (operator) {
-          case ADD -> a.add(b);
-          case SUBTRACT -> a.subtract(b);
-          case MULTIPLY -> a.multiply(b);
-          case DIVIDE -> a.divide(b, type.scale(), RoundingMode.HALF_UP);
-          default -> a.remainder(b);
-        };
-    return Casts.fit(result, type, RoundingMode.UNNECESSARY);
+  private static BigDecimal unconstrained(Operator operator, BigDecimal a, BigDecimal b) {
+    return Decimal.normalized(
+        apply(
+            operator,
+            a,
+            b,
+            Math.max(UNCONSTRAINED_QUOTIENT_SCALE, Math.max(a.scale(), b.scale()))));
+  }
+
+  private static BigDecimal apply(
+      Operator operator, BigDecimal a, BigDecimal b, int quotientScale) {
+    return switch (operator) {
+      case ADD -> a.add(b);
+      case SUBTRACT -> a.subtract(b);
+      case MULTIPLY -> a.multiply(b);
+      case DIVIDE -> a.divide(b, quotientScale, RoundingMode.HALF_UP);
+      default -> a.remainder(b);
+    };
   }
 
   /** Rejects infinity and NaN, which JSON cannot hold and which would spoil every later SUM. */

@@ -261,8 +261,9 @@ public final class Casts {
       case Primitive.DATE -> LocalDate.ofInstant(toInstant(value), ZoneOffset.UTC);
       case Primitive.TIME ->
           value instanceof String text
-              ? LocalTime.parse(text.strip()).truncatedTo(ChronoUnit.MILLIS)
+              ? LocalTime.parse(text.strip())
               : LocalTime.ofInstant((Instant) value, ZoneOffset.UTC);
+      case Primitive.DECIMAL -> Decimal.normalized(toDecimal(value));
       case Primitive.DOUBLE ->
           value instanceof Number number ? number.doubleValue() : parseDouble((String) value);
       default -> toExactNumber(value, to, exact);
@@ -353,7 +354,7 @@ public final class Casts {
     TemporalAccessor parsed = PARTIAL_TIMESTAMP.parse(((String) value).strip().replace(' ', 'T'));
     ZoneId zone = parsed.query(TemporalQueries.zone());
     return LocalDate.from(parsed)
-        .atTime(LocalTime.from(parsed).truncatedTo(ChronoUnit.MILLIS))
+        .atTime(LocalTime.from(parsed))
         .atZone(zone == null ? ZoneOffset.UTC : zone)
         .toInstant();
   }

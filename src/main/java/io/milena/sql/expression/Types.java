@@ -48,6 +48,8 @@ public final class Types {
   private static SqlType commonNumber(SqlType a, SqlType b) {
     if (a == Primitive.DOUBLE || b == Primitive.DOUBLE) {
       return Primitive.DOUBLE;
+    } else if (a == Primitive.DECIMAL || b == Primitive.DECIMAL) {
+      return Primitive.DECIMAL;
     } else if (!(a instanceof Decimal) && !(b instanceof Decimal)) {
       return Primitive.BIGINT;
     }
@@ -92,21 +94,10 @@ public final class Types {
 
   /** Replaces the decimals in a type that have more digits than a column can have. */
   static SqlType replaceOversized(SqlType type, Function<Decimal, SqlType> replacement) {
-    return switch (type) {
-      case Decimal decimal when decimal.precision() > Decimal.MAX_PRECISION ->
-          replacement.apply(decimal);
-      case ArrayOf array -> new ArrayOf(replaceOversized(array.element(), replacement));
-      case MapOf map ->
-          new MapOf(
-              replaceOversized(map.key(), replacement), replaceOversized(map.value(), replacement));
-      case Struct struct ->
-          new Struct(
-              struct.fields().stream()
-                  .map(
-                      field -> new Field(field.name(), replaceOversized(field.type(), replacement)))
-                  .toList());
-      default -> type;
-    };
+    return type.rewrite(each ->
+        each instanceof Decimal decimal && decimal.precision() > Decimal.MAX_PRECISION
+            ? replacement.apply(decimal)
+            : each);
   }
 
   /** Returns a struct for internal use, whose field names do not matter. */

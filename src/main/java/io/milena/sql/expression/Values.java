@@ -4,16 +4,15 @@ import static java.util.stream.Collectors.joining;
 
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.model.TimePatterns;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.LocalTime;
-import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +22,6 @@ public final class Values {
   /** The most characters or elements that a function adds to a value. */
   static final int MAX_GENERATED = 1_000_000;
 
-  private static final DateTimeFormatter TIMESTAMP =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS", Locale.ROOT)
-          .withZone(ZoneOffset.UTC);
-
   private Values() {}
 
   /** Returns the result of a cast to STRING. BYTES are printed in Base64. */
@@ -34,7 +29,7 @@ public final class Values {
     return switch (value) {
       case null -> "null";
       case BigDecimal number -> number.toPlainString();
-      case Instant instant -> TIMESTAMP.format(instant);
+      case Instant instant -> TimePatterns.TIMESTAMP.format(instant);
       case LocalTime time -> DateTimeFormatter.ISO_LOCAL_TIME.format(time);
       case ByteBuffer buffer -> Base64.getEncoder().encodeToString(bytes(buffer));
       case List<?> fields when type instanceof SqlType.Struct struct -> text(struct, fields);

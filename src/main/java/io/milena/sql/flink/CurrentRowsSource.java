@@ -1,10 +1,16 @@
 package io.milena.sql.flink;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toSet;
 
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.expression.Types;
+import io.milena.sql.format.Defect;
+import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.MaterializedTable;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
+import io.milena.sql.plan.Scan;
 import io.milena.sql.recovery.JobReport;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -14,6 +20,8 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import org.apache.flink.api.common.io.GenericInputFormat;
 import org.apache.flink.api.common.io.NonParallelInput;
 import org.apache.flink.core.io.GenericInputSplit;
@@ -33,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Scans the current rows of a table, or looks up its rows, which a {@link MaterializedTable} holds.
  */
-record CurrentRowsSource(Definition definition, String jobId)
+record CurrentRowsSource(Scan scan, Rows rows, String jobId)
     implements ScanTableSource, LookupTableSource {
 
   @Override
@@ -43,13 +51,13 @@ record CurrentRowsSource(Definition definition, String jobId)
 
   @Override
   public ScanRuntimeProvider getScanRuntimeProvider(ScanContext context) {
-    return InputFormatProvider.of(new Snapshot(definition, jobId));
+    return InputFormatProvider.of(new Snapshot(scan, rows, jobId));
   }
 
   @Override
   public LookupRuntimeProvider getLookupRuntimeProvider(LookupContext context) {
     int[] columns = Arrays.stream(context.getKeys()).mapToInt(path -> path[0]).toArray();
-    return LookupFunctionProvider.of(new Lookup(definition, jobId, columns));
+    return LookupFunctionProvider.of(new Lookup(scan, rows, jobId, columns));
   }
 
   @Override
@@ -59,27 +67,28 @@ record CurrentRowsSource(Definition definition, String jobId)
 
   @Override
   public String asSummaryString() {
-    return "current rows of " + definition.topic();
+    return "current rows of " + scan.definition().topic();
   }
 
   private static final class Snapshot extends GenericInputFormat<RowData>
       implements NonParallelInput {
-    private final Definition definition;
+    private final Scan scan;
     private final String jobId;
     private final Rows rows;
     private transient @Nullable Iterator<List<@Nullable Object>> remaining;
 
-    Snapshot(Definition definition, String jobId) {
-      this.definition = definition;
+    Snapshot(Scan scan, Rows rows, String jobId) {
+      this.scan = scan;
       this.jobId = jobId;
-      this.rows = Rows.of(definition.scannedColumns());
+      this.rows = rows;
     }
 
     @Override
     public void open(GenericInputSplit split) {
-      try (TableCache.Lease lease = JobContext.of(jobId).lease(definition)) {
+      JobContext job = JobContext.of(jobId);
+      try (TableCache.Lease lease = job.lease(scan.definition())) {
         lease.table().refresh();
-        remaining = lease.table().rows().iterator();
+        remaining = job.skipped().retainValid(lease.table().rows(), scan.used()).iterator();
       }
     }
 
@@ -101,6 +110,7 @@ record CurrentRowsSource(Definition definition, String jobId)
    */
   public static final class Lookup extends LookupFunction {
     private final Definition definition;
+    private final Set<Integer> used;
     private final String jobId;
     private final int[] columns;
     private final Rows rows;
@@ -112,17 +122,21 @@ record CurrentRowsSource(Definition definition, String jobId)
     private transient TableCache.@Nullable Lease lease;
     private transient @Nullable JobContext job;
     private long refreshedAfter = -1;
+    private long reportedDefects;
+    private Set<Defect> reported = Set.of();
 
     /** The end offsets of the job's sources before the last wait for the table's writers. */
     private Map<TopicPartition, Long> awaitedEnds = Map.of();
 
-    Lookup(Definition definition, String jobId, int[] columns) {
-      this.definition = definition;
+    Lookup(Scan scan, Rows rows, String jobId, int[] columns) {
+      this.definition = scan.definition();
+      this.used = scan.used();
       this.jobId = jobId;
-      this.rows = Rows.of(definition.scannedColumns());
+      this.rows = rows;
       this.hasTime = columns[columns.length - 1] == rows.types().size();
       this.columns = Arrays.copyOf(columns, columns.length - (hasTime ? 1 : 0));
-      this.keys = new Rows(Arrays.stream(this.columns).mapToObj(rows.types()::get).toList());
+      this.keys =
+          new Rows(rows.flink(), Arrays.stream(this.columns).mapToObj(rows.types()::get).toList());
     }
 
     @Override
@@ -142,15 +156,61 @@ record CurrentRowsSource(Definition definition, String jobId)
         awaitWriters(job);
         table.refresh();
         refreshedAfter = fetches;
+        reportUnreachableRows(table);
       }
       long time = hasTime ? key.getLong(columns.length) : Long.MAX_VALUE;
       List<RowData> found = new ArrayList<>();
-      for (List<?> row : table.lookUp(columns, keys.fromFlink(key), time)) {
+      for (List<?> row : matches(table, keys.fromFlink(key), time)) {
         GenericRowData converted = rows.toFlink(row, 1);
-        converted.setField(row.size(), time);
+        converted.setField(rows.types().size(), time);
         found.add(converted);
       }
       return found;
+    }
+
+    /** Rejects the record of the stream if the rows that it would be joined with are unknown. */
+    private List<List<@Nullable Object>> matches(MaterializedTable table, List<?> key, long time) {
+      try {
+        List<List<@Nullable Object>> found = table.lookUp(columns, key, time);
+        for (List<?> row : found) {
+          Defect defect = MaterializedTable.defect(row);
+          if (defect != null && defect.reasonFor(used) instanceof String reason) {
+            throw new InvalidPayloadException(
+                "it matches offset %d of partition %d of topic '%s': %s"
+                    .formatted(
+                        defect.record().offset(),
+                        defect.record().partition(),
+                        definition.topic(),
+                        reason));
+          }
+        }
+        return found;
+      } catch (InvalidPayloadException unknown) {
+        requireNonNull(job)
+            .reject(String.valueOf(unknown.getMessage()), Types.tuple(keys.types()), key);
+        return List.of();
+      }
+    }
+
+    /** No lookup finds a row whose looked up columns are invalid, so it is reported by itself. */
+    private void reportUnreachableRows(MaterializedTable table) {
+      if (table.defects() == reportedDefects
+          || Arrays.equals(columns, RowCodec.identityIndexes(definition))) {
+        return;
+      }
+      reportedDefects = table.defects();
+      Set<Integer> looked = Arrays.stream(columns).boxed().collect(toSet());
+      Set<Defect> earlier = reported;
+      reported =
+          table.rows().stream()
+              .map(MaterializedTable::defect)
+              .filter(Objects::nonNull)
+              .collect(toSet());
+      for (Defect defect : reported) {
+        if (!earlier.contains(defect) && defect.reasonFor(looked) instanceof String reason) {
+          requireNonNull(job).skipped().add(defect.record(), reason);
+        }
+      }
     }
 
     /** One wait covers all records that exist by then, so a backlog is joined at full speed. */

@@ -2,63 +2,77 @@ package io.milena.sql.flink;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.bridge.CurrentRow;
+import io.milena.sql.bridge.FlinkValues;
+import io.milena.sql.bridge.Rejections;
+import io.milena.sql.format.JsonStyle;
+import io.milena.sql.format.JsonValues;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.CachedSchemas;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
+import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.RowCounters;
+import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.JobReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The clients, tables and counters that the operators of a job share. Flink serializes operators,
  * so they find their context by its ID.
  */
-public final class JobContext {
+public final class JobContext implements Rejections {
 
   private static final Map<String, JobContext> RUNNING = new ConcurrentHashMap<>();
 
-  private final String id;
+  private final String id = UUID.randomUUID().toString();
+  private final Translation translation;
   private final Cluster cluster;
   private final TableCache tables;
-  private final SkippedRecords skipped;
+  private final Tolerance tolerance;
   private final @Nullable TableWriters writers;
+  private final SkippedRecords skipped;
+  private final SkippedRecords late;
   private final Progress progress;
+  private final Semaphore writes = new Semaphore(0);
   private final Set<SkippedRecords> skippedInTables = ConcurrentHashMap.newKeySet();
   private final Set<Long> threadIds = ConcurrentHashMap.newKeySet();
   private final ResultBuffer results = new ResultBuffer();
   private final RowCounters counters = new RowCounters();
 
-  /** Creates the context of a job that has the permissions of {@code cluster}. */
-  public JobContext(Cluster cluster, TableCache tables, SkippedRecords skipped) {
-    this(UUID.randomUUID().toString(), cluster, tables, skipped, null);
-  }
-
-  private JobContext(
-      String id,
+  /**
+   * Creates the context of a job that has the permissions of {@code cluster}.
+   *
+   * @param writers the queries that lookups wait for, or null if they do not wait
+   */
+  public JobContext(
+      Translation translation,
       Cluster cluster,
       TableCache tables,
-      SkippedRecords skipped,
+      Tolerance tolerance,
       @Nullable TableWriters writers) {
-    this.id = id;
+    this.translation = translation;
     this.cluster = cluster;
     this.tables = tables;
-    this.skipped = skipped;
+    this.tolerance = tolerance;
     this.writers = writers;
-    this.progress = new Progress(cluster);
-  }
-
-  /** Returns a context whose lookups wait for the queries that compute their tables. */
-  public JobContext waitingFor(TableWriters tableWriters) {
-    return new JobContext(id, cluster, tables, skipped, tableWriters);
+    this.skipped = new SkippedRecords(cluster.deadLetters(), isPersistent(), "invalid");
+    this.late = new SkippedRecords(cluster.deadLetters(), isPersistent(), "late");
+    this.progress = new Progress(cluster, tolerance);
   }
 
   static JobContext of(String id) {
@@ -88,7 +102,85 @@ public final class JobContext {
 
   /** Returns whether the job runs a persistent query rather than a client's query. */
   public boolean isPersistent() {
-    return skipped.isPersistent();
+    return translation.mode() == Mode.PERSISTENT;
+  }
+
+  Translation translation() {
+    return translation;
+  }
+
+  FlinkValues flink() {
+    return new FlinkValues(translation.version());
+  }
+
+  /** Returns whether an error makes its value NULL, as opposed to rejecting the row. */
+  public boolean makesErrorsNull() {
+    return tolerance.isTotal() || translation.version() == PlanVersion.V2;
+  }
+
+  @Override
+  public void onError(Throwable error, SqlType.Struct type, List<?> values) {
+    counters.onError(error);
+    if (makesErrorsNull()) {
+      return;
+    }
+    if (translation.mode() == Mode.ONE_SHOT) {
+      throw new StatementException(counters.failure().orElseThrow());
+    }
+    reject("an expression has failed: " + StatementException.describe(error), type, values);
+  }
+
+  /**
+   * Rejects the row that the calling task is processing. The values stand in for an unknown record.
+   */
+  void reject(String reason, SqlType.Struct type, List<?> values) {
+    CurrentRow row = CurrentRow.get();
+    if (row.reject()) {
+      ConsumerRecord<byte[], byte[]> record = row.record();
+      skipped.add(record == null ? asRecord(type, values) : record, reason);
+    }
+  }
+
+  @Override
+  public void onExpired(SqlType.Struct type, List<?> values) {
+    late.add(asRecord(type, values), "its window was closed while its partition was idle");
+  }
+
+  @Override
+  public void onNullGroup() {
+    counters.onSkipped();
+  }
+
+  /** Returns a computed row as a JSON record of the query's sink, or else of its first source. */
+  ConsumerRecord<byte[], byte[]> asRecord(SqlType.Struct type, List<?> values) {
+    Translation.Sink sink = translation.sink();
+    Definition definition =
+        sink == null ? translation.scans().getFirst().definition() : sink.definition();
+    return new ConsumerRecord<>(
+        definition.topic(),
+        -1,
+        -1,
+        null,
+        Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT))));
+  }
+
+  /** Notes that the sink has written a row. */
+  void onWrite() {
+    if (writes.availablePermits() == 0) {
+      writes.release();
+    }
+  }
+
+  /**
+   * Returns a semaphore that has a permit if the sink has written a row since the last one was
+   * taken.
+   */
+  public Semaphore writes() {
+    return writes;
+  }
+
+  SkippedRecords late() {
+    return late;
   }
 
   Cluster cluster() {
@@ -122,6 +214,7 @@ public final class JobContext {
     return progress.report(
         skipped.count() + counters.skipped(),
         skippedInTables.stream().mapToLong(SkippedRecords::count).sum(),
+        late.count(),
         counters.errors());
   }
 
@@ -130,9 +223,19 @@ public final class JobContext {
     return results;
   }
 
-  /** Returns the records that the job has skipped, and those that its tables lack. */
-  public List<SkippedRecords> allSkipped() {
-    return Stream.concat(Stream.of(skipped), skippedInTables.stream()).toList();
+  /** Returns whether {@link #warnings} describes any record. This is cheap enough for each row. */
+  public boolean hasSkipped() {
+    return skipped.count() > 0
+        || late.count() > 0
+        || (!skippedInTables.isEmpty()
+            && skippedInTables.stream().anyMatch(table -> table.count() > 0));
+  }
+
+  /** Describes the records that the job has skipped, and those that its tables lack. */
+  public List<String> warnings() {
+    return Stream.concat(Stream.of(skipped, late), skippedInTables.stream())
+        .flatMap(records -> records.warning().stream())
+        .toList();
   }
 
   /** Returns the counters of the routines. */

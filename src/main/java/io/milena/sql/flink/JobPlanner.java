@@ -3,7 +3,7 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.sql.bridge.FlinkRoutines;
-import io.milena.sql.bridge.TimestampForwarder;
+import io.milena.sql.bridge.OperatorWrapper;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Names;
 import io.milena.sql.plan.Mode;
@@ -39,9 +39,8 @@ public final class JobPlanner {
   private final JobCatalog catalog = new JobCatalog();
 
   @SuppressWarnings("deprecation") // The replacement of registerCatalog cannot take an instance.
-  private JobPlanner(
-      Translation translation, JobContext context, Offsets offsets, Map<String, String> overrides) {
-    this.translation = translation;
+  private JobPlanner(JobContext context, Offsets offsets, Map<String, String> overrides) {
+    this.translation = context.translation();
     this.context = context;
     boolean isBatch = translation.mode() == Mode.ONE_SHOT;
     Map<String, String> settings = settings(isBatch);
@@ -58,14 +57,18 @@ public final class JobPlanner {
     for (Scan scan : translation.scans()) {
       catalog.addSource(
           scan.name(),
-          TopicSource.schema(scan),
+          TopicSource.schema(scan, context.flink()),
           switch (scan.kind()) {
             case RECORDS, CHANGELOG -> new TopicSource(scan, context, offsets, isBatch);
-            case SNAPSHOT, LOOKUP -> new CurrentRowsSource(scan.definition(), context.id());
+            case SNAPSHOT, LOOKUP ->
+                new CurrentRowsSource(
+                    scan,
+                    Rows.of(context.flink(), scan.definition().scannedColumns()),
+                    context.id());
           });
     }
     String jobId = context.id();
-    FlinkRoutines.register(tables, translation, () -> JobContext.of(jobId).counters());
+    FlinkRoutines.register(tables, translation, () -> JobContext.of(jobId));
   }
 
   private static Map<String, String> settings(boolean isBatch) {
@@ -91,17 +94,17 @@ public final class JobPlanner {
   }
 
   /** Plans a query whose rows are put into {@link JobContext#results}. */
-  public static PlannedJob forClient(Translation translation, JobContext context, Offsets offsets) {
+  public static PlannedJob forClient(JobContext context, Offsets offsets) {
     return checked(() ->
-        new JobPlanner(translation, context, offsets, Map.of())
-            .plan(new ClientSink(context.id(), Rows.of(translation.output().columns()))));
+        new JobPlanner(context, offsets, Map.of())
+            .plan(new ClientSink(context.id(), outputRows(context))));
   }
 
   /** Plans a query that writes to the topic of its {@link Translation#sink}. */
-  public static PlannedJob forTopic(
-      Translation translation, JobContext context, Offsets offsets, RunSettings runSettings) {
+  public static PlannedJob forTopic(JobContext context, Offsets offsets, RunSettings runSettings) {
+    Translation translation = context.translation();
     return checked(() ->
-        new JobPlanner(translation, context, offsets, runSettings.settings())
+        new JobPlanner(context, offsets, runSettings.settings())
             .plan(
                 TopicSink.of(
                     requireNonNull(translation.sink()).definition(),
@@ -111,13 +114,15 @@ public final class JobPlanner {
   }
 
   /** Returns Flink's execution plan for a query. */
-  public static String explain(Translation translation, JobContext context) {
+  public static String explain(JobContext context) {
     String text =
         checked(() ->
-            new JobPlanner(translation, context, new Offsets(Map.of(), Map.of()), Map.of())
-                .query()
-                .explain());
+            new JobPlanner(context, new Offsets(Map.of(), Map.of()), Map.of()).query().explain());
     return text.substring(text.lastIndexOf("==") + 2).strip();
+  }
+
+  private static Rows outputRows(JobContext context) {
+    return Rows.of(context.flink(), context.translation().output().columns());
   }
 
   private Table query() {
@@ -127,12 +132,12 @@ public final class JobPlanner {
   private PlannedJob plan(Sink<RowData> sink) {
     catalog.addSink(
         OUTPUT,
-        Rows.of(translation.output().columns()).sinkSchema(),
-        new OutputSink(translation.output(), sink));
+        outputRows(context).sinkSchema(),
+        new OutputSink(translation.output(), outputRows(context), sink));
     tables.createStatementSet().addInsert(Names.quote(OUTPUT), query()).attachAsDataStream();
     StreamGraph graph = environment.getStreamGraph();
-    if (translation.output().updating()) {
-      TimestampForwarder.install(graph);
+    if (translation.mode() != Mode.ONE_SHOT) {
+      OperatorWrapper.install(graph);
     }
     return new PlannedJob(graph.getJobGraph(), context);
   }

@@ -2,6 +2,7 @@ package io.milena.sql.flink;
 
 import static java.util.stream.Collectors.toMap;
 
+import io.milena.sql.plan.Scan;
 import io.milena.sql.state.StreamTimes;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * times, and emits the {@link Watermarks}, if the scan has any.
  */
 record ObservedSource(
-    String jobId, String scan, Watermarks.@Nullable Settings eventTime, KafkaSource<RowData> source)
+    String jobId, Scan scan, Watermarks.@Nullable Settings eventTime, KafkaSource<RowData> source)
     implements Source<RowData, KafkaPartitionSplit, KafkaSourceEnumState>,
         ResultTypeQueryable<RowData> {
 
@@ -42,7 +43,7 @@ record ObservedSource(
         source.createReader(context),
         progress,
         scan,
-        eventTime == null ? null : new Watermarks(jobId, scan, eventTime));
+        eventTime == null ? null : new Watermarks(jobId, scan.name(), eventTime));
   }
 
   @Override
@@ -82,13 +83,13 @@ record ObservedSource(
   private record Reader(
       SourceReader<RowData, KafkaPartitionSplit> reader,
       Progress progress,
-      String scan,
+      Scan scan,
       @Nullable Watermarks watermarks)
       implements SourceReader<RowData, KafkaPartitionSplit> {
 
     @Override
     public void addSplits(List<KafkaPartitionSplit> splits) {
-      progress.seek(
+      progress.begin(
           scan,
           splits.stream()
               .collect(
@@ -97,7 +98,9 @@ record ObservedSource(
                       KafkaPartitionSplit::getStartingOffset)));
       for (KafkaPartitionSplit split : splits) {
         var _ =
-            progress.streamTimes(scan).advance(split.getPartition(), TimedSplit.streamTime(split));
+            progress
+                .streamTimes(scan.name())
+                .advance(split.getPartition(), TimedSplit.streamTime(split));
       }
       if (watermarks != null) {
         watermarks.add(splits);
@@ -117,7 +120,8 @@ record ObservedSource(
 
     @Override
     public List<KafkaPartitionSplit> snapshotState(long checkpointId) {
-      StreamTimes times = progress.streamTimes(scan);
+      progress.requireNoLoss();
+      StreamTimes times = progress.streamTimes(scan.name());
       return reader.snapshotState(checkpointId).stream()
           .<KafkaPartitionSplit>map(split -> new TimedSplit(split, times.of(split.getPartition())))
           .toList();

@@ -9,7 +9,8 @@ import org.apache.flink.table.connector.sink.DynamicTableSink;
 import org.apache.flink.table.data.RowData;
 
 /** Passes the rows of a query to a Flink sink, as inserts or as upserts and deletes. */
-record OutputSink(Translation.Output output, Sink<RowData> sink) implements DynamicTableSink {
+record OutputSink(Translation.Output output, Rows columns, Sink<RowData> sink)
+    implements DynamicTableSink {
 
   /** The planner rejects a query that updates rows if its output was declared not to. */
   @Override
@@ -27,9 +28,7 @@ record OutputSink(Translation.Output output, Sink<RowData> sink) implements Dyna
     int[] key = output.key().stream().mapToInt(Integer::intValue).toArray();
     return output.updating()
         ? rows.transform(
-            "merge updates",
-            rows.getType(),
-            new UpdateMerger(Rows.of(output.columns()), key, output.buffering()))
+            "merge updates", rows.getType(), new UpdateMerger(columns, key, output.buffering()))
         : rows;
   }
 

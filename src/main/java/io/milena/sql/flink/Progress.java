@@ -1,7 +1,10 @@
 package io.milena.sql.flink;
 
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.StatementException;
+import io.milena.sql.plan.Scan;
 import io.milena.sql.recovery.JobReport;
+import io.milena.sql.state.SourceClock;
 import io.milena.sql.state.StreamTimes;
 import java.util.HashMap;
 import java.util.List;
@@ -14,6 +17,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /** How far the sources of a job have read in this process. This class is thread-safe. */
@@ -22,40 +27,98 @@ public final class Progress {
   private record Reader(String scan, TopicPartition partition) {}
 
   private final Cluster cluster;
+  private final Tolerance tolerance;
   private final Map<Reader, Long> positions = new ConcurrentHashMap<>();
   private final Map<Reader, Long> lastFetched = new ConcurrentHashMap<>();
   private final Map<Reader, Long> lastEmitted = new ConcurrentHashMap<>();
   private final Map<String, StreamTimes> streamTimes = new ConcurrentHashMap<>();
   private final AtomicLong eventTime = new AtomicLong(JobReport.NONE.eventTime());
-  private final LongAdder late = new LongAdder();
+  private final Map<String, AtomicLong> closedTimes = new ConcurrentHashMap<>();
   private final AtomicLong fetches = new AtomicLong();
   private final AtomicLong fetched = new AtomicLong();
   private final LongAdder processed = new LongAdder();
   private final LongAdder deleted = new LongAdder();
   private volatile @Nullable String problem;
 
-  Progress(Cluster cluster) {
+  private volatile @Nullable String failure;
+
+  Progress(Cluster cluster, Tolerance tolerance) {
     this.cluster = cluster;
+    this.tolerance = tolerance;
   }
 
   /**
-   * Sets the positions of a source, and reports those whose records no longer exist. The consumer
-   * silently continues at the log start offset in that case.
+   * Sets the positions at which a source begins.
    *
    * @param offsets the positions; a negative one means the beginning of its partition
+   * @throws StatementException if records that the query needs may no longer exist
    */
-  void seek(String scan, Map<TopicPartition, Long> offsets) {
+  void begin(Scan scan, Map<TopicPartition, Long> offsets) {
+    if (scan.kind() == Scan.Kind.CHANGELOG
+        && offsets.values().stream().anyMatch(offset -> offset >= 0)) {
+      checkTombstones(scan.definition().topic(), offsets);
+    }
+    seek(scan.name(), offsets, tolerance.acceptsDowntime());
+  }
+
+  /**
+   * Compaction leaves no trace of a tombstone, so only the length of the downtime shows the risk.
+   */
+  private void checkTombstones(String topic, Map<TopicPartition, Long> offsets) {
+    Map<String, String> config = cluster.config(cluster.require(topic, AclOperation.READ));
+    String retentionMs = config.get(TopicConfig.DELETE_RETENTION_MS_CONFIG);
+    if (retentionMs != null
+        && config
+            .getOrDefault(TopicConfig.CLEANUP_POLICY_CONFIG, "")
+            .contains(TopicConfig.CLEANUP_POLICY_COMPACT)
+        && tolerance.downtime().toMillis() > Long.parseLong(retentionMs)
+        && hasUnreadOffsets(offsets)) {
+      onLoss(
+          "The query has not read topic '%s' for longer than its delete.retention.ms, so its result can keep rows that were deleted meanwhile."
+              .formatted(topic),
+          tolerance.acceptsDowntime());
+    }
+  }
+
+  private boolean hasUnreadOffsets(Map<TopicPartition, Long> offsets) {
+    return cluster.endOffsets(offsets.keySet()).entrySet().stream()
+        .anyMatch(end -> end.getValue() > Math.max(0, offsets.getOrDefault(end.getKey(), 0L)));
+  }
+
+  /** The consumer silently continues at the log start offset if its position no longer exists. */
+  private void seek(String scan, Map<TopicPartition, Long> offsets, boolean acceptsLoss) {
     Map<TopicPartition, Long> starts = cluster.startOffsets(offsets.keySet());
     offsets.forEach((partition, offset) -> {
       long start = starts.getOrDefault(partition, 0L);
       if (0 <= offset && offset < start) {
+        onLoss(
+            "Offsets %d to %d of partition %d of topic '%s' were deleted before the query read them, so its result lacks their records."
+                .formatted(offset, start - 1, partition.partition(), partition.topic()),
+            acceptsLoss);
         deleted.add(start - offset);
-        problem =
-            "Offsets %d to %d of partition %d of topic '%s' were deleted before the query read them, so its result lacks their records. Increase the topic's retention."
-                .formatted(offset, start - 1, partition.partition(), partition.topic());
       }
       positions.put(new Reader(scan, partition), Math.max(offset, start));
     });
+  }
+
+  private void onLoss(String description, boolean isAccepted) {
+    if (isAccepted || tolerance.isTotal()) {
+      problem = description;
+    } else {
+      failure =
+          description
+              + " Create the query again, or accept that with SET 'errors.tolerance' = 'all' and"
+              + " RESUME.";
+      requireNoLoss();
+    }
+  }
+
+  /** Fails the calling task after a loss. A consumer ignores the exceptions of its interceptor. */
+  void requireNoLoss() {
+    String message = failure;
+    if (message != null) {
+      throw new StatementException(message);
+    }
   }
 
   private void onFetch(String scan, ConsumerRecords<?, ?> records) {
@@ -71,7 +134,7 @@ public final class Progress {
     }
     try {
       if (!gaps.isEmpty()) {
-        seek(scan, gaps);
+        seek(scan, gaps, false);
       }
     } finally {
       records
@@ -107,8 +170,9 @@ public final class Progress {
     return streamTimes.computeIfAbsent(scan, _ -> new StreamTimes());
   }
 
-  void onLate() {
-    late.increment();
+  /** Returns the event time up to which the watermarks of a scan have closed its windows. */
+  AtomicLong closedTime(String scan) {
+    return closedTimes.computeIfAbsent(scan, _ -> new AtomicLong(SourceClock.NONE));
   }
 
   /**
@@ -119,7 +183,7 @@ public final class Progress {
     return fetches.get();
   }
 
-  JobReport report(long invalid, long invalidInTables, long errors) {
+  JobReport report(long invalid, long invalidInTables, long late, long errors) {
     // The positions are read first, so that the count includes all records before them.
     List<JobReport.Position> current =
         positions.entrySet().stream()
@@ -136,7 +200,7 @@ public final class Progress {
         processed.sum(),
         invalid + deleted.sum(),
         invalidInTables,
-        late.sum(),
+        late,
         errors,
         eventTime.get(),
         problem);

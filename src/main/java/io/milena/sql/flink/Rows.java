@@ -1,6 +1,5 @@
 package io.milena.sql.flink;
 
-import io.milena.sql.bridge.FlinkTypes;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.SqlType;
@@ -12,30 +11,29 @@ import org.apache.flink.table.data.RowData;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between the rows of {@link RowCodec} and Flink's internal rows. */
-record Rows(List<SqlType> types) implements Serializable {
-
-  static Rows of(List<Column> columns) {
-    return new Rows(columns.stream().map(Column::type).toList());
+record Rows(FlinkValues flink, List<SqlType> types) implements Serializable {
+  static Rows of(FlinkValues flink, List<Column> columns) {
+    return new Rows(flink, columns.stream().map(Column::type).toList());
   }
 
   /** Converts a row, and leaves room for {@code extra} more fields. */
   GenericRowData toFlink(List<?> values, int extra) {
     GenericRowData row = new GenericRowData(types.size() + extra);
     for (int i = 0; i < types.size(); i++) {
-      row.setField(i, FlinkValues.toFlink(types.get(i), values.get(i)));
+      row.setField(i, flink.toFlink(types.get(i), values.get(i)));
     }
     return row;
   }
 
   List<@Nullable Object> fromFlink(RowData row) {
-    return FlinkValues.fromRow(types, row);
+    return flink.fromRow(types, row);
   }
 
   /** Returns the schema of a sink with these types. Its columns are matched by position. */
   Schema sinkSchema() {
     Schema.Builder schema = Schema.newBuilder();
     for (int i = 0; i < types.size(); i++) {
-      schema.column("c" + i, FlinkTypes.of(types.get(i)));
+      schema.column("c" + i, flink.type(types.get(i)));
     }
     return schema.build();
   }

@@ -3,8 +3,7 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.sql.format.JsonStyle;
-import io.milena.sql.format.JsonValues;
+import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.TopicLimits;
@@ -27,10 +26,8 @@ import org.apache.flink.connector.kafka.sink.KafkaSink;
 import org.apache.flink.connector.kafka.sink.KafkaSinkBuilder;
 import org.apache.flink.connector.kafka.sink.TransactionNamingStrategy;
 import org.apache.flink.table.data.RowData;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the sink that writes the rows of a persistent query to a topic. */
@@ -49,7 +46,7 @@ final class TopicSink {
     producer.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(Math.min(BATCH_SIZE, sizeMax)));
     KafkaSinkBuilder<RowData> sink =
         KafkaSink.<RowData>builder()
-            .setRecordSerializer(new Encoder(job.id(), definition, changeTime));
+            .setRecordSerializer(new Encoder(job.id(), definition, job.flink(), changeTime));
     RunSettings.Transactions transactions = runSettings.transactions();
     if (transactions == null) {
       return new QuietlyClosingSink(
@@ -78,19 +75,21 @@ final class TopicSink {
     private final Definition definition;
     private final ChangeTime changeTime;
     private final Rows rows;
+    private transient @Nullable JobContext job;
     private transient @Nullable RowCodec codec;
     private transient @Nullable TopicLimits limits;
 
-    Encoder(String jobId, Definition definition, ChangeTime changeTime) {
+    Encoder(String jobId, Definition definition, FlinkValues flink, ChangeTime changeTime) {
       this.changeTime = changeTime;
       this.jobId = jobId;
       this.definition = definition;
-      this.rows = Rows.of(definition.writtenColumns());
+      this.rows = Rows.of(flink, definition.writtenColumns());
     }
 
     @Override
     public void open(SerializationSchema.InitializationContext context, KafkaSinkContext sink) {
-      codec = JobContext.of(jobId).codec(definition);
+      job = JobContext.of(jobId);
+      codec = job.codec(definition);
       // A rejected schema must fail the query. Later, it would make every row a dead letter.
       codec.registerSchemas();
     }
@@ -108,12 +107,16 @@ final class TopicSink {
       int absent = row.getArity() > values.size() ? row.getInt(values.size()) : 0;
       boolean hasKey = (absent & Scan.NO_KEY) == 0;
       boolean isTombstone = isRetraction || (absent & Scan.NO_VALUE) != 0;
+      requireNonNull(job).onWrite();
       ProducerRecord<byte[], byte[]> record;
       try {
         record = checked(requireNonNull(codec).encode(values, hasKey, isTombstone));
       } catch (InvalidPayloadException invalid) {
+        if (isRetraction) {
+          return null; // The row was not written either.
+        }
         skip(values, String.valueOf(invalid.getMessage()));
-        return null;
+        return definition.kind() == Definition.Kind.TABLE ? deletion(values) : null;
       }
       if (record.value() == null && !isRetraction && definition.kind() == Definition.Kind.TABLE) {
         // The tombstone is still written, because the key's previous value is no longer true.
@@ -122,17 +125,25 @@ final class TopicSink {
       return record;
     }
 
+    /**
+     * Returns the tombstone that removes the previous values of a row, unless its key is invalid.
+     */
+    private @Nullable ProducerRecord<byte[], byte[]> deletion(List<@Nullable Object> values) {
+      try {
+        return checked(requireNonNull(codec).encode(values, true));
+      } catch (InvalidPayloadException _) {
+        return null;
+      }
+    }
+
     private void skip(List<@Nullable Object> values, String reason) {
-      SqlType type =
+      SqlType.Struct type =
           new SqlType.Struct(
               definition.writtenColumns().stream()
                   .map(column -> new SqlType.Field(column.name(), column.type()))
                   .toList());
-      byte[] json =
-          Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT)));
-      JobContext.of(jobId)
-          .skipped()
-          .add(new ConsumerRecord<>(definition.topic(), -1, -1, null, json), reason);
+      JobContext context = requireNonNull(job);
+      context.skipped().add(context.asRecord(type, values), reason);
     }
 
     private ProducerRecord<byte[], byte[]> checked(ProducerRecord<byte[], byte[]> record) {

@@ -3,10 +3,13 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.sql.bridge.FlinkTypes;
+import io.milena.sql.bridge.CurrentRow;
+import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.expression.Slot;
+import io.milena.sql.expression.Types;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.SkippedRecords;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Scan;
@@ -15,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.DeserializationSchema;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
@@ -50,21 +54,21 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
   private static final Duration PARTITION_DISCOVERY_INTERVAL = Duration.ofSeconds(30);
 
   /** Returns the schema of any kind of scan. */
-  static Schema schema(Scan scan) {
+  static Schema schema(Scan scan, FlinkValues flink) {
     List<Column> columns = scan.definition().scannedColumns();
-    List<Column> key =
+    List<String> key =
         scan.kind() == Scan.Kind.CHANGELOG
             ? Arrays.stream(RowCodec.identityIndexes(scan.definition()))
-                .mapToObj(columns::get)
+                .mapToObj(Scan::column)
                 .toList()
             : List.of();
     Schema.Builder schema = Schema.newBuilder();
-    for (Column column : columns) {
-      DataType type = FlinkTypes.of(column.type());
-      schema.column(column.name(), key.contains(column) ? type.notNull() : type);
+    for (int i = 0; i < columns.size(); i++) {
+      DataType type = flink.type(columns.get(i).type());
+      schema.column(Scan.column(i), key.contains(Scan.column(i)) ? type.notNull() : type);
     }
     if (!key.isEmpty()) {
-      schema.primaryKeyNamed("key", key.stream().map(Column::name).toList());
+      schema.primaryKeyNamed("key", key);
     }
     if (scan.watermarkDelayMs() != null) {
       schema
@@ -89,7 +93,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
   public ScanRuntimeProvider getScanRuntimeProvider(ScanContext context) {
     List<Column> columns = scan.definition().scannedColumns();
     List<DataType> fields = new ArrayList<>();
-    columns.forEach(column -> fields.add(FlinkTypes.of(column.type())));
+    columns.forEach(column -> fields.add(job.flink().type(column.type())));
     if (scan.watermarkDelayMs() != null) {
       fields.add(DataTypes.TIMESTAMP(3));
     }
@@ -135,12 +139,17 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
                 scan.kind() == Scan.Kind.CHANGELOG
                     ? OffsetsInitializer.earliest()
                     : offsets.start())
-            .setDeserializer(new Decoder(job.id(), scan, type));
+            .setDeserializer(
+                new Decoder(
+                    job.id(),
+                    scan,
+                    Rows.of(job.flink(), scan.definition().scannedColumns()),
+                    type));
     return isBounded
         ? source.setBounded(offsets.end()).build()
         : new ObservedSource(
             job.id(),
-            scan.name(),
+            scan,
             watermarks(),
             source
                 .setProperty(
@@ -183,16 +192,19 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
     private transient @Nullable JobContext job;
     private transient @Nullable RowCodec codec;
     private transient @Nullable StreamTimes streamTimes;
+    private transient @Nullable AtomicLong closedTime;
+    private transient @Nullable CurrentRow current;
+    private transient @Nullable Throwable filterError;
     private transient @Nullable Object @Nullable [] frame;
 
-    Decoder(String jobId, Scan scan, TypeInformation<RowData> type) {
+    Decoder(String jobId, Scan scan, Rows rows, TypeInformation<RowData> type) {
       this.jobId = jobId;
       this.scan = scan;
       this.isChangelog = scan.kind() == Scan.Kind.CHANGELOG;
       this.hasEventTime = scan.watermarkDelayMs() != null;
       this.selection = scan.selection();
       this.type = type;
-      this.rows = Rows.of(scan.definition().scannedColumns());
+      this.rows = rows;
       this.rowtime = scan.definition().scannedColumns().indexOf(Column.ROWTIME);
     }
 
@@ -201,25 +213,44 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       job = JobContext.of(jobId);
       codec = job.codec(scan.definition());
       streamTimes = job.progress().streamTimes(scan.name());
-      frame = selection == null ? null : Slot.newFrame(selection.slots(), job.counters());
+      closedTime = job.progress().closedTime(scan.name());
+      current = CurrentRow.get();
+      frame =
+          selection == null ? null : Slot.newFrame(selection.slots(), error -> filterError = error);
     }
 
     @Override
     public void deserialize(ConsumerRecord<byte[], byte[]> record, Collector<RowData> out) {
       JobContext context = requireNonNull(job);
-      RowCodec.Decoded decoded = null;
-      try {
-        decoded = requireNonNull(codec).decode(record);
-      } catch (InvalidPayloadException invalid) {
-        context.skipped().add(record, String.valueOf(invalid.getMessage()));
-      }
+      context.progress().requireNoLoss();
+      requireNonNull(current).setRecord(record);
+      RowCodec.Decoded decoded = decode(record);
       if (decoded != null && isSelected(decoded)) {
-        out.collect(toFlink(record.partition(), decoded));
+        out.collect(toFlink(record, decoded));
       }
+      requireNonNull(current).setRecord(null);
       context.progress().onProcessed();
       if (hasEventTime) {
         context.progress().onEmitted(scan.name(), record);
       }
+    }
+
+    /** An invalid update of a table deletes the row, whose old values are no longer true. */
+    private RowCodec.@Nullable Decoded decode(ConsumerRecord<byte[], byte[]> record) {
+      SkippedRecords skipped = requireNonNull(job).skipped();
+      RowCodec.Decoded decoded;
+      try {
+        decoded = requireNonNull(codec).decode(record);
+      } catch (InvalidPayloadException invalid) {
+        skipped.add(record, String.valueOf(invalid.getMessage()));
+        return null;
+      }
+      String reason = decoded.defect() == null ? null : decoded.defect().reasonFor(scan.used());
+      if (reason == null) {
+        return decoded;
+      }
+      skipped.add(record, reason);
+      return isChangelog ? new RowCodec.Decoded(decoded.row(), true, true, null) : null;
     }
 
     private boolean isSelected(RowCodec.Decoded decoded) {
@@ -233,18 +264,31 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       for (int i = 0; i < selection.slots().size(); i++) {
         values[selection.slots().get(i).index()] = decoded.row().get(i);
       }
-      return Boolean.TRUE.equals(selection.filter().evaluate(values));
+      boolean isMet = Boolean.TRUE.equals(selection.filter().evaluate(values));
+      Throwable error = filterError;
+      if (error == null) {
+        return isMet;
+      }
+      filterError = null;
+      requireNonNull(job).onError(error, Types.tuple(rows.types()), decoded.row());
+      return isMet && requireNonNull(job).makesErrorsNull();
     }
 
-    private long advanceStreamTime(int partition, long time) {
-      long streamTime = requireNonNull(streamTimes).advance(partition, time);
-      if (scan.graceMs() != null && streamTime - time > scan.graceMs()) {
-        requireNonNull(job).progress().onLate();
+    private long advanceStreamTime(ConsumerRecord<byte[], byte[]> record, long time) {
+      long streamTime = requireNonNull(streamTimes).advance(record.partition(), time);
+      long now = Math.max(streamTime, requireNonNull(closedTime).get());
+      if (time < now && scan.lateness().stream().anyMatch(rule -> rule.isLate(time, now))) {
+        requireNonNull(job)
+            .late()
+            .add(
+                record,
+                "its time is %d ms before that of an earlier record, so it has missed the grace period"
+                    .formatted(now - time));
       }
       return streamTime;
     }
 
-    private RowData toFlink(int partition, RowCodec.Decoded decoded) {
+    private RowData toFlink(ConsumerRecord<byte[], byte[]> record, RowCodec.Decoded decoded) {
       GenericRowData row =
           rows.toFlink(decoded.row(), (hasEventTime ? 1 : 0) + (selection == null ? 0 : 2));
       int next = rows.types().size();
@@ -252,7 +296,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         row.setField(next++, TimestampData.fromEpochMillis(row.getLong(rowtime)));
       }
       if (selection != null) {
-        row.setField(next++, advanceStreamTime(partition, row.getLong(rowtime)));
+        row.setField(next++, advanceStreamTime(record, row.getLong(rowtime)));
         row.setField(
             next,
             (decoded.hasKey() ? 0 : Scan.NO_KEY) + (decoded.isTombstone() ? Scan.NO_VALUE : 0));

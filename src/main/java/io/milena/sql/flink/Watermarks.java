@@ -6,7 +6,6 @@ import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.recovery.JobReport;
 import io.milena.sql.state.SourceClock;
-import io.milena.sql.state.StreamTimes;
 import java.io.Serializable;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.api.common.eventtime.Watermark;
 import org.apache.flink.api.connector.source.ReaderOutput;
 import org.apache.flink.api.connector.source.SourceOutput;
@@ -50,17 +50,16 @@ final class Watermarks {
   private final JobContext job;
   private final String scan;
   private final Settings settings;
-  private final StreamTimes streamTimes;
+  private final AtomicLong emittedTime;
   private final SourceClock clock = new SourceClock();
   private final Map<String, Integer> partitionsBySplit = new HashMap<>();
   private CompletableFuture<@Nullable Probe> probe;
-  private long emittedTime = SourceClock.NONE;
 
   Watermarks(String jobId, String scan, Settings settings) {
     this.job = JobContext.of(jobId);
     this.scan = scan;
     this.settings = settings;
-    this.streamTimes = job.progress().streamTimes(scan);
+    this.emittedTime = job.progress().closedTime(scan);
     this.probe = CompletableFuture.supplyAsync(this::probe, NEXT_ROUND);
   }
 
@@ -120,10 +119,10 @@ final class Watermarks {
   }
 
   private void emit(ReaderOutput<RowData> output) {
-    if (clock.time() > emittedTime) {
-      emittedTime = clock.time();
+    if (clock.time() > emittedTime.get()) {
+      emittedTime.set(clock.time());
       // A watermark excludes further records with its own time.
-      output.emitWatermark(new Watermark(emittedTime - settings.delayMs() - 1));
+      output.emitWatermark(new Watermark(clock.time() - settings.delayMs() - 1));
     }
   }
 
@@ -155,9 +154,7 @@ final class Watermarks {
     @Override
     public void collect(RowData row) {
       long timestamp = row.getTimestamp(settings.field(), 3).getMillisecond();
-      if (timestamp + settings.delayMs() < Math.max(emittedTime, streamTimes.of(partition))) {
-        job.progress().onLate();
-      }
+
       output.collect(row, timestamp);
       clock.onRecord(partition, timestamp);
       emit(output);

@@ -3,8 +3,10 @@ package io.milena.sql.format;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
+import io.milena.schema.data.InvalidValue;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
+import io.milena.sql.model.SqlType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,18 +31,35 @@ record DelimitedCodec(List<Column> columns, char delimiter) implements FieldsCod
 
   @Override
   public List<?> decode(byte[] data, Header[] headers) {
-    List<@Nullable String> fields = split(PrimitiveCodec.text(data));
+    List<@Nullable String> fields = split(withoutLineEnd(PrimitiveCodec.text(data)));
     if (fields.size() != columns.size()) {
       throw new InvalidPayloadException(
           "it has %d fields instead of %d".formatted(fields.size(), columns.size()));
     }
     List<@Nullable Object> values = new ArrayList<>();
     for (int i = 0; i < fields.size(); i++) {
-      String field = fields.get(i);
-      values.add(
-          field == null ? null : Scalars.parse(field, columns.get(i).type(), JsonStyle.RECORD));
+      values.add(parse(fields.get(i), columns.get(i)));
     }
     return values;
+  }
+
+  private static String withoutLineEnd(String line) {
+    int end =
+        line.length()
+            - (line.endsWith("\r\n") ? 2 : line.endsWith("\r") || line.endsWith("\n") ? 1 : 0);
+    return line.substring(0, end);
+  }
+
+  /** White space is significant only in a STRING. */
+  private static @Nullable Object parse(@Nullable String field, Column column) {
+    if (field == null || column.type() == SqlType.Primitive.STRING) {
+      return field;
+    }
+    try {
+      return Scalars.parse(field.strip(), column.type());
+    } catch (InvalidPayloadException mismatch) {
+      return new InvalidValue(column.name() + ": " + mismatch.getMessage());
+    }
   }
 
   private List<@Nullable String> split(String line) {

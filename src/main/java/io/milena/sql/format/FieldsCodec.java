@@ -10,8 +10,19 @@ import org.jspecify.annotations.Nullable;
  */
 interface FieldsCodec {
 
-  /** Returns one value for each column, or null if the data represents the absence of a row. */
+  /**
+   * Returns one value for each column, which can be an {@link io.milena.schema.data.InvalidValue},
+   * or null if the data represents the absence of a row.
+   */
   @Nullable List<?> decode(byte[] data, Header[] headers);
+
+  /**
+   * Returns the name of a field of the last decoded data that the inferred columns lack, if it has
+   * one.
+   */
+  default @Nullable String otherField() {
+    return null;
+  }
 
   /** Encodes one value for each column. Returns null if the format represents them as no data. */
   byte @Nullable [] encode(List<?> values);

@@ -1,6 +1,7 @@
 package io.milena.sql.format;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.schema.data.Numbers;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.util.ArrayList;
@@ -54,16 +55,15 @@ final class JsonInference {
   }
 
   private static SqlType numberType(List<JsonNode> numbers) {
-    if (!numbers.stream().allMatch(JsonNode::isIntegralNumber)) {
-      boolean wouldRound =
-          numbers.stream()
-              .filter(JsonNode::isIntegralNumber)
-              .anyMatch(number -> number.bigIntegerValue().bitLength() > Double.PRECISION);
-      return wouldRound ? Primitive.STRING : Primitive.DOUBLE;
+    if (numbers.stream().allMatch(JsonNode::isIntegralNumber)) {
+      return numbers.stream().allMatch(JsonNode::canConvertToLong)
+          ? Primitive.BIGINT
+          : Primitive.DECIMAL;
     }
-    return numbers.stream().allMatch(JsonNode::canConvertToLong)
-        ? Primitive.BIGINT
-        : new SqlType.Decimal(SqlType.Decimal.MAX_PRECISION, 0);
+    return numbers.stream()
+            .allMatch(number -> Numbers.reproduces(number.doubleValue(), number.decimalValue()))
+        ? Primitive.DOUBLE
+        : Primitive.DECIMAL;
   }
 
   private static SqlType objectType(List<JsonNode> objects, int depth) {

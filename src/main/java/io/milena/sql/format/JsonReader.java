@@ -6,18 +6,21 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.milena.common.budget.RecordLimits;
+import io.milena.schema.data.InvalidValue;
+import io.milena.schema.data.Numbers;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,19 +38,36 @@ final class JsonReader {
     Object read(JsonParser in) throws IOException;
   }
 
+  /** A DOUBLE reproduces any number with this many digits. */
+  private static final int EXACT_DIGITS = 15;
+
   /** The most values that one record may have. Each takes up to about 64 bytes of heap. */
   private static final long VALUES_MAX = RecordLimits.JSON_TOKENS_MAX;
 
-  private final JsonStyle style;
-  private final boolean truncates;
+  private final boolean isInferred;
   private final ValueReader root;
   private long valueCount;
+  private @Nullable String otherField;
 
-  /** Creates a reader that either truncates or rejects a fraction where it expects an integer. */
-  JsonReader(SqlType type, JsonStyle style, boolean truncates) {
-    this.style = style;
-    this.truncates = truncates;
-    this.root = reader(type);
+  /**
+   * Creates a reader.
+   *
+   * @param columnDepth the number of structs around the one whose fields are columns, or -1. A
+   *     column that does not have its type is an {@link InvalidValue}
+   * @param isInferred whether the user has not chosen the type, in which case a DOUBLE is never
+   *     rounded
+   */
+  JsonReader(SqlType type, int columnDepth, boolean isInferred) {
+    this.isInferred = isInferred;
+    this.root = reader(type, columnDepth);
+  }
+
+  /**
+   * Returns the name of a field that the last {@link #read} has ignored, unless all of those were
+   * null.
+   */
+  @Nullable String otherField() {
+    return otherField;
   }
 
   /**
@@ -57,6 +77,7 @@ final class JsonReader {
    */
   @Nullable Object read(byte[] json, int offset) {
     valueCount = 0;
+    otherField = null;
     try (JsonParser in = JSON.createParser(json, offset, json.length - offset)) {
       if (in.nextToken() == null) {
         throw new InvalidPayloadException("it is empty");
@@ -86,9 +107,9 @@ final class JsonReader {
     return in.hasToken(JsonToken.VALUE_NULL) ? null : reader.read(in);
   }
 
-  private ValueReader reader(SqlType type) {
+  private ValueReader reader(SqlType type, int columnDepth) {
     return switch (type) {
-      case SqlType.Struct struct -> new StructReader(struct);
+      case SqlType.Struct struct -> new ObjectReader(struct, columnDepth);
       case SqlType.ArrayOf array -> array(array);
       case SqlType.MapOf map -> map(map);
       case Primitive.STRING -> JsonReader::string;
@@ -110,12 +131,16 @@ final class JsonReader {
     if (!in.currentToken().isScalarValue()
         || (type == Primitive.BOOLEAN && !in.currentToken().isBoolean())) {
       throw Scalars.mismatch(string(in), type);
-    } else if (truncates
-        && in.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
-        && (type == Primitive.INTEGER || type == Primitive.BIGINT)) {
-      return Scalars.truncate(in.getText(), type);
     }
-    return Scalars.parse(in.getText(), type, style);
+    Object value = Scalars.parse(in.getText(), type);
+    if (isInferred
+        && value instanceof Double nearest
+        && in.getTextLength() > EXACT_DIGITS
+        && in.currentToken().isNumeric()
+        && !Numbers.reproduces(nearest, new BigDecimal(in.getText()))) {
+      throw Scalars.mismatch(in.getText(), type);
+    }
+    return value;
   }
 
   private static String string(JsonParser in) throws IOException {
@@ -137,7 +162,7 @@ final class JsonReader {
    * Reads an object. The records of a topic usually have their fields in the same order, so it
    * first compares each name with the one that the previous object had in that position.
    */
-  private final class StructReader implements ValueReader {
+  private final class ObjectReader implements ValueReader {
 
     private static final int REMEMBERED_POSITIONS_MAX = 256;
 
@@ -147,15 +172,18 @@ final class JsonReader {
     private final SqlType.Struct type;
     private final List<ValueReader> readers;
     private final Map<String, Integer> exact = new HashMap<>();
-    private final Map<String, Integer> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final Map<String, Integer> ignoringCase = new HashMap<>();
+    private final boolean hasColumns;
     private final @Nullable Match[] previous = new Match[REMEMBERED_POSITIONS_MAX];
 
-    StructReader(SqlType.Struct type) {
+    ObjectReader(SqlType.Struct type, int columnDepth) {
+      this.hasColumns = columnDepth == 0;
       this.type = type;
-      this.readers = type.components().stream().map(JsonReader.this::reader).toList();
+      this.readers =
+          type.components().stream().map(field -> reader(field, columnDepth - 1)).toList();
       for (int i = 0; i < readers.size(); i++) {
         exact.put(type.fields().get(i).name(), i);
-        ignoringCase.putIfAbsent(type.fields().get(i).name(), i);
+        ignoringCase.putIfAbsent(Names.folded(type.fields().get(i).name()), i);
       }
     }
 
@@ -171,12 +199,32 @@ final class JsonReader {
         int index = match.index();
         if (index >= 0 && (match.isExact() || !hasExactMatch[index])) {
           hasExactMatch[index] = match.isExact();
-          values[index] = field(match.name(), readers.get(index), in);
+          values[index] =
+              hasColumns
+                  ? column(match.name(), readers.get(index), in)
+                  : field(match.name(), readers.get(index), in);
         } else {
+          if (!in.hasToken(JsonToken.VALUE_NULL)) {
+            otherField = match.name();
+          }
           in.skipChildren();
         }
       }
       return Arrays.asList(values);
+    }
+
+    private static @Nullable Object column(String name, ValueReader reader, JsonParser in)
+        throws IOException {
+      int depth =
+          in.getParsingContext().getNestingDepth() - (in.currentToken().isStructStart() ? 1 : 0);
+      try {
+        return field(name, reader, in);
+      } catch (InvalidPayloadException mismatch) {
+        while (in.getParsingContext().getNestingDepth() > depth) {
+          in.nextToken();
+        }
+        return new InvalidValue(String.valueOf(mismatch.getMessage()));
+      }
     }
 
     /** Advances to the next name. Returns null at the end of the object. */
@@ -190,7 +238,7 @@ final class JsonReader {
         Integer index = exact.get(name);
         match =
             index == null
-                ? new Match(name, ignoringCase.getOrDefault(name, -1), false)
+                ? new Match(name, ignoringCase.getOrDefault(Names.folded(name), -1), false)
                 : new Match(name, index, true);
         previous[position] = match;
       }
@@ -208,7 +256,7 @@ final class JsonReader {
   }
 
   private ValueReader array(SqlType.ArrayOf type) {
-    ValueReader elements = reader(type.element());
+    ValueReader elements = reader(type.element(), -1);
     return in -> {
       require(in, JsonToken.START_ARRAY, type);
       List<@Nullable Object> values = new ArrayList<>();
@@ -221,8 +269,8 @@ final class JsonReader {
   }
 
   private ValueReader map(SqlType.MapOf type) {
-    ValueReader values = reader(type.value());
-    ValueReader keys = reader(type.key());
+    ValueReader values = reader(type.value(), -1);
+    ValueReader keys = reader(type.key(), -1);
     return in -> {
       if (in.hasToken(JsonToken.START_ARRAY)) {
         return pairs(in, keys, values, type);
@@ -232,35 +280,24 @@ final class JsonReader {
       for (String name; (name = in.nextFieldName()) != null; ) {
         in.nextToken();
         countValues(2);
-        entries.put(Scalars.parse(name, type.key(), style), field(name, values, in));
+        entries.put(Scalars.parse(name, type.key()), field(name, values, in));
       }
       return entries;
     };
   }
 
-  /**
-   * Reads a list of {@link MapEntries}. A repeated key is rejected, because a value would be lost.
-   */
   private Object pairs(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
       throws IOException {
-    Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+    List<List<?>> entries = new ArrayList<>();
     while (in.nextToken() != JsonToken.END_ARRAY) {
-      Entry entry = entry(in, keys, values, type);
-      Object key = entry.key();
-      if (key == null || entries.containsKey(key)) {
-        throw new InvalidPayloadException(
-            "a key of the map is NULL or repeated: declare it as an ARRAY of STRUCT");
-      }
       countValues(2);
-      entries.put(key, entry.value());
+      entries.add(entry(in, keys, values, type));
     }
-    return entries;
+    return MapEntries.toMap(entries);
   }
 
-  private record Entry(@Nullable Object key, @Nullable Object value) {}
-
   /** Reads an object, or the array of a key and a value that Connect's JsonConverter writes. */
-  private static Entry entry(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
+  private static List<?> entry(JsonParser in, ValueReader keys, ValueReader values, SqlType type)
       throws IOException {
     boolean isArray = in.hasToken(JsonToken.START_ARRAY);
     if (!isArray) {
@@ -277,7 +314,7 @@ final class JsonReader {
         throw new InvalidPayloadException("an entry of a map has more than a key and a value");
       }
     }
-    return new Entry(key, value);
+    return Arrays.asList(key, value);
   }
 
   private static void require(JsonParser in, JsonToken token, SqlType type) throws IOException {

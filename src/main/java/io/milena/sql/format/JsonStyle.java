@@ -1,23 +1,9 @@
 package io.milena.sql.format;
 
-import io.milena.sql.model.Format;
-
-/** The ways in which JSON represents bytes, dates and times. */
+/** The ways in which JSON represents dates and times. Bytes are always in Base64. */
 public enum JsonStyle {
-  /** JSON and JSON_SR records: Base64, and days or milliseconds since the epoch. */
+  /** Records: days since the epoch, or milliseconds with a fraction if it is needed. */
   RECORD,
-  /** Readable Avro: one character per byte, and ISO 8601. */
-  AVRO,
-  /** Readable Protobuf: Base64 and ISO 8601. */
-  PROTOBUF,
-  /** Query results: Base64, and ISO 8601 without a time zone, as in ksqlDB's REST API. */
-  RESULT;
-
-  static JsonStyle of(Format format) {
-    return switch (format) {
-      case AVRO -> AVRO;
-      case PROTOBUF -> PROTOBUF;
-      default -> RECORD;
-    };
-  }
+  /** Query results: ISO 8601 without a time zone, as in ksqlDB's REST API. */
+  RESULT
 }

@@ -11,7 +11,6 @@ import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.SqlType;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +33,7 @@ public final class JsonValues {
       case SqlType.MapOf map -> map((Map<?, ?>) value, map, style);
       case SqlType.ArrayOf array -> {
         ArrayNode elements = JSON.createArrayNode();
-        List<?> items = value instanceof Map<?, ?> map ? entries(map, array) : (List<?>) value;
-        items.forEach(each -> elements.add(toJson(each, array.element(), style)));
+        ((List<?>) value).forEach(each -> elements.add(toJson(each, array.element(), style)));
         yield elements;
       }
       default -> Scalars.toJson(value, style);
@@ -57,8 +55,7 @@ public final class JsonValues {
    * @throws io.milena.schema.payload.InvalidPayloadException if it does not have the type
    */
   public static @Nullable Object fromJson(JsonNode json, SqlType type) {
-    return new JsonReader(type, JsonStyle.RESULT, false)
-        .read(toText(json).getBytes(StandardCharsets.UTF_8), 0);
+    return new JsonReader(type, -1, false).read(toText(json).getBytes(StandardCharsets.UTF_8), 0);
   }
 
   private static JsonNode struct(List<?> values, SqlType.Struct type, JsonStyle style) {
@@ -70,26 +67,19 @@ public final class JsonValues {
     return object;
   }
 
-  /** Returns a map as the structs of a schema that stores it as a list of {@link MapEntries}. */
-  private static List<?> entries(Map<?, ?> map, SqlType.ArrayOf type) {
-    SqlType keyType = type.element().components().getFirst();
-    return map.entrySet().stream()
-        .map(entry -> Arrays.asList(key(entry.getKey(), keyType), entry.getValue()))
-        .toList();
-  }
-
   private static JsonNode map(Map<?, ?> entries, SqlType.MapOf type, JsonStyle style) {
     SqlType keyType = style == JsonStyle.RESULT ? SqlType.Primitive.STRING : type.key();
     ObjectNode object = JSON.createObjectNode();
     entries.forEach((key, value) ->
-        object.set(Scalars.toText(key(key, keyType), style), toJson(value, type.value(), style)));
+        object.set(keyText(key, keyType, style), toJson(value, type.value(), style)));
     return object;
   }
 
-  private static Object key(@Nullable Object key, SqlType type) {
+  /** Returns the key of a map as the name of a field. */
+  static String keyText(@Nullable Object key, SqlType type, JsonStyle style) {
     if (key == null && type != SqlType.Primitive.STRING) {
       throw new InvalidPayloadException("a map has a NULL key, which could not be read as " + type);
     }
-    return key == null ? "null" : key;
+    return key == null ? "null" : Scalars.toText(key, style);
   }
 }

@@ -14,23 +14,31 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The format KAFKA: one value, as Kafka's standard serializers write it. */
-record PrimitiveCodec(SqlType type) implements FieldsCodec {
+/**
+ * The format KAFKA: one value, as Kafka's standard serializers write it.
+ *
+ * @param envelopes reads the keys that Connect's JsonConverter has written, because KAFKA is only
+ *     their default format
+ */
+record PrimitiveCodec(SqlType type, @Nullable StructuredCodec envelopes) implements FieldsCodec {
 
   private static final Set<SqlType> TYPES =
       Set.of(
           Primitive.STRING, Primitive.INTEGER, Primitive.BIGINT, Primitive.DOUBLE, Primitive.BYTES);
 
-  static PrimitiveCodec of(List<Column> columns) {
+  static PrimitiveCodec of(List<Column> columns, @Nullable StructuredCodec envelopes) {
     if (columns.size() != 1 || !TYPES.contains(columns.getFirst().type())) {
       throw new InvalidPayloadException(
           "the format KAFKA holds one column of type STRING, INTEGER, BIGINT, DOUBLE or BYTES");
     }
-    return new PrimitiveCodec(columns.getFirst().type());
+    return new PrimitiveCodec(columns.getFirst().type(), envelopes);
   }
 
   @Override
-  public List<?> decode(byte[] data, Header[] headers) {
+  public @Nullable List<?> decode(byte[] data, Header[] headers) {
+    if (envelopes != null && StructuredCodec.envelope(data) != null) {
+      return envelopes.decode(data, headers);
+    }
     return List.of(
         switch (type) {
           case Primitive.INTEGER -> sized(data, Integer.BYTES).getInt();

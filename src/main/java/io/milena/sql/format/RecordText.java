@@ -27,8 +27,12 @@ public record RecordText(String topic, SchemaLookup schemas) {
     }
     ByteBuffer bytes = ByteBuffer.wrap(data);
     DataDecoder decoder =
-        new DataDecoder(
-            envelope -> Optional.of(DataDecoder.Schema.of(schemas.of(topic, envelope))));
+        new DataDecoder(envelope ->
+            Optional.of(
+                DataDecoder.Schema.of(
+                    schemas
+                        .of(topic, envelope)
+                        .with(codec -> codec.readable().withDeclaredNames()))));
     String decoded =
         decoder.decode(bytes, record.headers().toArray(), isKey, DataFormat.AUTO).text();
     if (decoded != null) {

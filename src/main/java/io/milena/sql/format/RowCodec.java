@@ -3,17 +3,22 @@ package io.milena.sql.format;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.common.budget.RecordLimits;
+import io.milena.schema.data.InvalidValue;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Scan;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
@@ -33,8 +38,10 @@ public final class RowCodec {
    * @param row a value for each of {@link Definition#scannedColumns}
    * @param hasKey whether the record has a key, which can still have only NULL columns
    * @param isTombstone whether the record has no value, in which case the value columns are null
+   * @param defect the invalid parts, whose columns are null, or null if there are none
    */
-  public record Decoded(List<@Nullable Object> row, boolean hasKey, boolean isTombstone) {}
+  public record Decoded(
+      List<@Nullable Object> row, boolean hasKey, boolean isTombstone, @Nullable Defect defect) {}
 
   private final Definition definition;
   private final @Nullable FieldsCodec keys;
@@ -45,6 +52,12 @@ public final class RowCodec {
   private final int rowtimeIndex;
   private final int timestampIndex;
 
+  /** The window that follows each key, or null if there is none or it is in the key's fields. */
+  private final @Nullable Window appendedWindow;
+
+  /** The invalid columns of the record that is being decoded. */
+  private final Map<Integer, String> invalidColumns = new TreeMap<>();
+
   /**
    * Creates a codec without contacting the schema registry.
    *
@@ -54,7 +67,10 @@ public final class RowCodec {
     this.definition = definition;
     this.keys = Layout.of(definition, true).codec(schemas);
     this.values = requireNonNull(Layout.of(definition, false).codec(schemas));
-    this.keyIndexes = indexes(definition, Column.Role.KEY);
+    boolean hasWindowFields = Layout.hasWindowFields(definition);
+    this.appendedWindow = hasWindowFields ? null : definition.window();
+    this.keyIndexes =
+        hasWindowFields ? identityIndexes(definition) : indexes(definition, Column.Role.KEY);
     this.valueIndexes = indexes(definition, Column.Role.VALUE);
     this.columnCount = definition.columns().size();
     this.rowtimeIndex = definition.writtenColumns().size() - 1;
@@ -77,8 +93,9 @@ public final class RowCodec {
 
   /** Returns whether rows can be written. Data inside an envelope, such as Debezium's, cannot. */
   public static boolean isWritable(Definition definition) {
-    return Layout.of(definition, false).path().isEmpty()
-        && Layout.of(definition, true).path().isEmpty();
+    return Stream.of(true, false)
+        .map(Layout::pathOption)
+        .noneMatch(definition.formatOptions()::containsKey);
   }
 
   /** Returns the positions of the columns that identify a row: the key columns and the window. */
@@ -97,7 +114,7 @@ public final class RowCodec {
   public static void checkSchemas(Definition definition) {
     for (Layout layout : List.of(Layout.of(definition, true), Layout.of(definition, false))) {
       if (layout.format().hasSchema() && !layout.columns().isEmpty()) {
-        var _ = SchemaGenerator.text(layout.format(), layout.type(), layout.schemaName());
+        var _ = TypedWriter.schemaText(layout);
       }
     }
   }
@@ -118,32 +135,67 @@ public final class RowCodec {
     values.checkRegistration();
   }
 
-  /** Decodes a record. */
+  /**
+   * Decodes a record.
+   *
+   * @throws InvalidPayloadException if the key of a table or a window is invalid. Anything else is
+   *     a {@link Defect}
+   */
   public Decoded decode(ConsumerRecord<byte[], byte[]> record) {
     Header[] headers = record.headers().toArray();
     @Nullable Object[] row = new Object[rowtimeIndex + 3];
+    invalidColumns.clear();
     boolean hasKey = record.key() != null && decodeKey(record.key(), headers, row);
-    if (!hasKey && (definition.kind() == Definition.Kind.TABLE || definition.window() != null)) {
-      throw new InvalidPayloadException(
-          "the record has no key, which a table or a window requires");
+    if (definition.kind() == Definition.Kind.TABLE || definition.window() != null) {
+      if (!hasKey || !invalidColumns.isEmpty()) {
+        throw new InvalidPayloadException(
+            hasKey
+                ? invalidColumns.values().iterator().next()
+                : "the record has no key, which a table or a window requires");
+      }
+      requireCompleteKey(Arrays.asList(row));
     }
-    requireCompleteKey(Arrays.asList(row));
-    boolean hasValue =
-        record.value() != null
-            && decode(values, "value", record.value(), headers, valueIndexes, row);
     decodeHeaders(record.headers(), row);
     row[rowtimeIndex] = record.timestamp();
     row[rowtimeIndex + 1] = record.partition();
     row[rowtimeIndex + 2] = record.offset();
-    TimestampColumn timestamp = definition.timestamp();
-    if (hasValue && timestamp != null) {
-      try {
-        row[rowtimeIndex] = timestamp.rowtime(row[timestampIndex]);
-      } catch (DateTimeException invalid) {
-        throw new InvalidPayloadException(String.valueOf(invalid.getMessage()));
-      }
+    boolean hasValue = true;
+    String reason = null;
+    try {
+      hasValue = record.value() != null && decodeValue(record.value(), headers, row);
+    } catch (InvalidPayloadException | DateTimeException invalid) {
+      reason = String.valueOf(invalid.getMessage());
     }
-    return new Decoded(Arrays.asList(row), hasKey, !hasValue);
+    return new Decoded(
+        Arrays.asList(row),
+        hasKey,
+        !hasValue,
+        reason == null && invalidColumns.isEmpty()
+            ? null
+            : new Defect(record, reason, new TreeMap<>(invalidColumns)));
+  }
+
+  private boolean decodeValue(byte[] value, Header[] headers, @Nullable Object[] row) {
+    if (!decode(values, "value", value, headers, valueIndexes, row)) {
+      return false;
+    }
+    TimestampColumn timestamp = definition.timestamp();
+    if (timestamp != null) {
+      if (invalidColumns.containsKey(timestampIndex)) {
+        throw new InvalidPayloadException(invalidColumns.get(timestampIndex));
+      }
+      row[rowtimeIndex] = timestamp.rowtime(row[timestampIndex]);
+    }
+    // The value of a captured table repeats the fields of its key.
+    if (values.otherField() instanceof String name
+        && !Boolean.parseBoolean(definition.formatOptions().get(Definition.WRAP_KEY))) {
+      invalidColumns.put(
+          Scan.OTHER_FIELDS,
+          "it has the field '"
+              + name
+              + "', which * omits because the first and last records lack it");
+    }
+    return true;
   }
 
   private void requireCompleteKey(List<?> row) {
@@ -153,9 +205,14 @@ public final class RowCodec {
   }
 
   private boolean decodeKey(byte[] key, Header[] headers, @Nullable Object[] row) {
-    Window window = definition.window();
-    byte[] data = window == null ? key : removeWindow(key, window, row);
-    return keys == null || decode(keys, "key", data, headers, keyIndexes, row);
+    byte[] data = appendedWindow == null ? key : removeWindow(key, appendedWindow, row);
+    try {
+      return keys == null || decode(keys, "key", data, headers, keyIndexes, row);
+    } catch (InvalidPayloadException invalid) {
+      Arrays.stream(keyIndexes)
+          .forEach(index -> invalidColumns.put(index, String.valueOf(invalid.getMessage())));
+      return true;
+    }
   }
 
   /** Kafka Streams appends the start of a window to a key, and for a session, its end first. */
@@ -172,7 +229,7 @@ public final class RowCodec {
     return Arrays.copyOf(key, length);
   }
 
-  private static boolean decode(
+  private boolean decode(
       FieldsCodec codec,
       String part,
       byte[] data,
@@ -191,7 +248,11 @@ public final class RowCodec {
       throw new InvalidPayloadException("invalid " + part + ": " + invalid.getMessage());
     }
     for (int i = 0; fields != null && i < indexes.length; i++) {
-      row[indexes[i]] = fields.get(i);
+      if (fields.get(i) instanceof InvalidValue(String reason)) {
+        invalidColumns.put(indexes[i], "invalid " + part + ": " + reason);
+      } else {
+        row[indexes[i]] = fields.get(i);
+      }
     }
     return fields != null;
   }
@@ -234,7 +295,7 @@ public final class RowCodec {
   public ProducerRecord<byte[], byte[]> encode(List<?> row, boolean hasKey, boolean isTombstone) {
     requireCompleteKey(row);
     byte[] key = keys == null || !hasKey ? null : keys.encode(select(row, keyIndexes));
-    Window window = definition.window();
+    Window window = appendedWindow;
     Long timestamp = (Long) row.get(rowtimeIndex);
     if (timestamp != null && timestamp < 0) {
       throw new InvalidPayloadException("the timestamp " + timestamp + " is negative");

@@ -1,6 +1,8 @@
 package io.milena.sql.format;
 
 import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.mapping.ValueCodec;
+import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.type.AvroSchema;
 import io.milena.schema.type.JsonSchema;
@@ -8,16 +10,14 @@ import io.milena.schema.type.ProtobufSchema;
 import io.milena.sql.model.Format;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
-/**
- * The operations of the schema registry that formats need. Subjects are named after topics, and the
- * schemas are returned {@link #withSqlCodec}.
- */
+/** The operations of the schema registry that formats need. Subjects are named after topics. */
 public interface SchemaLookup {
 
-  /** Returns a schema whose codec converts to and from readable JSON with the declared names. */
-  static LoadedSchema withSqlCodec(LoadedSchema schema) {
-    return schema.with(codec -> codec.readable().withDeclaredNames());
+  /** Returns the codec for the values of a schema, or of one of its Protobuf messages. */
+  static ValueCodec values(LoadedSchema schema, Codec message) {
+    return ValueCodec.of(schema.schema(), message, Set.of());
   }
 
   /** Returns the format whose records use a schema. */

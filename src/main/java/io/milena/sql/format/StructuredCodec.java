@@ -1,60 +1,67 @@
 package io.milena.sql.format;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.data.DataType;
+import io.milena.schema.data.Shape;
+import io.milena.schema.data.Typed;
+import io.milena.schema.mapping.ConnectJson;
+import io.milena.schema.mapping.ValueCodec;
+import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.schema.type.ParsedSchema;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The formats JSON, JSON_SR, AVRO and PROTOBUF. */
+/** The formats JSON, JSON_SR, AVRO and PROTOBUF, and the envelope of Connect's JsonConverter. */
 final class StructuredCodec implements FieldsCodec {
-
   /** The magic byte and schema ID before a JSON_SR payload, which the format JSON skips. */
   private static final int SCHEMA_ID_PREFIX_BYTES = 5;
-
-  /** The schema for writing, and the type of the data with the field names of that schema. */
-  private record Target(LoadedSchema schema, SqlType type) {}
 
   /** The cache of readers is cleared when it has this many. */
   private static final int READERS_MAX = 1_000;
 
   /** A schema, and the record or message in it. */
-  private record Writer(int schemaId, String name) {}
+  private record Writer(Object schemaId, String name) {}
 
   private final Layout layout;
   private final SchemaLookup schemas;
-  private final SqlType readType;
-  private final JsonReader reader;
+  private final JsonReader json;
+  private final TypedWriter writer;
+  private final ConnectJson envelopes = new ConnectJson();
   private final Map<Writer, Function<byte[], @Nullable Object>> readers = new HashMap<>();
-  private @Nullable List<ParsedSchema> versions;
-  private @Nullable Target target;
+  private @Nullable DataType envelopeType;
+  private @Nullable TypedReader envelopeReader;
+  private final Map<String, List<DataType>> versions = new HashMap<>();
 
   StructuredCodec(Layout layout, SchemaLookup schemas) {
     this.layout = layout;
     this.schemas = schemas;
-    SqlType type = layout.type();
-    for (String name : layout.path().reversed()) {
-      type = new SqlType.Struct(List.of(new SqlType.Field(name, type)));
-    }
-    this.readType = type;
-    this.reader = reader(type);
+    this.json = new JsonReader(layout.outerType(), layout.columnDepth(), layout.isInferred());
+    this.writer = new TypedWriter(layout, schemas);
   }
 
-  private JsonReader reader(SqlType type) {
-    return new JsonReader(type, JsonStyle.of(layout.format()), layout.truncates());
+  /** Returns the envelope of Connect's JsonConverter, or null if the data is anything else. */
+  static @Nullable JsonNode envelope(byte[] data) {
+    return mayBeEnvelope(data) ? ConnectJson.envelope(ByteBuffer.wrap(data)) : null;
+  }
+
+  /** This runs for every record, and the first letter of the first field rules out most of them. */
+  private static boolean mayBeEnvelope(byte[] data) {
+    return data.length > 2
+        && (data[1] == '"'
+            ? data[2] == 's' || data[2] == 'p'
+            : data[0] == '{' || Character.isWhitespace(data[0]));
   }
 
   @Override
@@ -66,14 +73,35 @@ final class StructuredCodec implements FieldsCodec {
     return value == null || layout.isWrapped() ? (List<?>) value : List.of(value);
   }
 
+  @Override
+  public @Nullable String otherField() {
+    return layout.isInferred() && layout.path().isEmpty() ? json.otherField() : null;
+  }
+
   private @Nullable Object read(byte[] data, Header[] headers) {
     if (layout.format().hasSchema()) {
       return readWithSchema(data, headers);
-    } else if (layout.hasConnectSchema()) {
-      return reader.read(ConnectJson.decode(data), 0);
     }
-    return reader.read(
+    Typed payload =
+        layout.envelope() != Layout.Enveloping.NEVER && mayBeEnvelope(data)
+            ? envelopes.read(data)
+            : null;
+    if (payload != null) {
+      return read(payload);
+    } else if (layout.envelope() == Layout.Enveloping.ALWAYS) {
+      throw new InvalidPayloadException("it is not JSON with a schema and a payload");
+    }
+    return json.read(
         data, data.length > SCHEMA_ID_PREFIX_BYTES && data[0] == 0 ? SCHEMA_ID_PREFIX_BYTES : 0);
+  }
+
+  /** Each record is converted with its own schema, because the scale of a decimal can change. */
+  private @Nullable Object read(Typed payload) {
+    if (envelopeReader == null || !payload.type().equals(envelopeType)) {
+      envelopeType = payload.type();
+      envelopeReader = reader(envelopeType, List::of);
+    }
+    return envelopeReader.read(payload.value());
   }
 
   private @Nullable Object readWithSchema(byte[] data, Header[] headers) {
@@ -91,20 +119,36 @@ final class StructuredCodec implements FieldsCodec {
     Envelope.Payload payload = envelope.open(schema.codec());
     if (readers.size() == READERS_MAX) {
       readers.clear();
+      versions.clear();
     }
     return readers
         .computeIfAbsent(
-            new Writer(schema.id(), payload.codec().name()),
-            writer -> resolve(schema.schema(), writer.name()))
-        .apply(payload.json().getBytes(UTF_8));
+            new Writer(
+                envelope.guid() == null ? envelope.id() : envelope.guid(), payload.codec().name()),
+            _ -> resolve(schema, payload.codec()))
+        .apply(Utils.toArray(payload.bytes()));
+  }
+
+  private Function<byte[], @Nullable Object> resolve(LoadedSchema schema, Codec message) {
+    ValueCodec codec = SchemaLookup.values(schema, message);
+    TypedReader reader =
+        reader(codec.type(), () -> versions.computeIfAbsent(message.name(), this::versions));
+    return payload -> reader.read(codec.decode(payload));
   }
 
   /** A rejection is returned as a reader too, so that it is cached. */
-  private Function<byte[], @Nullable Object> resolve(ParsedSchema schema, String name) {
+  private TypedReader reader(DataType written, Supplier<List<DataType>> known) {
     try {
-      JsonReader resolved =
-          reader(SchemaResolution.resolve(readType, schema, name, this::versions));
-      return json -> resolved.read(json, 0);
+      if (isKeyOfOneField(written)) {
+        TypedReader field =
+            TypedReader.of(
+                ((Shape.Struct) written.shape()).fields().getFirst().type(),
+                layout.type(),
+                List::of,
+                -1);
+        return key -> field.read(((List<?>) key).getFirst());
+      }
+      return TypedReader.of(written, layout.outerType(), known, layout.columnDepth());
     } catch (InvalidPayloadException mismatch) {
       return _ -> {
         throw mismatch;
@@ -112,14 +156,39 @@ final class StructuredCodec implements FieldsCodec {
     }
   }
 
-  private List<ParsedSchema> versions() {
-    if (versions == null) {
-      versions =
-          schemas.versions(layout.topic(), layout.isKey()).stream()
-              .map(LoadedSchema::schema)
-              .toList();
+  /**
+   * Returns whether the only key column is the only field of a struct, as with a captured primary
+   * key. A STRING with another name holds the whole struct as JSON instead.
+   */
+  private boolean isKeyOfOneField(DataType written) {
+    return layout.isKey()
+        && !layout.isWrapped()
+        && layout.type().isOrdered()
+        && written.logical() == null
+        && written.shape() instanceof Shape.Struct struct
+        && struct.fields().size() == 1
+        && (layout.type() != SqlType.Primitive.STRING
+            || StructReader.named(struct.fields(), layout.columns().getFirst().name()).isPresent());
+  }
+
+  /** Returns the types that the recent versions of the subject have for a record or message. */
+  private List<DataType> versions(String name) {
+
+    List<DataType> types = new ArrayList<>();
+    for (LoadedSchema version : schemas.versions(layout.topic(), layout.isKey())) {
+      try {
+        types.add(
+            SchemaLookup.values(
+                    version,
+                    layout.format() == Format.PROTOBUF
+                        ? version.codec().message(name)
+                        : version.codec())
+                .type());
+      } catch (InvalidPayloadException _) {
+        // This version lacks the message.
+      }
     }
-    return versions;
+    return types;
   }
 
   @Override
@@ -128,88 +197,22 @@ final class StructuredCodec implements FieldsCodec {
     if (value == null) {
       return null;
     }
-    if (!layout.format().hasSchema()) {
-      return toText(value, layout.type()).getBytes(UTF_8);
-    }
-    Target to = target();
-    return Envelope.write(to.schema().id(), to.schema().codec(), toText(value, to.type()));
-  }
-
-  private String toText(Object value, SqlType type) {
-    return JsonValues.toText(JsonValues.toJson(value, type, JsonStyle.of(layout.format())));
+    return layout.format().hasSchema()
+        ? writer.write(value)
+        : Utils.utf8(JsonValues.toText(JsonValues.toJson(value, layout.type(), JsonStyle.RECORD)));
   }
 
   @Override
   public void registerSchema() {
     if (layout.format().hasSchema()) {
-      var _ = target();
+      writer.register();
     }
   }
 
   @Override
   public void checkRegistration() {
-    if (layout.format().hasSchema() && latestTarget().isEmpty()) {
-      schemas.check(layout.topic(), layout.isKey(), schemaType(), schemaText());
+    if (layout.format().hasSchema()) {
+      writer.check();
     }
-  }
-
-  /** Prefers the latest schema, because the topic's other producers and its consumers use it. */
-  private Target target() {
-    if (target == null) {
-      target = latestTarget().orElseGet(() -> new Target(register(), layout.type()));
-    }
-    return target;
-  }
-
-  private Optional<Target> latestTarget() {
-    return schemas
-        .latest(layout.topic(), layout.isKey())
-        .filter(latest -> SchemaLookup.formatOf(latest) == layout.format())
-        .flatMap(latest ->
-            withNamesOf(SchemaTypes.stored(latest.schema(), null), layout.type())
-                .map(type -> new Target(latest, type)));
-  }
-
-  private LoadedSchema register() {
-    return schemas.register(layout.topic(), layout.isKey(), schemaType(), schemaText());
-  }
-
-  private String schemaType() {
-    return layout.format() == Format.JSON_SR ? "JSON" : layout.format().name();
-  }
-
-  private String schemaText() {
-    return SchemaGenerator.text(layout.format(), layout.type(), layout.schemaName());
-  }
-
-  /** Returns a type with the field names of a schema, or empty if the schema cannot hold it. */
-  private static Optional<SqlType> withNamesOf(SqlType schema, SqlType type) {
-    return switch (type) {
-      case SqlType.Struct struct when schema instanceof SqlType.Struct other ->
-          withNamesOf(other, struct);
-      case SqlType.ArrayOf array when schema instanceof SqlType.ArrayOf other ->
-          withNamesOf(other.element(), array.element()).map(SqlType.ArrayOf::new);
-      case SqlType.MapOf map when schema instanceof SqlType.MapOf other ->
-          withNamesOf(other.value(), map.value()).map(value -> new SqlType.MapOf(map.key(), value));
-      case SqlType.MapOf map when MapEntries.asMap(schema) instanceof SqlType.MapOf ->
-          withNamesOf(schema, new SqlType.ArrayOf(MapEntries.entry(map)));
-      default -> Optional.of(type).filter(schema::equals);
-    };
-  }
-
-  private static Optional<SqlType> withNamesOf(SqlType.Struct schema, SqlType.Struct type) {
-    List<SqlType.Field> fields = new ArrayList<>();
-    for (SqlType.Field field : type.fields()) {
-      schema.fields().stream()
-          .filter(other -> other.name().equalsIgnoreCase(field.name()))
-          .max(Comparator.comparing(other -> other.name().equals(field.name())))
-          .flatMap(other ->
-              withNamesOf(other.type(), field.type())
-                  .map(renamed -> new SqlType.Field(other.name(), renamed)))
-          .ifPresent(fields::add);
-    }
-    return fields.size() == type.fields().size()
-        ? Optional.of(new SqlType.Struct(fields))
-        : Optional.empty();
   }
 }

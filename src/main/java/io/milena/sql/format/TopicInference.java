@@ -8,6 +8,9 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.Utf8;
 import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.data.DataType;
+import io.milena.schema.mapping.ConnectJson;
+import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.type.ExactJson;
@@ -25,6 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +53,16 @@ public final class TopicInference {
                       new SqlType.Field("VALUE", Primitive.BYTES)))),
           Column.Role.SYSTEM,
           null);
+
+  /**
+   * An envelope counts if it is among this many of the newest records, so an invalid one does not
+   * hide it.
+   */
+  private static final int ENVELOPES_EXAMINED = 10;
+
+  /** The headers with which pipelines mark the rows of a captured table. */
+  private static final Set<String> CAPTURE_HEADERS =
+      Set.of("__milena.table", "__debezium.context.connectorName");
 
   /** The format and the type of a topic's keys or values, and the fields that enclose them. */
   private record Shape(Format format, SqlType type, List<String> path) {
@@ -86,7 +100,7 @@ public final class TopicInference {
   }
 
   /**
-   * Returns a table for a compacted topic or for Debezium's change events, and otherwise a stream.
+   * Returns a table for a compacted topic or a captured table, and otherwise a stream.
    *
    * @throws InvalidPayloadException if a registered schema cannot be used
    */
@@ -98,6 +112,24 @@ public final class TopicInference {
     return new TopicInference(topic, sample, schemas).definition(isCompacted);
   }
 
+  /**
+   * Returns the format options that the results of a declared stream or table inherit from its
+   * records.
+   */
+  public static Map<String, String> optionsFor(
+      Definition declared, List<ConsumerRecord<byte[], byte[]>> sample, SchemaLookup schemas) {
+    TopicInference inference = new TopicInference(declared.topic(), sample, schemas);
+    try {
+      var _ = declared.valueFormat().hasSchema() ? inference.shape(false) : inference.json(false);
+    } catch (InvalidPayloadException _) {
+      return Map.of();
+    }
+    if (inference.options.remove(Definition.CONNECT_SCHEMA) != null) {
+      inference.options.put(Definition.FOUND_CONNECT_SCHEMA, "true");
+    }
+    return inference.options;
+  }
+
   private Definition definition(boolean isCompacted) {
     Shape key = shape(true);
     Shape value =
@@ -107,15 +139,17 @@ public final class TopicInference {
         key != null
             && value.has("before", "after", "source", "op")
             && !value.inside("after").fields().isEmpty();
+    // Debezium's outbox router adds the same headers to events, but their keys are not structs.
+    boolean isCaptured = isDebezium || (key != null && hasCaptureHeader() && hasFields(key));
     if (key != null) {
-      key = isDebezium ? asJson(key) : key;
-      addKey(key, isDebezium);
+      key = isCaptured ? asJson(key) : key;
+      addKey(key, isCaptured);
     }
     addValue(isDebezium ? value.inside("after") : value);
     add(HEADERS_COLUMN);
     return new Definition(
         topic,
-        key != null && (isCompacted || isDebezium) ? Definition.Kind.TABLE : Definition.Kind.STREAM,
+        key != null && (isCompacted || isCaptured) ? Definition.Kind.TABLE : Definition.Kind.STREAM,
         topic,
         columns,
         key == null ? Format.NONE : key.format(),
@@ -125,9 +159,19 @@ public final class TopicInference {
         null);
   }
 
-  /** The fields of a Debezium key are the primary key, so they replace those of the value. */
-  private void addKey(Shape key, boolean isDebezium) {
-    if (isDebezium && !key.fields().isEmpty()) {
+  private boolean hasCaptureHeader() {
+    return sample.stream()
+        .anyMatch(record ->
+            CAPTURE_HEADERS.stream().anyMatch(name -> record.headers().lastHeader(name) != null));
+  }
+
+  private boolean hasFields(Shape key) {
+    return !new TopicInference(topic, sample, schemas).asJson(key).fields().isEmpty();
+  }
+
+  /** The fields of a captured key are the primary key, so they replace those of the value. */
+  private void addKey(Shape key, boolean isCaptured) {
+    if (isCaptured && !key.fields().isEmpty()) {
       key.fields().forEach(field -> add(Column.key(field.name(), field.type())));
       options.put(Layout.wrapOption(true), "true");
     } else {
@@ -190,7 +234,7 @@ public final class TopicInference {
     if (schema.isPresent()) {
       return new Shape(
           SchemaLookup.formatOf(schema.get()),
-          SchemaTypes.of(schema.get().schema(), messageName(envelopes)),
+          typeOf(SchemaLookup.values(schema.get(), message(schema.get(), envelopes)).type()),
           List.of());
     }
     if (data.isEmpty()) {
@@ -198,6 +242,13 @@ public final class TopicInference {
     }
     Shape primitive = new Shape(Format.KAFKA, primitiveType(data), List.of());
     return isKey ? primitive : json(false).orElse(primitive);
+  }
+
+  private SqlType typeOf(DataType type) {
+    if (SchemaTypes.hasNanos(type)) {
+      options.put(Definition.TIME_PRECISION, "9");
+    }
+    return SchemaTypes.of(type);
   }
 
   private Shape asJson(Shape key) {
@@ -217,13 +268,20 @@ public final class TopicInference {
   }
 
   /** A Protobuf schema can have several messages, and only the records show which one they use. */
-  private @Nullable String messageName(List<Envelope> envelopes) {
+  private Codec message(LoadedSchema schema, List<Envelope> envelopes) {
     try {
       return envelopes.isEmpty()
-          ? null
-          : envelopes.getLast().open(schemas.of(topic, envelopes.getLast()).codec()).codec().name();
+          ? schema.codec()
+          : schema
+              .codec()
+              .message(
+                  envelopes
+                      .getLast()
+                      .open(schemas.of(topic, envelopes.getLast()).codec())
+                      .codec()
+                      .name());
     } catch (InvalidPayloadException _) {
-      return null;
+      return schema.codec();
     }
   }
 
@@ -245,22 +303,30 @@ public final class TopicInference {
   /** Returns the shape of JSON objects, if at least half of the data consists of them. */
   private Optional<Shape> json(boolean isKey) {
     List<byte[]> data = data(isKey);
+    JsonNode newest =
+        data.reversed().stream()
+            .limit(ENVELOPES_EXAMINED)
+            .map(StructuredCodec::envelope)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(MissingNode.getInstance());
+    if (newest.path("schema").has("type")) {
+      options.put(Layout.connectSchemaOption(isKey), "true");
+      return Optional.of(
+          new Shape(
+              Format.JSON, typeOf(ConnectJson.type(newest.path("schema"))), List.of("payload")));
+    }
     List<JsonNode> objects =
         data.stream().map(TopicInference::parse).filter(JsonNode::isObject).toList();
-    if (objects.size() * 2 < data.size()) {
+    if (objects.isEmpty() || objects.size() * 2 < data.size()) {
       return Optional.empty();
     }
     Shape shape = new Shape(Format.JSON, JsonInference.typeOf(objects), List.of());
-    // Connect's JsonConverter puts the data next to its schema.
-    if (!shape.has("schema", "payload") || shape.fields().size() != 2) {
-      return Optional.of(shape);
-    }
-    JsonNode schema = objects.getLast().path("schema");
-    if (!schema.has("type")) {
-      return Optional.of(shape.inside("payload"));
-    }
-    options.put(Layout.connectSchemaOption(isKey), "true");
-    return Optional.of(new Shape(Format.JSON, ConnectJson.type(schema), List.of("payload")));
+    // An envelope can also have a null schema.
+    return Optional.of(
+        shape.has("schema", "payload") && shape.fields().size() == 2
+            ? shape.inside("payload")
+            : shape);
   }
 
   private static JsonNode parse(byte[] data) {

@@ -1,7 +1,5 @@
 package io.milena.sql.function;
 
-import static io.milena.sql.function.Aggregators.MAX_COLLECTED;
-
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.Arithmetic;
 import io.milena.sql.expression.Casts;
@@ -25,6 +23,9 @@ final class AggregateFunctions {
   /** The sum of decimals with this precision can overflow only after 10^14 rows. */
   private static final int SAFELY_SUMMED_DIGITS = 24;
 
+  /** The most values that TOPK and the functions by offset can return. */
+  private static final int SELECTED_MAX = 1000;
+
   private AggregateFunctions() {}
 
   static List<SqlFunction> all() {
@@ -47,8 +48,8 @@ final class AggregateFunctions {
         (call, terms, _) -> countDistinct(call, terms.getFirst()));
     s.custom(
         "SUM(value N) N",
-        "Adds the values. The sum of no values is 0, that of decimals has the precision 38, and an"
-            + " overflow of integers or decimals is NULL.",
+        "Adds the values. The sum of no values is 0, that of integers is a BIGINT, and that of a"
+            + " DECIMAL(p, s) has the precision 38. An overflow is an error.",
         (call, terms, _) -> sum(call, terms.getFirst()));
     s.custom(
         "AVG(value N) DOUBLE",
@@ -84,26 +85,29 @@ final class AggregateFunctions {
                 Term.strict("PAIR", new SqlType.ArrayOf(Primitive.DOUBLE), terms, Arguments::all)));
     s.custom(
         "HISTOGRAM(value STRING) MAP<STRING,BIGINT>",
-        "Counts the occurrences of each of the first 1000 distinct values.",
-        (call, terms, _) -> call.aggregate(new Aggregators.Histogram(), terms.getFirst()));
+        "Counts the occurrences of each value.",
+        (call, terms, _) ->
+            call.aggregate(new Aggregators.Histogram(collected(call)), terms.getFirst()));
   }
 
   private static void collections(Section s) {
     s.custom(
         "COLLECT_LIST(value T) ARRAY<T>",
-        "Returns the first 1000 values, including NULL.",
+        "Returns all values, including NULL.",
         (call, terms, _) -> {
           Term value = terms.getFirst();
-          Selection all = new Selection(value.type(), Keep.EARLIEST, MAX_COLLECTED, false, false);
+          Selection all = new Selection(value.type(), Keep.EARLIEST, collected(call), false, false);
           return select(call, new Aggregators.AllValues(all), value);
         });
     s.custom(
         "COLLECT_SET(value T) ARRAY<T>",
-        "Returns the first 1000 distinct values, including NULL.",
+        "Returns the distinct values, including NULL.",
         (call, terms, _) -> {
           Term value = terms.getFirst();
           return select(
-              call, new Selection(value.type(), Keep.EARLIEST, MAX_COLLECTED, true, false), value);
+              call,
+              new Selection(value.type(), Keep.EARLIEST, collected(call), true, false),
+              value);
         });
     s.custom(
         "TOPK(value C, k INTEGER) ARRAY<C>",
@@ -141,6 +145,10 @@ final class AggregateFunctions {
         });
   }
 
+  private static int collected(CallSite call) {
+    return call.hasVersion2Limits() ? SELECTED_MAX : Integer.MAX_VALUE;
+  }
+
   private static Term count(CallSite call, Term value) {
     return call.aggregate(new Aggregators.Count(), value);
   }
@@ -153,14 +161,15 @@ final class AggregateFunctions {
   }
 
   private static Term sum(CallSite call, Term value) {
-    SqlType type = value.type() instanceof Decimal ? accumulated(value.type()) : value.type();
+    boolean staysInteger = value.type() == Primitive.INTEGER && call.hasVersion2Limits();
+    SqlType type = staysInteger ? value.type() : accumulated(value.type());
     if (needsExactSums(call, value.type())) {
       Term sum = call.aggregate(new ExactStatistic(ExactStatistic.Kind.SUM, type), value);
       return Term.lenient("IN RANGE", type, List.of(sum), AggregateFunctions::inRange);
     }
     // The default comes first, because it must not replace the NULL of an overflow.
     Term total = Casts.cast(orZero(total(call, value)), type);
-    if (type != Primitive.BIGINT) {
+    if (value.type() != Primitive.BIGINT) {
       return total;
     }
     Term estimate = orZero(call.aggregate(new Aggregators.EstimatedSum(), value));
@@ -170,7 +179,7 @@ final class AggregateFunctions {
   private static boolean needsExactSums(CallSite call, SqlType type) {
     return type instanceof Decimal decimal
         ? decimal.precision() > SAFELY_SUMMED_DIGITS
-        : type == Primitive.DOUBLE && call.retractsRows();
+        : type == Primitive.DECIMAL || (type == Primitive.DOUBLE && call.retractsRows());
   }
 
   private static Aggregator exact(ExactStatistic.Kind kind) {
@@ -244,11 +253,11 @@ final class AggregateFunctions {
   }
 
   private static int limit(Term term) {
-    if (term.constant() instanceof Integer limit && limit >= 1 && limit <= MAX_COLLECTED) {
+    if (term.constant() instanceof Integer limit && limit >= 1 && limit <= SELECTED_MAX) {
       return limit;
     }
     throw new InvalidCallException(
-        "The number of values is invalid.", "Use a constant from 1 to " + MAX_COLLECTED + ".");
+        "The number of values is invalid.", "Use a constant from 1 to " + SELECTED_MAX + ".");
   }
 
   private static boolean ignoresNulls(List<Term> terms, int index) {

@@ -19,10 +19,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The aggregators that the aggregate functions are built from. */
 final class Aggregators {
-  /** The most values that a collecting function keeps for a group, as in ksqlDB. */
-  static final int MAX_COLLECTED = 1000;
+  /** The most values that a group can collect. Each update of the group rewrites all of them. */
+  static final int COLLECTED_MAX = 100_000;
 
   private Aggregators() {}
+
+  /** Fails the query, because a group that has forgotten a value can never be correct again. */
+  private static void checkCollected(int size) {
+    if (size > COLLECTED_MAX) {
+      throw new IllegalStateException(
+          "A group has more than %d values for COLLECT_LIST, COLLECT_SET or HISTOGRAM. Use smaller groups or a WINDOW, or keep fewer values with TOPK or LATEST_BY_OFFSET."
+              .formatted(COLLECTED_MAX));
+    }
+  }
 
   record Count() implements Aggregator {
     @Override
@@ -264,7 +273,7 @@ final class Aggregators {
     return ((List<?>) array).stream().mapToDouble(number -> (Double) number).toArray();
   }
 
-  record Histogram() implements Aggregator.Retractable {
+  record Histogram(int limit) implements Aggregator.Retractable {
     @Override
     public SqlType stateType() {
       return new MapOf(Primitive.STRING, Primitive.BIGINT);
@@ -289,10 +298,11 @@ final class Aggregators {
             long count = counts.getOrDefault(value, 0L) + change;
             if (count <= 0) {
               counts.remove(value);
-            } else if (counts.size() < MAX_COLLECTED || counts.containsKey(value)) {
+            } else if (counts.size() < limit || counts.containsKey(value)) {
               counts.put(value, count);
             }
           });
+      checkCollected(counts.size());
       return counts;
     }
 
@@ -345,6 +355,7 @@ final class Aggregators {
       if (items.size() > limit) {
         items.remove(keep == Keep.LATEST ? 0 : limit);
       }
+      checkCollected(items.size());
       return items;
     }
 

@@ -34,6 +34,9 @@ public interface CallSite {
    */
   boolean retractsRows();
 
+  /** Returns whether the query has version 2 of the plans, whose aggregates have lower limits. */
+  boolean hasVersion2Limits();
+
   /** Makes the query return a row for each element of an array, and returns the element. */
   Term explode(Term array);
 }

@@ -139,6 +139,7 @@ final class NumberFunctions {
   private static Object as(SqlType type, BigDecimal number) {
     return switch (type) {
       case Decimal decimal -> Casts.fit(number, decimal, RoundingMode.UNNECESSARY);
+      case Primitive.DECIMAL -> Decimal.normalized(number);
       case Primitive.INTEGER -> number.intValueExact();
       case Primitive.BIGINT -> number.longValueExact();
       default -> number.doubleValue();

@@ -157,7 +157,9 @@ final class TimeFunctions {
     s.strict(
         "TIMESTAMP" + parameters + "timestamp TIMESTAMP) TIMESTAMP",
         verb + " MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS.",
-        a -> Instant.ofEpochMilli(Math.addExact(instant(a, 2).toEpochMilli(), millis(a, sign))));
+        a ->
+            Instant.ofEpochMilli(Math.addExact(instant(a, 2).toEpochMilli(), millis(a, sign)))
+                .plusNanos(instant(a, 2).getNano() % 1_000_000));
     s.strict(
         "DATE" + parameters + "date DATE) DATE",
         verb + " the whole days of a duration.",

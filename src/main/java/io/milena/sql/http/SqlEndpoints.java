@@ -38,7 +38,7 @@ public final class SqlEndpoints {
   /** The media type of a body that has one JSON value per line. */
   public static final String DELIMITED = "application/vnd.ksqlapi.delimited.v1";
 
-  private static final String DEFAULT_SERVICE = "default";
+  static final String DEFAULT_SERVICE = "default";
   private static final int CALLS_MAX = 128;
 
   /** The time until a response must begin. It is shorter than the default idle timeout. */

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
@@ -59,9 +60,6 @@ public final class Cluster implements AutoCloseable {
 
   /** How long some nodes may not know a topic that another node has already described. */
   private static final Duration PROPAGATION_TIME = Duration.ofSeconds(5);
-
-  /** The number of records that a sample takes from each end of a partition. */
-  private static final int SAMPLED_RECORDS = 50;
 
   private static final int SAMPLED_PARTITIONS_MAX = 16;
 
@@ -320,19 +318,23 @@ public final class Cluster implements AutoCloseable {
     return offsets;
   }
 
-  /** Returns the first and the last records of some of a topic's partitions that are not empty. */
-  public List<ConsumerRecord<byte[], byte[]>> sample(Topic topic) {
+  /**
+   * Returns the first and the last records of some of a topic's partitions that are not empty.
+   *
+   * @param count the number of records to take from each end of the topic
+   */
+  public List<ConsumerRecord<byte[], byte[]>> sample(Topic topic, int count) {
     Map<TopicPartition, Long> starts = startOffsets(topic.partitions());
     Map<TopicPartition, Long> ends = endOffsets(topic.partitions());
+    int each = Math.ceilDiv(count, Math.min(topic.partitionCount(), SAMPLED_PARTITIONS_MAX));
     Map<TopicPartition, Long> headEnds = new HashMap<>();
     Map<TopicPartition, Long> tailStarts = new HashMap<>();
     for (TopicPartition partition : topic.partitions()) {
       long start = starts.getOrDefault(partition, 0L);
       long end = ends.getOrDefault(partition, 0L);
       if (start < end && headEnds.size() < SAMPLED_PARTITIONS_MAX) {
-        headEnds.put(partition, Math.min(end, start + SAMPLED_RECORDS));
-        tailStarts.put(
-            partition, Math.max(Math.min(end, start + SAMPLED_RECORDS), end - SAMPLED_RECORDS));
+        headEnds.put(partition, Math.min(end, start + each));
+        tailStarts.put(partition, Math.max(Math.min(end, start + each), end - each));
       }
     }
     List<ConsumerRecord<byte[], byte[]>> sample = new ArrayList<>();
@@ -353,7 +355,7 @@ public final class Cluster implements AutoCloseable {
           consumer,
           headEnds,
           record -> {
-            if (counts.merge(record.partition(), 1, Integer::sum) <= SAMPLED_RECORDS) {
+            if (counts.merge(record.partition(), 1, Integer::sum) <= each) {
               addIfItFits.accept(record);
             }
           });
@@ -369,6 +371,26 @@ public final class Cluster implements AutoCloseable {
         Comparator.<ConsumerRecord<byte[], byte[]>>comparingInt(ConsumerRecord::partition)
             .thenComparingLong(ConsumerRecord::offset));
     return sample;
+  }
+
+  /** Returns the lowest timestamp of the next record in some partitions, if one of them has any. */
+  public OptionalLong nextTimestamp(Map<TopicPartition, Long> positions) {
+    KafkaConsumer<byte[], byte[]> consumer = consumer(positions.keySet());
+    try {
+      positions.forEach(consumer::seek);
+      Map<TopicPartition, Long> ends = new HashMap<>(positions);
+      ends.replaceAll((_, position) -> position + 1);
+      Map<TopicPartition, Long> times = new HashMap<>();
+      readUntil(
+          consumer,
+          ends,
+          record ->
+              times.putIfAbsent(
+                  new TopicPartition(record.topic(), record.partition()), record.timestamp()));
+      return times.values().stream().mapToLong(Long::longValue).min();
+    } finally {
+      close(consumer);
+    }
   }
 
   /** Polls until the consumer has reached the offsets. It may deliver later records too. */

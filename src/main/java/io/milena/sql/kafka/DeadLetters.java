@@ -17,8 +17,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies records that cannot be decoded to the dead-letter topic of their source, with the headers
- * of KIP-1034. This class is thread-safe.
+ * Copies the records that a query rejects to the dead-letter topic of their source, with the
+ * headers of KIP-1034. This class is thread-safe.
  */
 public final class DeadLetters {
 
@@ -32,7 +32,8 @@ public final class DeadLetters {
   /** The key and the value of a record that is too large are each truncated to this many bytes. */
   private static final int TRUNCATED_SIZE = 16 << 10;
 
-  private record Position(String topic, int partition, long offset, long timestamp) {}
+  private record Position(
+      String topic, int partition, long offset, long timestamp, String reason) {}
 
   private final Cluster cluster;
   private final SequencedSet<Position> copied = new LinkedHashSet<>();
@@ -55,7 +56,8 @@ public final class DeadLetters {
    */
   synchronized void copy(ConsumerRecord<byte[], byte[]> record, String reason) {
     Position position =
-        new Position(record.topic(), record.partition(), record.offset(), record.timestamp());
+        new Position(
+            record.topic(), record.partition(), record.offset(), record.timestamp(), reason);
     if (record.offset() >= 0 && copied.contains(position)) {
       return;
     }

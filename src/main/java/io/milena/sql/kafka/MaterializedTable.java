@@ -3,6 +3,7 @@ package io.milena.sql.kafka;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.format.Defect;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The current rows of a table, held in memory. The table reads its topic only during {@link
- * #refresh}. Rows have the {@link Definition#scannedColumns}. This class is thread-safe.
+ * #refresh}. Rows have the {@link Definition#scannedColumns}, and can have a {@link #defect}. This
+ * class is thread-safe.
  */
 public final class MaterializedTable implements AutoCloseable {
 
@@ -36,7 +38,7 @@ public final class MaterializedTable implements AutoCloseable {
   private static final int COLUMN_OVERHEAD_BYTES = 24;
   private static final int HEAP_BYTES_PER_RECORD_BYTE = 2;
 
-  private static final long HISTORY_BYTES_MAX = 16 << 20;
+  private static final long HISTORY_BYTES_MAX = 64 << 20;
 
   private record Row(List<@Nullable Object> values, long bytes) {}
 
@@ -85,6 +87,7 @@ public final class MaterializedTable implements AutoCloseable {
   private final int rowtimeColumn;
   private @Nullable TableHistory history;
   private long historyBytes;
+  private long defects;
   private long bytes;
 
   /**
@@ -99,7 +102,7 @@ public final class MaterializedTable implements AutoCloseable {
     this.topic = topic.name();
     this.codec = new RowCodec(definition, new CachedSchemas(cluster.schemas()));
     this.keyColumns = RowCodec.identityIndexes(definition);
-    this.skipped = new SkippedRecords(cluster.deadLetters(), false);
+    this.skipped = new SkippedRecords(cluster.deadLetters(), false, "invalid");
     this.memory = memory;
     this.rowtimeColumn = definition.scannedColumns().indexOf(Column.ROWTIME);
     this.consumer = cluster.consumer(topic.partitions());
@@ -153,7 +156,13 @@ public final class MaterializedTable implements AutoCloseable {
       if (history != null) {
         remember(history, key, (Long) requireNonNull(decoded.row().get(rowtimeColumn)), partition);
       }
-      replace(key, decoded.isTombstone() ? null : new Row(decoded.row(), size));
+      List<@Nullable Object> values = decoded.row();
+      if (decoded.defect() != null) {
+        values = new ArrayList<>(values);
+        values.add(decoded.defect());
+        defects++;
+      }
+      replace(key, decoded.isTombstone() ? null : new Row(values, size));
     } catch (InvalidPayloadException invalid) {
       if (record.offset() >= reported.getOrDefault(partition, 0L)) {
         skipped.add(record, String.valueOf(invalid.getMessage()));
@@ -206,6 +215,16 @@ public final class MaterializedTable implements AutoCloseable {
     }
   }
 
+  /** Returns the invalid parts of the record that a row comes from, or null if there are none. */
+  public static @Nullable Defect defect(List<?> row) {
+    return row.getLast() instanceof Defect defect ? defect : null;
+  }
+
+  /** Returns a number that increases with each row that has a {@link #defect}. */
+  public synchronized long defects() {
+    return defects;
+  }
+
   /** Returns all rows, in the order in which their keys first appeared. */
   public synchronized List<List<@Nullable Object>> rows() {
     return rows.values().stream().map(Row::values).toList();
@@ -220,7 +239,11 @@ public final class MaterializedTable implements AutoCloseable {
     return found.map(Row::values).toList();
   }
 
-  /** Like {@link #lookUp(int[], List)}, but as of an event time if the table keeps its history. */
+  /**
+   * Like {@link #lookUp(int[], List)}, but as of an event time if the table keeps its history.
+   *
+   * @throws InvalidPayloadException if the history no longer has a row that may match
+   */
   public synchronized List<List<@Nullable Object>> lookUp(
       int[] columns, List<?> values, long time) {
     if (history == null) {
@@ -238,6 +261,13 @@ public final class MaterializedTable implements AutoCloseable {
       Row current = rows.get(key);
       List<@Nullable Object> row =
           history.rowAt(key, time, current == null ? null : current.values());
+      if (row != null
+          && (Long) requireNonNull(row.get(rowtimeColumn)) > time
+          && history.hasForgotten(time)) {
+        throw new InvalidPayloadException(
+            "the rows that topic '%s' had at the record's time are no longer among its last %d MB of changes"
+                .formatted(topic, HISTORY_BYTES_MAX >> 20));
+      }
       if (row != null && RowCodec.select(row, columns).equals(values)) {
         found.add(row);
       }
@@ -257,7 +287,7 @@ public final class MaterializedTable implements AutoCloseable {
     return index;
   }
 
-  /** Returns the records that are missing from the table because they cannot be decoded. */
+  /** Returns the records that are missing from the table because their keys are invalid. */
   public SkippedRecords skipped() {
     return skipped;
   }

@@ -36,25 +36,23 @@ public final class RegistrySchemas implements SchemaLookup {
 
   @Override
   public Optional<LoadedSchema> latest(String topic, boolean isKey) {
-    return call(() -> registry.latest(topic, isKey)).map(SchemaLookup::withSqlCodec);
+    return call(() -> registry.latest(topic, isKey));
   }
 
   @Override
   public List<LoadedSchema> versions(String topic, boolean isKey) {
-    return call(() -> registry.versions(topic, isKey)).stream()
-        .map(SchemaLookup::withSqlCodec)
-        .toList();
+    return call(() -> registry.versions(topic, isKey));
   }
 
   @Override
   public LoadedSchema of(String topic, Envelope envelope) {
-    return SchemaLookup.withSqlCodec(call(() -> registry.of(topic, envelope)));
+    return call(() -> registry.of(topic, envelope));
   }
 
   @Override
   public LoadedSchema register(String topic, boolean isKey, String type, String text) {
     try {
-      return SchemaLookup.withSqlCodec(registry.register(topic, isKey, content(type, text)));
+      return registry.register(topic, isKey, content(type, text));
     } catch (RegistryException failure) {
       throw rejection(failure, topic, isKey);
     }

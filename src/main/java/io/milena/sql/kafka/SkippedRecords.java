@@ -1,21 +1,27 @@
 package io.milena.sql.kafka;
 
+import io.milena.sql.format.Defect;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the records that a query or a table has skipped, and keeps them as dead letters. This
  * class is thread-safe.
  */
 public final class SkippedRecords {
-
   /** A query with the wrong format would otherwise copy a whole topic just to display nothing. */
   private static final int TRANSIENT_COPIES_MAX = 100;
 
   private final DeadLetters deadLetters;
   private final boolean isPersistent;
-  private long count;
+  private final String adjective;
+  private final AtomicLong count = new AtomicLong();
   private String first = "";
 
   /**
@@ -23,21 +29,23 @@ public final class SkippedRecords {
    *
    * @param isPersistent whether every record must be copied. Otherwise, only the first ones are
    *     copied, and a failure to copy is only reported
+   * @param adjective describes the records, such as "invalid"
    */
-  public SkippedRecords(DeadLetters deadLetters, boolean isPersistent) {
+  public SkippedRecords(DeadLetters deadLetters, boolean isPersistent, String adjective) {
     this.deadLetters = deadLetters;
     this.isPersistent = isPersistent;
+    this.adjective = adjective;
   }
 
   /**
    * Adds a record.
    *
-   * @param record the record; its offset is negative if it is a row that could not be written
+   * @param record the record; its offset is negative if it is a row that a query has computed
    */
   public synchronized void add(ConsumerRecord<byte[], byte[]> record, String reason) {
     String copy = "See topic '%s'.".formatted(DeadLetters.topicFor(record.topic()));
     try {
-      if (isPersistent || count < TRANSIENT_COPIES_MAX) {
+      if (isPersistent || count.get() < TRANSIENT_COPIES_MAX) {
         deadLetters.copy(record, reason);
       }
     } catch (StatementException failure) {
@@ -47,7 +55,7 @@ public final class SkippedRecords {
       }
       copy = "It was not kept as a dead letter. " + failure.getMessage();
     }
-    if (count++ == 0) {
+    if (count.getAndIncrement() == 0) {
       String position =
           record.offset() < 0
               ? "a row for"
@@ -57,19 +65,35 @@ public final class SkippedRecords {
     }
   }
 
-  public boolean isPersistent() {
-    return isPersistent;
+  /**
+   * Returns the rows of a {@link MaterializedTable} whose used columns are valid, and adds the
+   * others.
+   */
+  public List<List<@Nullable Object>> retainValid(
+      List<List<@Nullable Object>> rows, Set<Integer> used) {
+    List<List<@Nullable Object>> valid = new ArrayList<>(rows.size());
+    for (List<@Nullable Object> row : rows) {
+      Defect defect = MaterializedTable.defect(row);
+      if (defect != null && defect.reasonFor(used) instanceof String reason) {
+        add(defect.record(), reason);
+      } else {
+        valid.add(row);
+      }
+    }
+    return valid;
   }
 
-  public synchronized long count() {
-    return count;
+  /** Returns the count without waiting for a copy that is in progress. */
+  public long count() {
+    return count.get();
   }
 
   /** Returns a description for the user, if any record was skipped. */
   public synchronized Optional<String> warning() {
-    return count == 0
+    return count() == 0
         ? Optional.empty()
         : Optional.of(
-            "Skipped %d invalid record%s. %s".formatted(count, count == 1 ? "" : "s", first));
+            "Skipped %d %s record%s. %s"
+                .formatted(count(), adjective, count() == 1 ? "" : "s", first));
   }
 }

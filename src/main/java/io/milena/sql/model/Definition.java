@@ -2,6 +2,7 @@ package io.milena.sql.model;
 
 import java.io.Serializable;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,29 @@ public record Definition(
     @Nullable Window window)
     implements Serializable {
 
+  /**
+   * The format option that makes the key a record with a field for each key column and window
+   * bound.
+   */
+  public static final String WRAP_KEY = "WRAP_SINGLE_KEY";
+
+  /**
+   * The format option with the digits after the seconds that the times of a generated schema have.
+   */
+  public static final String TIME_PRECISION = "TIME_PRECISION";
+
+  /**
+   * The format option whose presence means that each value has the envelope of Connect's
+   * JsonConverter.
+   */
+  public static final String CONNECT_SCHEMA = "VALUE_CONNECT_SCHEMA";
+
+  /**
+   * The format option whose presence means that values had that envelope when the columns were
+   * declared.
+   */
+  public static final String FOUND_CONNECT_SCHEMA = "VALUE_CONNECT_SCHEMA_FOUND";
+
   public Definition {
     columns = List.copyOf(columns);
     formatOptions = Map.copyOf(formatOptions);
@@ -39,6 +63,14 @@ public record Definition(
     STREAM,
     /** Each record replaces the row with its key, and a record without a value deletes it. */
     TABLE
+  }
+
+  /** Returns a copy with further format options. It keeps the options that this definition has. */
+  public Definition withDefaults(Map<String, String> options) {
+    Map<String, String> all = new HashMap<>(options);
+    all.putAll(formatOptions);
+    return new Definition(
+        name, kind, topic, columns, keyFormat, valueFormat, all, timestamp, window);
   }
 
   /** Returns the columns with the given role. */

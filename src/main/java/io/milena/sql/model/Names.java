@@ -17,6 +17,13 @@ public final class Names {
     return "`" + name.replace("`", "``") + "`";
   }
 
+  /**
+   * Returns a name as a statement declares it without quotes. Its length can change, as with "ß".
+   */
+  public static String folded(String name) {
+    return name.toUpperCase(Locale.ROOT);
+  }
+
   /** Returns a sentence that proposes the most similar of the known names, or else lists them. */
   public static String suggest(String unknown, Collection<String> known) {
     return closest(unknown, known)

@@ -3,7 +3,9 @@ package io.milena.sql.model;
 import static java.util.stream.Collectors.joining;
 
 import java.io.Serializable;
+import java.math.BigDecimal;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The type of a column or an expression. Each type names the Java class of its values. Every value
@@ -24,15 +26,20 @@ public sealed interface SqlType extends Serializable {
     BIGINT,
     /** A {@link Double}. */
     DOUBLE,
+    /**
+     * A {@link java.math.BigDecimal} of any size, in the form of {@link Decimal#normalized}. It is
+     * declared as DECIMAL without a precision.
+     */
+    DECIMAL,
     /** A {@link String}. */
     STRING,
     /** A {@link java.nio.ByteBuffer}. Readers must not change its position. */
     BYTES,
     /** A {@link java.time.LocalDate}. */
     DATE,
-    /** A {@link java.time.LocalTime} with millisecond precision. */
+    /** A {@link java.time.LocalTime} with nanoseconds. */
     TIME,
-    /** A {@link java.time.Instant} with millisecond precision. */
+    /** A {@link java.time.Instant} whose milliseconds fit in a long. */
     TIMESTAMP
   }
 
@@ -40,6 +47,25 @@ public sealed interface SqlType extends Serializable {
   record Decimal(int precision, int scale) implements SqlType {
     /** The largest precision that Flink supports. */
     public static final int MAX_PRECISION = 38;
+
+    /** The most digits on either side of the point in a {@link Primitive#DECIMAL}. */
+    public static final int UNCONSTRAINED_DIGITS_MAX = 1000;
+
+    /**
+     * Returns a number without trailing zeros after the point, so that equal numbers are equal
+     * objects.
+     *
+     * @throws ArithmeticException if it exceeds {@link #UNCONSTRAINED_DIGITS_MAX}
+     */
+    public static BigDecimal normalized(BigDecimal number) {
+      BigDecimal stripped = number.stripTrailingZeros();
+      if (Math.max(stripped.scale(), (long) stripped.precision() - stripped.scale())
+          > UNCONSTRAINED_DIGITS_MAX) {
+        throw new ArithmeticException(
+            "The number has more than " + UNCONSTRAINED_DIGITS_MAX + " digits");
+      }
+      return stripped.scale() < 0 ? stripped.setScale(0) : stripped;
+    }
 
     @Override
     public String toString() {
@@ -85,12 +111,34 @@ public sealed interface SqlType extends Serializable {
     return this == Primitive.INTEGER
         || this == Primitive.BIGINT
         || this == Primitive.DOUBLE
+        || this == Primitive.DECIMAL
         || this instanceof Decimal;
   }
 
   /** Returns whether the values of this type have an order. Arrays, maps and structs have none. */
   default boolean isOrdered() {
     return this instanceof Primitive || this instanceof Decimal;
+  }
+
+  /** Applies a function to this type, and then to each type inside the result. */
+  default SqlType rewrite(UnaryOperator<SqlType> function) {
+    return switch (function.apply(this)) {
+      case ArrayOf array -> new ArrayOf(array.element().rewrite(function));
+      case MapOf map -> new MapOf(map.key().rewrite(function), map.value().rewrite(function));
+      case Struct struct ->
+          new Struct(
+              struct.fields().stream()
+                  .map(field -> new Field(field.name(), field.type().rewrite(function)))
+                  .toList());
+      case SqlType scalar -> scalar;
+    };
+  }
+
+  /** Returns whether the names of all nested fields are valid in Avro and Protobuf. */
+  default boolean hasPlainNames() {
+    return (!(this instanceof Struct struct)
+            || struct.fields().stream().allMatch(field -> field.name().matches("[A-Za-z_]\\w*")))
+        && components().stream().allMatch(SqlType::hasPlainNames);
   }
 
   /** Returns the types of the elements, of the keys and values, or of the fields. */

@@ -6,11 +6,11 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
-import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalField;
@@ -40,6 +40,14 @@ public final class TimePatterns {
           ChronoField.MINUTE_OF_HOUR,
           ChronoField.SECOND_OF_MINUTE,
           ChronoField.NANO_OF_SECOND);
+
+  /** ISO 8601 in UTC without the zone, and with three to nine digits after the seconds. */
+  public static final DateTimeFormatter TIMESTAMP =
+      new DateTimeFormatterBuilder()
+          .appendPattern("uuuu-MM-dd'T'HH:mm:ss")
+          .appendFraction(ChronoField.NANO_OF_SECOND, 3, 9, true)
+          .toFormatter(Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
 
   private TimePatterns() {}
 
@@ -90,7 +98,7 @@ public final class TimePatterns {
       local = atStartOfPeriod(local, parsed);
     }
     ZoneId parsedZone = parsed.query(TemporalQueries.zone());
-    return local.truncatedTo(ChronoUnit.MILLIS).atZone(parsedZone == null ? zone : parsedZone);
+    return local.atZone(parsedZone == null ? zone : parsedZone);
   }
 
   /** Applies a quarter or a week, which the resolver ignores unless the pattern also has a day. */

@@ -11,8 +11,8 @@ import java.util.List;
 
 /**
  * A function or a view that the generated SQL refers to. Flink plans the scans, joins, groups and
- * windows of a query, but each expression is a routine, so that it has ksqlDB's semantics and
- * cannot fail a job.
+ * windows of a query, but each expression is a routine, so that it has ksqlDB's semantics, and an
+ * error affects only its row.
  */
 public sealed interface Routine extends Serializable {
 

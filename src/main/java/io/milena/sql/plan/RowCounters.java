@@ -1,21 +1,15 @@
 package io.milena.sql.plan;
 
 import io.milena.sql.expression.ErrorListener;
-import java.io.Serializable;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Counts the errors and the skipped rows of a query's routines. This class is thread-safe. */
 public final class RowCounters implements ErrorListener {
   private static final int MESSAGE_LENGTH_MAX = 200;
-
-  /** Finds the counters of a job in the process that runs its task. */
-  @FunctionalInterface
-  public interface Locator extends Supplier<RowCounters>, Serializable {}
 
   private final LongAdder errors = new LongAdder();
   private final LongAdder skipped = new LongAdder();
@@ -36,7 +30,7 @@ public final class RowCounters implements ErrorListener {
     skipped.increment();
   }
 
-  /** Returns the number of values that an error has made NULL. */
+  /** Returns the number of errors. */
   public long errors() {
     return errors.sum();
   }
@@ -46,7 +40,15 @@ public final class RowCounters implements ErrorListener {
     return skipped.sum();
   }
 
-  /** Returns a description of the errors for the query's user, if there were any. */
+  /** Returns the failure of a query that may not continue after an error, if there was one. */
+  public Optional<String> failure() {
+    return Optional.ofNullable(firstError.get())
+        .map(first ->
+            "An expression cannot be evaluated: %s. Use TRY_CAST or CASE to handle such values, or SET 'errors.tolerance' = 'all' to make them NULL."
+                .formatted(first));
+  }
+
+  /** Returns a description of the errors that have made values NULL, if there were any. */
   public Optional<String> warning() {
     return Optional.ofNullable(firstError.get())
         .map(first ->

@@ -5,29 +5,35 @@ import io.milena.sql.expression.Slot;
 import io.milena.sql.model.Definition;
 import java.io.Serializable;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A table that must be registered in Flink before a translated query is planned. It has the {@link
- * Definition#scannedColumns} under their exact names.
+ * Definition#scannedColumns}, each under its {@link #column} name.
  *
  * @param name the name of the table in the generated SQL, which is unique in its statement
  * @param watermarkDelayMs null if the query needs no watermarks. Otherwise the table also has the
  *     column {@link #EVENT_TIME}, whose watermark admits records that are this many milliseconds
  *     late.
- * @param graceMs the grace period of a window that follows the time of each partition instead of a
- *     watermark, or null. The scan counts the records that miss it.
+ * @param lateness the rules of the windows and joins that the records of a stream reach
  * @param selection the records of a stream that become rows, or null for a table. If it is set, the
  *     last columns are {@link #STREAM_TIME} and {@link #ABSENT}.
+ * @param used the positions of the scanned columns that the query reads, and possibly {@link
+ *     #OTHER_FIELDS}. An invalid value in any other column does not reject its record.
  */
 public record Scan(
     String name,
     Definition definition,
     Kind kind,
     @Nullable Long watermarkDelayMs,
-    @Nullable Long graceMs,
-    @Nullable Selection selection)
+    List<Lateness> lateness,
+    @Nullable Selection selection,
+    Set<Integer> used)
     implements Serializable {
+  /** The position of the fields that a record has in addition to the inferred columns. */
+  public static final int OTHER_FIELDS = -1;
 
   /** The name of the column that has ROWTIME as a TIMESTAMP(3) with a watermark. */
   public static final String EVENT_TIME = "$rowtime";
@@ -61,7 +67,15 @@ public record Scan(
 
   /** Creates a scan that has only the columns of its definition, and possibly watermarks. */
   public Scan(String name, Definition definition, Kind kind, @Nullable Long watermarkDelayMs) {
-    this(name, definition, kind, watermarkDelayMs, null, null);
+    this(name, definition, kind, watermarkDelayMs, List.of(), null, Set.of());
+  }
+
+  /**
+   * Returns Flink's name for a scanned column. Producers choose the real names, which are never SQL
+   * text.
+   */
+  public static String column(int position) {
+    return "c" + position;
   }
 
   /** The ways to read a topic. */
@@ -76,13 +90,19 @@ public record Scan(
     LOOKUP
   }
 
-  /** Returns a copy that counts the records that miss a grace period, in milliseconds. */
-  public Scan withGrace(long millis) {
-    return new Scan(name, definition, kind, watermarkDelayMs, millis, selection);
+  /** Returns a copy whose records also reach another window or join. */
+  public Scan with(Lateness rule) {
+    List<Lateness> all = Stream.concat(lateness.stream(), Stream.of(rule)).toList();
+    return new Scan(name, definition, kind, watermarkDelayMs, all, selection, used);
   }
 
   /** Returns a copy with another selection. */
   public Scan with(Selection other) {
-    return new Scan(name, definition, kind, watermarkDelayMs, graceMs, other);
+    return new Scan(name, definition, kind, watermarkDelayMs, lateness, other, used);
+  }
+
+  /** Returns a copy with other {@link #used} columns. */
+  public Scan using(Set<Integer> columns) {
+    return new Scan(name, definition, kind, watermarkDelayMs, lateness, selection, columns);
   }
 }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Translation(
     Mode mode,
+    PlanVersion version,
     String sql,
     List<Scan> scans,
     Map<String, Routine> routines,
@@ -86,7 +87,7 @@ public record Translation(
             output.limit,
             cache,
             output.changeTime);
-    return new Translation(mode, sql, scans, routines, stateful, cached, sink, direct);
+    return new Translation(mode, version, sql, scans, routines, stateful, cached, sink, direct);
   }
 
   /**

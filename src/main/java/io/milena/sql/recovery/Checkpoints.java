@@ -65,6 +65,11 @@ public record Checkpoints(Path directory) {
     return Files.readString(file).equals(topicId.toString());
   }
 
+  /** Returns the file with the {@link QueryTotals}. */
+  public Path totals() {
+    return directory.resolve("totals.json");
+  }
+
   /** Returns the directory for a new run, without creating it. */
   public RunDirectory nextRun() {
     return new RunDirectory(

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     deleted before being read
  * @param skippedInTables the number of invalid records in the tables that the job looks up
  * @param late the number of records that missed the grace period
- * @param errors the number of values that an error has made NULL
+ * @param errors the number of failed expressions
  * @param eventTime the latest timestamp that a source with watermarks has read
  * @param problem the most recent problem that did not stop the job
  */
@@ -34,14 +35,25 @@ public record JobReport(
     @Nullable String problem) {
 
   /** The report of a job that has not started. */
-  public static final JobReport NONE =
-      new JobReport(List.of(), 0, 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
+  public static final JobReport NONE = at(List.of());
 
   /** The next offset that one source fetches from a partition. */
   public record Position(String scan, String topic, int partition, long offset) {
     TopicPartition topicPartition() {
       return new TopicPartition(topic, partition);
     }
+  }
+
+  /** Returns the report of a job that has stopped at some positions. */
+  public static JobReport at(List<Position> positions) {
+    return new JobReport(positions, 0, 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
+  }
+
+  /** Returns the lowest position in each partition that has offsets left before the given ends. */
+  public Map<TopicPartition, Long> behind(Map<TopicPartition, Long> ends) {
+    return positions.stream()
+        .filter(each -> each.offset() < ends.getOrDefault(each.topicPartition(), 0L))
+        .collect(Collectors.toMap(Position::topicPartition, Position::offset, Math::min));
   }
 
   /** Returns the partitions that the sources read. */

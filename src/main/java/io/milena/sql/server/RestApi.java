@@ -15,6 +15,7 @@ import io.milena.common.BuildInfo;
 import io.milena.sql.engine.Engine;
 import io.milena.sql.engine.Session;
 import io.milena.sql.engine.User;
+import io.milena.sql.http.QueryHealth;
 import io.milena.sql.http.RelayMessage;
 import io.milena.sql.http.SqlEndpoints;
 import io.milena.sql.kafka.StatementException;
@@ -123,6 +124,12 @@ final class RestApi implements HttpHandler {
     switch (exchange.resource()) {
       case "GET /info" -> send(exchange, HttpURLConnection.HTTP_OK, info(user));
       case "GET /healthcheck" -> checkHealth(exchange, user);
+      case QueryHealth.RESOURCE -> {
+        if (!user.name().equals(User.OPERATOR)) {
+          throw new RequestException(FORBIDDEN, "Only the operator can see all queries.");
+        }
+        send(exchange, HttpURLConnection.HTTP_OK, JSON.valueToTree(engine.health()));
+      }
       case "POST /ksql" -> execute(exchange, user, body(exchange));
       case "POST /query" -> query(exchange, user, ResultWriter.Protocol.MESSAGES);
       case "POST /query-stream" ->

@@ -99,8 +99,13 @@ final class ResultWriter implements RowSink {
 
   /** Clients of {@code /query-stream} treat every object after the header as an error. */
   @Override
+  public boolean hasWarnings() {
+    return protocol == Protocol.MESSAGES;
+  }
+
+  @Override
   public void warning(String message) throws IOException {
-    if (protocol == Protocol.MESSAGES) {
+    if (hasWarnings()) {
       write(object().put("warning", message));
     }
   }

@@ -54,6 +54,9 @@ public record EagerJoin(Side left, Side right, Evaluator condition, long retenti
   public void process(List<@Nullable Object> row, long streamTime, Context context) {
     long time = time(row);
     if (time + graceMs < context.horizon()) {
+      if (streamTime - time <= graceMs) {
+        context.onExpired();
+      }
       return;
     }
     boolean isLeft = row.get(1) != null;

@@ -52,6 +52,7 @@ public final class FixedWindows implements Processor {
   public void process(List<@Nullable Object> row, long streamTime, Context context) {
     long closesAt = (Long) requireNonNull(context.key().getLast()) + graceMs;
     if (closesAt <= context.horizon()) {
+      context.onExpired();
       return;
     }
     List<@Nullable Object> states = (List<@Nullable Object>) context.get(nulls());

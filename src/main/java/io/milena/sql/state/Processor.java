@@ -43,6 +43,12 @@ public interface Processor extends Serializable {
     /** Returns the event time up to which state may have been deleted. */
     long horizon();
 
+    /**
+     * Reports that the current row is dropped, because its state may have been deleted. The scan
+     * has already reported a row that is late in its own partition.
+     */
+    void onExpired();
+
     /** Returns a mutable copy of a value in the state, or null if there is none. */
     @Nullable Object get(Object name);
 

@@ -29,6 +29,9 @@ public record SessionWindows(Sessions sessions, long graceMs) implements Process
     if (mayTouchExpired
         || (closesAt(added) <= streamTime
             && touched.stream().allMatch(session -> closesAt(session) <= streamTime))) {
+      if (closesAt(added) > streamTime) {
+        context.onExpired();
+      }
       return;
     }
     touched.forEach(session -> context.retract(sessions.resultOf(session)));

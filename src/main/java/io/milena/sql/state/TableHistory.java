@@ -33,6 +33,7 @@ public final class TableHistory {
   private final Map<List<Integer>, Map<List<?>, Map<List<?>, Integer>>> indexes = new HashMap<>();
 
   private long firstTime = Long.MAX_VALUE;
+  private long forgottenUntil = Long.MIN_VALUE;
   private long bytes;
 
   /** Creates a history whose estimated size is at most {@code bytesMax}. */
@@ -75,6 +76,7 @@ public final class TableHistory {
             return all.isEmpty() ? null : all;
           });
       count(oldest, -1);
+      forgottenUntil = Math.max(forgottenUntil, oldest.until());
     }
   }
 
@@ -108,6 +110,11 @@ public final class TableHistory {
     NavigableMap<Long, Version> versions = time < firstTime ? null : byKey.get(key);
     Map.Entry<Long, Version> version = versions == null ? null : versions.higherEntry(time);
     return version == null ? current : version.getValue().row();
+  }
+
+  /** Returns whether {@link #rowAt} can return a later row, because the right one was forgotten. */
+  public boolean hasForgotten(long time) {
+    return firstTime <= time && time < forgottenUntil;
   }
 
   /** Returns the keys of the replaced rows that have the given values in some columns. */

@@ -103,15 +103,18 @@ final class TypeParser {
   }
 
   private SqlType decimal() {
+    if (!tokens.at("(")) {
+      return Primitive.DECIMAL;
+    }
     Position position = tokens.position();
-    List<Long> numbers = tokens.at("(") ? tokens.list("(", tokens::integer, ")") : List.of();
+    List<Long> numbers = tokens.list("(", tokens::integer, ")");
     long precision = numbers.isEmpty() || numbers.size() > 2 ? 0 : numbers.getFirst();
     long scale = numbers.size() == 2 ? numbers.getLast() : 0;
     if (precision < 1 || precision > Decimal.MAX_PRECISION || scale > precision) {
       throw new SqlException(
           position,
           "DECIMAL needs a precision from 1 to 38, and a scale that does not exceed it.",
-          "Write, for example, DECIMAL(10, 2).");
+          "Write, for example, DECIMAL(10, 2), or DECIMAL for numbers of any size.");
     }
     return new Decimal((int) precision, (int) scale);
   }

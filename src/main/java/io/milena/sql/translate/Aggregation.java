@@ -14,6 +14,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.syntax.Query;
 import io.milena.sql.translate.Grouping.Measure;
 import io.milena.sql.translate.Relation.Bounds;
@@ -161,9 +162,9 @@ final class Aggregation {
     Term updates = add(new Updates(), Term.of(input.time().rowtime()));
     Stage stage = input.stage();
     List<Slot> keySlots = keys.stream().map(KeyColumn::slot).toList();
-    // A record cannot update a table without a key.
+
     List<String> hasKey = keySlots.stream().map(key -> plan.sql(key) + " IS NOT NULL").toList();
-    if (plan.isContinuous() && !hasKey.isEmpty()) {
+    if (plan.version() == PlanVersion.V2 && !hasKey.isEmpty()) {
       stage.filter(plan.orSkip(String.join(" AND ", hasKey)));
     }
     Grouping grouping = new Grouping(plan, input, keySlots, List.copyOf(measures.values()));

@@ -16,6 +16,7 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Expression.Operator;
 import io.milena.sql.syntax.Identifier;
@@ -127,10 +128,12 @@ final class Binder {
 
   private Term reference(Expression.Reference reference) {
     List<Slot> found = reference.name().select(List.copyOf(parameters), Slot::name);
-    return Term.of(
+    Slot slot =
         found.isEmpty() || reference.source() != null
             ? scope.resolve(reference).slot()
-            : found.getFirst());
+            : found.getFirst();
+    plan.markUsed(List.of(slot));
+    return Term.of(slot);
   }
 
   private Term operation(Expression.Operation operation) {
@@ -283,6 +286,11 @@ final class Binder {
     @Override
     public boolean retractsRows() {
       return requireNonNull(aggregation).retractsRows();
+    }
+
+    @Override
+    public boolean hasVersion2Limits() {
+      return plan.version() == PlanVersion.V2;
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Statement;
@@ -63,6 +64,12 @@ public final class Declarations {
           "Write, for example, WITH (KAFKA_TOPIC = 'orders', VALUE_FORMAT = 'JSON').");
     }
     List<Column> columns = declaredColumns(statement);
+    if (with.format("KEY_FORMAT") == null
+        && valueFormat.hasSchema()
+        && columns.stream().anyMatch(c -> c.role() == Role.KEY)
+        && !schemas.columns(topic, valueFormat, true).isEmpty()) {
+      keyFormat = valueFormat; // The format KAFKA would take the schema ID for a part of the key.
+    }
     if (keyFormat.hasSchema() && columns.stream().noneMatch(c -> c.role() == Role.KEY)) {
       columns.addAll(0, schemas.columns(topic, keyFormat, true));
     }
@@ -103,25 +110,49 @@ public final class Declarations {
                     .toList())));
   }
 
-  /** Returns the sink of CREATE ... AS SELECT. Its formats default to those of the source. */
+  /**
+   * Returns the sink of CREATE ... AS SELECT. Its formats default to those of the source, except
+   * where a sink connector could not read them.
+   */
   static Translation.Sink derive(
       Statement.CreateAs statement,
       List<Column> columns,
       Definition source,
-      @Nullable Window window) {
+      @Nullable Window window,
+      PlanVersion version) {
     WithClause with = new WithClause(statement.position(), statement.properties());
     if (with.window() != null) {
       throw with.error("WINDOW_TYPE", "is determined by the query.", "Remove it.");
     }
     String name = statement.name().name();
+    boolean suitsSinks = version != PlanVersion.V2;
+    Format valueFormat =
+        requireNonNullElse(
+            with.format("VALUE_FORMAT"),
+            suitsSinks && hasConnectSchema(source)
+                ? withSchema(columns)
+                : inherited(source.valueFormat(), columns, Role.VALUE));
     Format keyFormat =
         requireNonNullElse(
             with.format("KEY_FORMAT"), inherited(source.keyFormat(), columns, Role.KEY));
-    Format valueFormat =
-        requireNonNullElse(
-            with.format("VALUE_FORMAT"), inherited(source.valueFormat(), columns, Role.VALUE));
     Map<String, String> options = new HashMap<>(source.formatOptions());
-    options.keySet().removeIf(option -> !option.endsWith("_DELIMITER"));
+    options
+        .keySet()
+        .removeIf(option ->
+            !option.endsWith("_DELIMITER")
+                && !(suitsSinks && option.equals(Definition.TIME_PRECISION)));
+    if (suitsSinks && statement.kind() == Definition.Kind.TABLE) {
+      boolean getsRecordKey =
+          with.format("KEY_FORMAT") == null
+              && isStructured(valueFormat)
+              && (valueFormat.hasSchema() || window != null || !isText(keyFormat, columns));
+      keyFormat = getsRecordKey ? valueFormat : keyFormat;
+      if (getsRecordKey
+          || (isStructured(keyFormat)
+              && Boolean.parseBoolean(source.formatOptions().get(Definition.WRAP_KEY)))) {
+        options.put(Definition.WRAP_KEY, "true");
+      }
+    }
     options.putAll(with.formatOptions());
     String topic = requireNonNullElse(with.text("KAFKA_TOPIC"), name);
     return validated(
@@ -136,6 +167,30 @@ public final class Declarations {
             with.timestamp(columns),
             window),
         with);
+  }
+
+  private static boolean hasConnectSchema(Definition source) {
+    return Stream.of(Definition.CONNECT_SCHEMA, Definition.FOUND_CONNECT_SCHEMA)
+        .anyMatch(source.formatOptions()::containsKey);
+  }
+
+  /** Returns a format with a schema that allows the names of the columns. */
+  private static Format withSchema(List<Column> columns) {
+    return new SqlType.Struct(
+                columns.stream().map(c -> new SqlType.Field(c.name(), c.type())).toList())
+            .hasPlainNames()
+        ? Format.AVRO
+        : Format.JSON_SR;
+  }
+
+  private static boolean isStructured(Format format) {
+    return format == Format.JSON || format.hasSchema();
+  }
+
+  /** Returns whether keys are text, which a reader can use without knowing their format. */
+  private static boolean isText(Format keyFormat, List<Column> columns) {
+    return keyFormat != Format.KAFKA
+        || columns.stream().allMatch(c -> c.role() != Role.KEY || c.type() == Primitive.STRING);
   }
 
   /** Returns the format of the source if it can hold the columns, and otherwise JSON. */
@@ -237,6 +292,10 @@ public final class Declarations {
     } else if ("false".equalsIgnoreCase(with.text("WRAP_SINGLE_VALUE"))
         && definition.columns(Role.VALUE).size() > 1) {
       throw with.error("WRAP_SINGLE_VALUE", "applies only to a single value column.", "Remove it.");
+    } else if ("true".equalsIgnoreCase(with.text(Definition.WRAP_KEY))
+        && !isStructured(definition.keyFormat())) {
+      throw with.error(
+          Definition.WRAP_KEY, "needs a key format with fields.", "Use KEY_FORMAT = 'JSON'.");
     } else if (!definition.topic().matches("[\\w.-]{1,249}")) {
       throw with.error(
           "KAFKA_TOPIC",

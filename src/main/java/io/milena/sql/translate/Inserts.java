@@ -9,9 +9,9 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
-import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Identifier;
 import io.milena.sql.syntax.Statement;
@@ -91,38 +91,15 @@ public final class Inserts {
           throw new InvalidCallException(
               "VALUES cannot contain a subquery.", "Use INSERT INTO ... SELECT.");
         };
-    Term value = new Binder(new Plan(Mode.ONE_SHOT), new Scope(List.of()), none).bind(expression);
+    Term value =
+        new Binder(new Plan(Mode.ONE_SHOT, PlanVersion.LATEST), new Scope(List.of()), none)
+            .bind(expression);
     // Marking the term as constant evaluates a call such as UUID() once, and reports its errors.
     Term once =
         new Term(value.type(), value.evaluator(), List.of(), true, value.fingerprint(), null);
     Term fixed = Term.lenient("VALUE", value.type(), List.of(once), a -> a.nullable(0));
-    return Binder.checked(
-            expression.position(),
-            () ->
-                Casts.assign(Casts.cast(fixed, stored(fixed.type(), column.type())), column.type()))
+    return Binder.checked(expression.position(), () -> Casts.assign(fixed, column.type()))
         .constant();
-  }
-
-  /** Returns a type without the fields that a column lacks. As in ksqlDB, they are ignored. */
-  private static SqlType stored(SqlType type, SqlType column) {
-    return switch (type) {
-      case SqlType.Struct struct when column instanceof SqlType.Struct target -> {
-        List<SqlType.Field> kept = new ArrayList<>();
-        for (SqlType.Field field : struct.fields()) {
-          target.fields().stream()
-              .filter(other -> other.name().equalsIgnoreCase(field.name()))
-              .findFirst()
-              .ifPresent(other ->
-                  kept.add(new SqlType.Field(field.name(), stored(field.type(), other.type()))));
-        }
-        yield kept.isEmpty() ? type : new SqlType.Struct(kept);
-      }
-      case SqlType.ArrayOf array when column instanceof SqlType.ArrayOf target ->
-          new SqlType.ArrayOf(stored(array.element(), target.element()));
-      case SqlType.MapOf map when column instanceof SqlType.MapOf target ->
-          new SqlType.MapOf(map.key(), stored(map.value(), target.value()));
-      default -> type;
-    };
   }
 
   /** Rejects a row that no query could read. */

@@ -1,5 +1,6 @@
 package io.milena.sql.translate;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
 import io.milena.sql.expression.Slot;
@@ -11,7 +12,9 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.DirectQuery;
+import io.milena.sql.plan.Lateness;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
@@ -26,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,20 +42,32 @@ final class Plan {
   private static final int MAX_INTERVAL_DAYS = 999;
 
   private final Mode mode;
+  private final PlanVersion version;
   private final List<Scan> scans = new ArrayList<>();
   private final Map<String, Routine> routines = new LinkedHashMap<>();
 
   private final Map<Slot, String> definitions = new HashMap<>();
   private final Set<Slot> nullableKeys = new HashSet<>();
   private final Set<Slot> valueSlots = new HashSet<>();
+  private final Set<Slot> usedSlots = new HashSet<>();
+
+  /** The slots of the scanned columns, by the name of their scan in the SQL. */
+  private final Map<String, List<Slot>> scannedSlots = new HashMap<>();
+
+  private boolean selectsAll;
   private int slots;
   private int routineNumbers;
   private boolean stateful;
   private boolean combinesTables;
   private Translation.Buffering buffering = Translation.Buffering.NONE;
 
-  Plan(Mode mode) {
+  Plan(Mode mode, PlanVersion version) {
     this.mode = mode;
+    this.version = version;
+  }
+
+  PlanVersion version() {
+    return version;
   }
 
   Mode mode() {
@@ -106,14 +122,43 @@ final class Plan {
     return Names.quote(name);
   }
 
-  /** Makes the scans of streams from an index on count their late records, if they do not yet. */
-  void countLateRecords(int firstScan, long graceMs) {
+  /** Makes the scans of streams from an index on report the records that are late by a rule. */
+  void reportLateRecords(int firstScan, Lateness rule) {
     scans
         .subList(firstScan, scans.size())
-        .replaceAll(scan ->
-            scan.kind() == Scan.Kind.RECORDS && scan.watermarkDelayMs() == null
-                ? scan.withGrace(graceMs)
-                : scan);
+        .replaceAll(scan -> scan.kind() == Scan.Kind.RECORDS ? scan.with(rule) : scan);
+  }
+
+  /** Records the slots of a scan's columns. */
+  void bindScan(String table, List<Slot> columns) {
+    scannedSlots.put(table, columns);
+  }
+
+  /** Records that the result depends on some columns. */
+  void markUsed(List<Slot> columns) {
+    usedSlots.addAll(columns);
+  }
+
+  /** Records that the outermost select list has {@code *}. */
+  void markSelectsAll() {
+    selectsAll = true;
+  }
+
+  /**
+   * A continuous query fixes its columns when it starts, so a later field is not missing from it.
+   */
+  private Scan withUsedColumns(Scan scan) {
+    List<Slot> columns = requireNonNull(scannedSlots.get(Names.quote(scan.name())));
+    Set<Integer> used = new HashSet<>();
+    IntStream.range(0, columns.size())
+        .filter(i -> usedSlots.contains(columns.get(i)))
+        .forEach(used::add);
+    if (selectsAll
+        && !isContinuous()
+        && columns.stream().filter(valueSlots::contains).allMatch(usedSlots::contains)) {
+      used.add(Scan.OTHER_FIELDS);
+    }
+    return scan.using(Set.copyOf(used));
   }
 
   /** Sets the records that the most recent scan reads. */
@@ -245,8 +290,9 @@ final class Plan {
       @Nullable DirectQuery direct) {
     return new Translation(
         mode,
+        version,
         sql,
-        List.copyOf(scans),
+        scans.stream().map(this::withUsedColumns).toList(),
         Collections.unmodifiableMap(routines),
         stateful,
         output,

@@ -1,5 +1,6 @@
 package io.milena.sql.translate;
 
+import static java.util.Objects.requireNonNullElse;
 import static java.util.stream.Collectors.joining;
 
 import io.milena.sql.expression.Casts;
@@ -14,6 +15,7 @@ import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.plan.DirectQuery;
+import io.milena.sql.plan.Lateness;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Identifier;
@@ -56,12 +58,15 @@ final class QueryPlanner {
 
   private Planned plan(Query query, @Nullable Long outerWatermarkDelayMs, boolean isOutermost) {
     boolean aggregates = aggregates(query);
-    QueryRules.check(query, plan.mode(), aggregates, isOutermost);
+    QueryRules.check(query, plan, aggregates, isOutermost);
+    if (isOutermost && query.select().stream().anyMatch(Query.AllColumns.class::isInstance)) {
+      plan.markSelectsAll();
+    }
     int firstScan = plan.scanCount();
     Relation rows = from(query, watermarkDelayMs(query, outerWatermarkDelayMs));
     Query.WindowClause window = query.window();
-    if (window != null && plan.isContinuous()) {
-      plan.countLateRecords(firstScan, Windows.graceMs(window, query.emit(), plan.mode()));
+    if (window != null && (plan.isContinuous() || window.graceMs() != null)) {
+      plan.reportLateRecords(firstScan, Windows.lateness(window, query.emit(), plan.mode()));
     }
     QueryRules.check(query, plan.mode(), rows);
     Binder plain = new Binder(plan, new Scope(rows.fields()), this::subquery);
@@ -175,6 +180,7 @@ final class QueryPlanner {
 
   private Relation from(Query query, @Nullable Long watermarkDelayMs) {
     int first = sources.size();
+    int firstScan = plan.scanCount();
     Relation rows = input(query.from(), false, watermarkDelayMs);
     Definition leftmost = sources.get(first).definition();
     for (Query.Join join : query.joins()) {
@@ -182,6 +188,12 @@ final class QueryPlanner {
       Relation right = input(join.source(), probes, watermarkDelayMs);
       boolean isLookup = probes && right.isTable() && join.source() instanceof Query.Named;
       rows = new Join(plan, join, rows, right).apply(isLookup ? sources.getLast() : null, leftmost);
+      Query.Within within = join.within();
+      if (within != null && (plan.isContinuous() || within.graceMs() != null)) {
+        plan.reportLateRecords(
+            firstScan,
+            new Lateness(0, 0, requireNonNullElse(within.graceMs(), Windows.DEFAULT_GRACE_MS)));
+      }
     }
     return rows;
   }
@@ -240,6 +252,7 @@ final class QueryPlanner {
       throw new InvalidCallException("The subquery has several columns.", "Select only one.");
     }
     Term value = inner.items.getFirst().term();
+    plan.markUsed(value.inputs());
     List<Term> sides = operand == null ? List.of(value) : Casts.equalityKeys(operand, value, "IN");
     String sql =
         "(SELECT "
@@ -291,7 +304,7 @@ final class QueryPlanner {
   }
 
   /** Binds ORDER BY, which can also refer to a selected column by its name or its number. */
-  private static List<Term> order(Query query, List<Item> items, Binder binder) {
+  private List<Term> order(Query query, List<Item> items, Binder binder) {
     List<Term> terms = new ArrayList<>();
     for (Query.Order order : query.orderBy()) {
       Position position = order.expression().position();
@@ -319,6 +332,7 @@ final class QueryPlanner {
             "SELECT DISTINCT can be sorted only by its columns.",
             "Select the expression too.");
       }
+      plan.markUsed(term.inputs());
       terms.add(term);
     }
     return terms;
@@ -335,6 +349,7 @@ final class QueryPlanner {
     List<KeyColumn> keys = new ArrayList<>();
     for (Item item : items) {
       requireComparable(item.position(), item.term());
+      plan.markUsed(item.term().inputs());
       keys.add(
           KeyColumn.of(rows.stage().compute(item.name(), item.term()), item.term(), item.name()));
     }

@@ -3,6 +3,7 @@ package io.milena.sql.translate;
 import io.milena.sql.model.Position;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.syntax.Expression;
 import io.milena.sql.syntax.Query;
 
@@ -10,7 +11,8 @@ import io.milena.sql.syntax.Query;
 final class QueryRules {
   private QueryRules() {}
 
-  static void check(Query query, Mode mode, boolean aggregates, boolean isOutermost) {
+  static void check(Query query, Plan plan, boolean aggregates, boolean isOutermost) {
+    Mode mode = plan.mode();
     Position start = query.position();
     Query.WindowClause window = query.window();
     Expression having = query.having();
@@ -31,6 +33,13 @@ final class QueryRules {
         start,
         "EMIT FINAL needs a window.",
         "Add a WINDOW clause, or use EMIT CHANGES.");
+    if (window != null && query.emit() == Query.Emit.FINAL && plan.version() != PlanVersion.V2) {
+      require(
+          window.graceMs() != null,
+          window.position(),
+          "EMIT FINAL needs to know how long to wait for records that are out of order.",
+          "Add a clause such as GRACE PERIOD 1 MINUTE to the window.");
+    }
     if (mode == Mode.ONE_SHOT) {
       require(
           query.emit() == Query.Emit.NONE,

@@ -42,6 +42,7 @@ final class Source {
     boolean isStream = kind == Scan.Kind.RECORDS;
     table = plan.scan(definition, kind, isStream ? watermarkDelayMs : null);
     definition.scannedColumns().forEach(c -> slots.put(c, plan.slot(c.name(), c.type())));
+    plan.bindScan(table, slots());
     String columns = renamedColumns(plan);
     Slot attribute = null;
     if (isStream && watermarkDelayMs != null) {
@@ -111,7 +112,7 @@ final class Source {
 
   /** Returns the SQL for a slot in the SELECT that reads {@link #table}. */
   String column(Slot slot) {
-    return table + "." + Names.quote(slot.name());
+    return table + "." + Scan.column(slots().indexOf(slot));
   }
 
   /** Returns the select list that gives each column the name of its slot. */

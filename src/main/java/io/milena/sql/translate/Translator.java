@@ -14,6 +14,7 @@ import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
 import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Mode;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.syntax.Identifier;
@@ -41,9 +42,9 @@ public final class Translator {
   private final Planned planned;
   private final Relation rows;
 
-  private Translator(Query query, Mode mode, Catalog catalog) {
+  private Translator(Query query, Mode mode, PlanVersion version, Catalog catalog) {
     this.query = query;
-    plan = new Plan(mode);
+    plan = new Plan(mode, version);
     planner = new QueryPlanner(plan, catalog);
     planned = planner.plan(query);
     rows = planned.rows();
@@ -52,18 +53,21 @@ public final class Translator {
   /** Translates a SELECT. It is a push query if it has EMIT, and otherwise a one-shot query. */
   public static Translation select(Query query, Catalog catalog) {
     Mode mode = query.emit() == Query.Emit.NONE ? Mode.ONE_SHOT : Mode.PUSH;
-    return new Translator(query, mode, catalog).toClient();
+    return new Translator(query, mode, PlanVersion.LATEST, catalog).toClient();
   }
 
   /** Translates CREATE ... AS SELECT. The sink is the new stream or table. */
-  public static Translation createAs(Statement.CreateAs statement, Catalog catalog) {
-    return new Translator(statement.query(), Mode.PERSISTENT, catalog).toNewSink(statement);
+  public static Translation createAs(
+      Statement.CreateAs statement, PlanVersion version, Catalog catalog) {
+    return new Translator(statement.query(), Mode.PERSISTENT, version, catalog)
+        .toNewSink(statement);
   }
 
   /** Translates INSERT INTO ... SELECT. The sink is the existing stream. */
-  public static Translation insertInto(Statement.InsertSelect statement, Catalog catalog) {
+  public static Translation insertInto(
+      Statement.InsertSelect statement, PlanVersion version, Catalog catalog) {
     Definition target = find(statement.target(), catalog);
-    return new Translator(statement.query(), Mode.PERSISTENT, catalog)
+    return new Translator(statement.query(), Mode.PERSISTENT, version, catalog)
         .toStream(statement.target(), target);
   }
 
@@ -157,7 +161,8 @@ public final class Translator {
             statement,
             columns,
             planner.firstSource().definition(),
-            bounds == null ? null : bounds.window());
+            bounds == null ? null : bounds.window(),
+            plan.version());
     return toSink(sink, items.stream().map(Item::term).toList(), sink.definition().timestamp());
   }
 
@@ -323,6 +328,7 @@ public final class Translator {
   private Slot rowtime(
       TimestampColumn timestamp, Definition definition, List<Term> terms, @Nullable Slot absent) {
     int index = definition.columns().stream().map(Column::name).toList().indexOf(timestamp.name());
+    plan.markUsed(terms.get(index).inputs());
     terms.set(index, Term.of(rows.stage().compute(timestamp.name(), terms.get(index))));
     Term millis =
         Term.lenient(
@@ -351,6 +357,7 @@ public final class Translator {
   }
 
   private String sql(List<Term> terms) {
+    terms.forEach(term -> plan.markUsed(term.inputs()));
     return rows.stage().select(terms) + planned.suffix();
   }
 }

@@ -6,6 +6,7 @@ import io.milena.sql.model.SqlException;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.Lateness;
 import io.milena.sql.plan.Mode;
 import io.milena.sql.syntax.Query;
 import io.milena.sql.syntax.Query.WindowClause;
@@ -47,6 +48,11 @@ final class Windows {
       return specified;
     }
     return mode == Mode.ONE_SHOT ? Long.MAX_VALUE : emit == Query.Emit.FINAL ? 0 : DEFAULT_GRACE_MS;
+  }
+
+  static Lateness lateness(WindowClause window, Query.Emit emit, Mode mode) {
+    long advanceMs = window.type() == Window.Type.SESSION ? 0 : window.advanceMs();
+    return new Lateness(window.sizeMs(), advanceMs, graceMs(window, emit, mode));
   }
 
   /** Returns the watermark delay with which Flink closes a window when Kafka Streams would. */

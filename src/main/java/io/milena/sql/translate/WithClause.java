@@ -1,6 +1,7 @@
 package io.milena.sql.translate;
 
 import io.milena.sql.model.Column;
+import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.Position;
@@ -26,6 +27,8 @@ final class WithClause {
       List.of(
           "VALUE_DELIMITER",
           "KEY_DELIMITER",
+          Definition.TIME_PRECISION,
+          Definition.WRAP_KEY,
           "WRAP_SINGLE_VALUE",
           "VALUE_SCHEMA_FULL_NAME",
           "KEY_SCHEMA_FULL_NAME",
@@ -100,8 +103,13 @@ final class WithClause {
         throw error(name, "is invalid.", "Use one character, 'SPACE' or 'TAB'.");
       }
     }
-    if (!options.getOrDefault("WRAP_SINGLE_VALUE", "true").matches("(?i)true|false")) {
-      throw error("WRAP_SINGLE_VALUE", "is invalid.", "Use true or false.");
+    for (String name : List.of(Definition.WRAP_KEY, "WRAP_SINGLE_VALUE")) {
+      if (!options.getOrDefault(name, "true").matches("(?i)true|false")) {
+        throw error(name, "is invalid.", "Use true or false.");
+      }
+    }
+    if (!options.getOrDefault(Definition.TIME_PRECISION, "6").matches("[369]")) {
+      throw error(Definition.TIME_PRECISION, "is invalid.", "Use 3, 6 or 9.");
     }
     return options;
   }

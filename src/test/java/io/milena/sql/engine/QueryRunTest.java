@@ -8,6 +8,7 @@ import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
 import java.io.IOException;
 import java.util.List;
@@ -46,15 +47,15 @@ class QueryRunTest {
   }
 
   @Test
-  void onlyQueriesOfTheCurrentPlanVersionRun() throws IOException {
+  void onlyQueriesOfAKnownPlanVersionRun() throws IOException {
     assertThat(
-            QueryRun.translate(stored(REKEY, StoredQuery.PLAN_VERSION))
+            QueryRun.translate(stored(REKEY, PlanVersion.LATEST.name()))
                 .sink()
                 .definition()
                 .columns())
         .map(Column::name)
         .containsExactly("C", "N", "K");
-    for (String version : new String[] {null, "V1"}) {
+    for (String version : new String[] {null, "V1", "V99"}) {
       assertThatThrownBy(() -> QueryRun.translate(stored(REKEY, version)))
           .hasMessageContainingAll("other query plans", "TERMINATE");
     }
@@ -63,14 +64,14 @@ class QueryRunTest {
   @Test
   void queryWhoseColumnsWouldChangeIsRejected() {
     assertThatThrownBy(
-            () -> QueryRun.translate(stored(REKEY.replace("*", "c, n"), StoredQuery.PLAN_VERSION)))
+            () -> QueryRun.translate(stored(REKEY.replace("*", "c, n"), PlanVersion.LATEST.name())))
         .hasMessageContainingAll("would change the columns", "TERMINATE");
   }
 
   @Test
   void queryWithAnInvalidConstantIsRejected() {
     String statement = REKEY.replace("PARTITION", "WHERE n <> 'many' PARTITION");
-    assertThatThrownBy(() -> QueryRun.translate(stored(statement, StoredQuery.PLAN_VERSION)))
+    assertThatThrownBy(() -> QueryRun.translate(stored(statement, PlanVersion.LATEST.name())))
         .hasMessageContainingAll("'many' is not a number", "TERMINATE");
   }
 }

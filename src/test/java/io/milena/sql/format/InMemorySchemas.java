@@ -1,6 +1,7 @@
 package io.milena.sql.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toSet;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
@@ -49,7 +51,7 @@ final class InMemorySchemas implements SchemaLookup {
   @Override
   public LoadedSchema register(String topic, boolean isKey, String type, String text) {
     try {
-      byId.add(SchemaLookup.withSqlCodec(parseStrictly(byId.size() + 1, type, text)));
+      byId.add(parseStrictly(byId.size() + 1, type, text));
     } catch (InvalidSchemaException invalid) {
       throw new InvalidPayloadException(invalid.getMessage() + " in " + text);
     }
@@ -67,7 +69,7 @@ final class InMemorySchemas implements SchemaLookup {
   /** Registers a schema for the values of topic "t", and encodes JSON with it. */
   byte[] value(String type, String schema, String json) {
     LoadedSchema entry = register("t", false, type, schema);
-    return Envelope.write(entry.id(), entry.codec(), json);
+    return Envelope.write(entry.id(), entry.codec().readable(), json);
   }
 
   static ConsumerRecord<byte[], byte[]> record(byte[] key, byte[] value) {
@@ -93,6 +95,13 @@ final class InMemorySchemas implements SchemaLookup {
   /** Decodes a record, and returns the declared columns except the headers as a JSON object. */
   String decode(Definition definition, ConsumerRecord<byte[], byte[]> record) {
     RowCodec.Decoded decoded = new RowCodec(definition, this).decode(record);
+    if (decoded.defect() != null
+        && decoded
+                .defect()
+                .reasonFor(IntStream.range(0, definition.columns().size()).boxed().collect(toSet()))
+            instanceof String reason) {
+      throw new InvalidPayloadException(reason);
+    }
     ObjectNode row = JsonNodeFactory.instance.objectNode();
     for (int i = 0; i < definition.columns().size(); i++) {
       Column column = definition.columns().get(i);

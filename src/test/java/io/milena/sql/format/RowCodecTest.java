@@ -32,6 +32,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.connect.data.Schema;
@@ -56,8 +57,8 @@ class RowCodecTest {
           ByteBuffer.wrap(new byte[] {0, -1}),
           new BigDecimal("-10.50"),
           LocalDate.of(2026, 1, 31),
-          LocalTime.of(12, 0, 0, 5_000_000),
-          Instant.parse("2026-01-31T12:00:00.123Z"));
+          LocalTime.of(12, 0, 0, 5_001_000),
+          Instant.parse("2026-01-31T12:00:00.123456Z"));
 
   private final InMemorySchemas schemas = new InMemorySchemas();
 
@@ -222,6 +223,7 @@ class RowCodecTest {
       textBlock =
           """
           INT           | {"v":"1.5"}        | v: '1.5' is not a value of type INTEGER
+          INT           | {"v":1.9}          | v: '1.9' is not a value of type INTEGER
           INT           | {"v":2147483648}   | is not a value of type INTEGER
           BIGINT        | {"v":1e999999999}  | is not a value of type BIGINT
           DECIMAL(3, 1) | {"v":1.25}         | is not a value of type DECIMAL(3, 1)
@@ -240,9 +242,126 @@ class RowCodecTest {
   }
 
   @Test
-  void truncatesAFractionForADeclaredIntegerColumn() {
-    assertThat(schemas.decode(json("i INT, l BIGINT"), record(null, "{\"i\":-1.9,\"l\":2.55e1}")))
-        .isEqualTo("{'I':-1,'L':25}");
+  void anInvalidColumnLeavesTheOthersReadable() {
+    RowCodec.Decoded decoded =
+        new RowCodec(json("a STRUCT<b ARRAY<INT>>, i INT, j INT"), schemas)
+            .decode(record(null, "{\"a\":{\"b\":[1,{\"x\":[]},2]},\"i\":1.9,\"j\":3}"));
+
+    assertThat(decoded.row()).startsWith(null, null, 3);
+    assertThat(decoded.defect().reasonFor(Set.of(2))).isNull();
+    assertThat(decoded.defect().reasonFor(Set.of(1, 2)))
+        .contains("'1.9' is not a value of type INTEGER");
+  }
+
+  @Test
+  void matchesAFieldWhoseUpperCaseIsLonger() {
+    assertThat(
+            schemas.decode(
+                json("straße STRING, s STRUCT<straße INT>"),
+                record(null, "{\"straße\":\"A\",\"s\":{\"straße\":1}}")))
+        .isEqualTo("{'STRASSE':'A','S':{'STRASSE':1}}");
+  }
+
+  @Test
+  void trimsDelimitedFieldsOtherThanStrings() {
+    Definition definition =
+        define(
+            "STREAM",
+            "s STRING, n DECIMAL(3, 2), t TIMESTAMP, d DATE",
+            "VALUE_FORMAT = 'DELIMITED'");
+
+    assertThat(
+            schemas.decode(
+                definition, record(null, " a, 1.00, 2026-01-31T13:00:00+0100, 2026-01-31\r")))
+        .isEqualTo("{'S':' a','N':1.00,'T':'2026-01-31T12:00:00.000','D':'2026-01-31'}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DOUBLE, 3d",
+    "DOUBLE, 7F",
+    "DOUBLE, 0x1p3",
+    "DOUBLE, 1e999",
+    "DOUBLE, 1e-999",
+    "DATE, 20260131"
+  })
+  void rejectsADelimitedFieldThatOnlyResemblesItsType(String type, String field) {
+    assertThatThrownBy(() ->
+            schemas.decode(
+                define("STREAM", "v " + type, "VALUE_FORMAT = 'DELIMITED'"), record(null, field)))
+        .hasMessageContaining("is not a value of type " + type);
+  }
+
+  @Test
+  void anAbsentAvroFieldHasItsDefault() {
+    String schema =
+        "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{\"name\":\"a\",\"type\":\"int\"}%s]}";
+    byte[] older = schemas.value("AVRO", schema.formatted(""), "{\"a\":1}");
+    schemas.register(
+        "t",
+        false,
+        "AVRO",
+        schema.formatted(",{\"name\":\"b\",\"type\":\"string\",\"default\":\"EUR\"}"));
+
+    assertThat(schemas.decode(inferred(""), record(null, older))).isEqualTo("{'A':1,'B':'EUR'}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"JSON", "JSON_SR", "AVRO", "PROTOBUF", "DELIMITED"})
+  void preservesNanosecondsAndDecimalsOfAnySize(String format) {
+    assertRoundTrip(
+        define(
+            "STREAM",
+            "tm TIME, ts TIMESTAMP, n DECIMAL",
+            "TIME_PRECISION = 9, VALUE_FORMAT = '" + format + "'"),
+        List.of(
+            LocalTime.MAX,
+            Instant.parse("1969-12-31T23:59:58.123456789Z"),
+            new BigDecimal("-" + "9".repeat(50) + "." + "3".repeat(50))));
+  }
+
+  @Test
+  void rejectsATimeThatItsSchemaWouldTruncate() {
+    RowCodec codec =
+        new RowCodec(
+            define("STREAM", "ts TIMESTAMP", "TIME_PRECISION = 3, VALUE_FORMAT = 'AVRO'"), schemas);
+
+    assertThatThrownBy(() -> codec.encode(List.of(Instant.ofEpochSecond(0, 1000), 0L), false))
+        .hasMessageContaining("more precise");
+  }
+
+  @Test
+  void readsTheOnlyFieldOfARegisteredKeyAsTheKeyColumn() {
+    ProducerRecord<byte[], byte[]> written =
+        assertRoundTrip(
+            define(
+                "TABLE", "id BIGINT PRIMARY KEY, v INT", "FORMAT = 'AVRO', WRAP_SINGLE_KEY = true"),
+            List.of(10_000L, 1));
+    Definition declared =
+        Declarations.declare(
+                (Statement.Create)
+                    TestCatalog.parse(
+                        "CREATE TABLE t (id BIGINT PRIMARY KEY, v INT) WITH (KAFKA_TOPIC = 't',"
+                            + " VALUE_FORMAT = 'AVRO')"),
+                (topic, _, isKey) ->
+                    SchemaTypes.columns(schemas.latest(topic, isKey).orElseThrow(), isKey))
+            .definition();
+
+    assertThat(schemas.decode(declared, record(written.key(), written.value())))
+        .isEqualTo("{'ID':10000,'V':1}");
+  }
+
+  @Test
+  void storesAWindowInTheFieldsOfAWrappedKey() {
+    Definition table =
+        define(
+            "TABLE",
+            "k INT PRIMARY KEY, v INT",
+            "FORMAT = 'JSON', WRAP_SINGLE_KEY = true, WINDOW_TYPE = 'SESSION'");
+
+    assertThat(assertRoundTrip(table, List.of(7, 1, 5L, 9L)).key())
+        .asString(UTF_8)
+        .isEqualTo("{\"K\":7,\"WINDOWSTART\":5,\"WINDOWEND\":9}");
   }
 
   /** Declares a stream whose columns come from the latest schema. */
@@ -396,7 +515,7 @@ class RowCodecTest {
     byte[] other = Envelope.write(latest.id(), latest.codec().message("N"), "{\"other\":\"x\"}");
     Definition definition = define("STREAM", "added INT", "VALUE_FORMAT = 'PROTOBUF'");
 
-    assertThat(schemas.decode(definition, record(null, older))).isEqualTo("{'ADDED':null}");
+    assertThat(schemas.decode(definition, record(null, older))).isEqualTo("{'ADDED':0}");
     assertThatThrownBy(() -> schemas.decode(definition, record(null, other)))
         .isInstanceOf(InvalidPayloadException.class)
         .hasMessageContaining("its type N has none of the columns");
@@ -442,7 +561,7 @@ class RowCodecTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"JSON", "JSON_SR", "AVRO", "PROTOBUF", "DELIMITED"})
-  void reportsEveryCorruptionAsInvalidPayload(String format) {
+  void reportsEveryCorruptionAsADefect(String format) {
     Definition definition = define("STREAM", SCALARS, "VALUE_FORMAT = '" + format + "'");
     byte[] valid = assertRoundTrip(definition, SCALAR_VALUES).value();
     RowCodec codec = new RowCodec(definition, schemas);
@@ -452,11 +571,7 @@ class RowCodecTest {
       for (byte replacement : new byte[] {0, -1, '"', '9', 'e'}) {
         byte[] corrupt = Arrays.copyOf(valid, replacement == 0 ? i + 1 : valid.length);
         corrupt[i] = replacement;
-        try {
-          codec.decode(record(null, corrupt));
-        } catch (InvalidPayloadException _) {
-          rejected++;
-        }
+        rejected += codec.decode(record(null, corrupt)).defect() == null ? 0 : 1;
       }
     }
 

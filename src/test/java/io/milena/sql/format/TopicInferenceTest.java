@@ -70,13 +70,14 @@ class TopicInferenceTest {
 
   @Test
   void readsDebeziumEventsAsTheChangesOfTable() {
-    String key = "{'schema':{},'payload':{'id':7}}";
+    String key = "{'schema':null,'payload':{'id':7}}";
     var update =
         json(
             key,
-            "{'schema':{},'payload':{'before':null,'after':{'id':7,'name':'ana'},'source':{},'op':'u'}}");
+            "{'schema':null,'payload':{'before':null,'after':{'id':7,'name':'ana'},'source':{},'op':'u'}}");
     var delete =
-        json(key, "{'schema':{},'payload':{'before':{'id':7},'after':null,'source':{},'op':'d'}}");
+        json(
+            key, "{'schema':null,'payload':{'before':{'id':7},'after':null,'source':{},'op':'d'}}");
 
     Definition definition = infer(update, delete);
 
@@ -94,18 +95,19 @@ class TopicInferenceTest {
         """
         {'schema':{'type':'struct','fields':[{'field':'before'},{'field':'source'},{'field':'op'},{'field':'after','type':'struct','fields':[
           {'field':'price','type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'%d','connect.decimal.precision':'6'}},
-          {'field':'rate','type':'struct','name':'io.debezium.data.VariableScaleDecimal'},
-          {'field':'at','type':'array','items':{'type':'int64','name':'io.debezium.time.MicroTimestamp'}}]}]},
+          {'field':'rate','type':'struct','name':'io.debezium.data.VariableScaleDecimal',
+           'fields':[{'field':'scale','type':'int32'},{'field':'value','type':'bytes'}]},
+          {'field':'at','type':'array','items':{'type':'int64','optional':true,'name':'io.debezium.time.MicroTimestamp'}}]}]},
          'payload':{'after':{'price':'A+c=','rate':{'scale':1,'value':'/w=='},'at':[1500000,null]},'op':'c'}}
         """;
 
     Definition definition = infer(json(key, value.formatted(1)), json(key, value.formatted(2)));
 
     assertThat(columns(definition))
-        .isEqualTo("day DATE KEY, price DECIMAL(6, 2), rate DECIMAL(38, 10), at ARRAY<TIMESTAMP>");
+        .isEqualTo("day DATE KEY, price DECIMAL(6, 2), rate DECIMAL, at ARRAY<TIMESTAMP>");
     assertThat(schemas.decode(definition, json(key, value.formatted(1))))
         .isEqualTo(
-            "{'day':'1970-01-02','price':99.90,'rate':-0.1000000000,'at':['1970-01-01T00:00:01.500',null]}");
+            "{'day':'1970-01-02','price':99.90,'rate':-0.1,'at':['1970-01-01T00:00:01.500',null]}");
   }
 
   @Test
@@ -153,7 +155,7 @@ class TopicInferenceTest {
         .isEqualTo("state STRING, price DECIMAL(5, 2), at TIMESTAMP, either STRING, next STRING");
     assertThat(schemas.decode(definition, record))
         .isEqualTo(
-            "{'state':'NEW','price':1.50,'at':'2026-01-31T12:00:00.123','either':'1','next':null}");
+            "{'state':'NEW','price':1.50,'at':'2026-01-31T12:00:00.123456','either':'1','next':null}");
   }
 
   @Test
@@ -221,7 +223,7 @@ class TopicInferenceTest {
 
     Definition definition = infer(large, json(null, "{'a':0.5}"));
 
-    assertThat(schemas.decode(definition, large)).isEqualTo("{'a':'9007199254740993'}");
+    assertThat(schemas.decode(definition, large)).isEqualTo("{'a':9007199254740993}");
   }
 
   @Test

@@ -17,6 +17,8 @@ final class TestContext implements Processor.Context {
   /** The rows that were emitted and not retracted. */
   final List<List<?>> rows = new ArrayList<>();
 
+  int expiredRows;
+
   private final List<Object> key;
   private final NavigableSet<Long> timers = new TreeSet<>();
   private long horizon;
@@ -36,6 +38,11 @@ final class TestContext implements Processor.Context {
   @Override
   public List<Object> key() {
     return key;
+  }
+
+  @Override
+  public void onExpired() {
+    expiredRows++;
   }
 
   @Override

@@ -80,6 +80,7 @@ class WindowsTest {
     windows.process(List.of("value"), 3, context);
 
     assertThat(context.rows).containsExactly(List.of(2));
+    assertThat(context.expiredRows).isOne();
     assertThat(context.state).isEmpty();
   }
 

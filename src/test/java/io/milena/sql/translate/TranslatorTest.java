@@ -10,7 +10,9 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.Format;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.model.Window;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.Translation;
+import io.milena.sql.syntax.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,7 +94,11 @@ class TranslatorTest {
     String statement =
         "CREATE TABLE x AS SELECT c, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 HOUR) WHERE n > 0"
             + " GROUP BY c";
-    assertThat(CATALOG.translate(statement).routines()).containsKey("PROCESSED_3");
+    Statement.CreateAs create = (Statement.CreateAs) TestCatalog.parse(statement);
+    assertThat(Translator.createAs(create, PlanVersion.V2, CATALOG).routines())
+        .containsKey("PROCESSED_3");
+    assertThat(Translator.createAs(create, PlanVersion.V3, CATALOG).routines())
+        .containsKey("PROCESSED_2");
   }
 
   @Test
@@ -101,7 +107,7 @@ class TranslatorTest {
     Definition sink = CATALOG.translate("CREATE TABLE x" + query).sink().definition();
     assertThat(sink.topic()).isEqualTo("X");
     assertThat(List.of(sink.keyFormat(), sink.valueFormat()))
-        .containsExactly(Format.JSON, Format.AVRO);
+        .containsExactly(Format.AVRO, Format.AVRO);
     assertThat(sink.window()).isEqualTo(new Window(Window.Type.SESSION, 0));
     assertThatThrownBy(
             () -> CATALOG.translate("CREATE TABLE x WITH (KEY_FORMAT = 'KAFKA')" + query))

@@ -12,6 +12,7 @@ import org.apache.flink.streaming.api.operators.KeyContextHandler;
 import org.apache.flink.streaming.api.operators.OneInputStreamOperator;
 import org.apache.flink.streaming.api.operators.OperatorSnapshotFutures;
 import org.apache.flink.streaming.api.operators.Output;
+import org.apache.flink.streaming.api.operators.ProcessOperator;
 import org.apache.flink.streaming.api.operators.SimpleOperatorFactory;
 import org.apache.flink.streaming.api.operators.StreamOperator;
 import org.apache.flink.streaming.api.operators.StreamOperatorFactory;
@@ -26,42 +27,50 @@ import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.streaming.runtime.tasks.StreamTask;
 import org.apache.flink.streaming.runtime.watermarkstatus.WatermarkStatus;
 import org.apache.flink.table.data.RowData;
+import org.apache.flink.table.data.util.RowDataUtil;
 import org.apache.flink.table.runtime.operators.CodeGenOperatorFactory;
+import org.apache.flink.table.runtime.operators.join.lookup.LookupJoinRunner;
 import org.apache.flink.table.runtime.operators.join.stream.StreamingJoinOperator;
 import org.apache.flink.table.runtime.operators.sink.OutputConversionOperator;
 import org.apache.flink.table.runtime.operators.source.InputConversionOperator;
 import org.apache.flink.util.OutputTag;
 
 /**
- * Gives the output of an operator the record timestamp of its input, so that each change reaches
- * the sink with the time of the record that has caused it. A column cannot carry that time, because
- * a retraction must equal the old row. Flink's aggregations keep the timestamp, but its
- * projections, joins and conversions erase it. Wrapping them changes neither their IDs nor their
- * state.
+ * Adds two behaviors to Flink's operators, and changes neither their IDs nor their state.
+ *
+ * <p>An operator without state emits nothing for a {@link CurrentRow} that it has rejected.
+ * Expressions are deterministic, so it also rejects the retraction of that row.
+ *
+ * <p>The output has the record timestamp of the input, so that each change reaches the sink with
+ * the time of the record that has caused it. A column cannot carry that time, because a retraction
+ * must equal the old row. Flink's aggregations keep the timestamp, but its projections, joins and
+ * conversions erase it.
  */
-public final class TimestampForwarder extends AbstractStreamOperatorFactory<RowData> {
+public final class OperatorWrapper extends AbstractStreamOperatorFactory<RowData> {
   private final StreamOperatorFactory<RowData> factory;
 
-  private TimestampForwarder(StreamOperatorFactory<RowData> factory) {
+  private OperatorWrapper(StreamOperatorFactory<RowData> factory) {
     this.factory = factory;
     this.chainingStrategy = factory.getChainingStrategy();
   }
 
-  /** Wraps the operators of a streaming job that erase timestamps. None of them has timers. */
+  /** Wraps the projections, joins and conversions of a streaming job. None of them has timers. */
   @SuppressWarnings("unchecked") // All operators of a query emit Flink's internal rows.
   public static void install(StreamGraph graph) {
     for (StreamNode node : graph.getStreamNodes()) {
-      if (erasesTimestamps(node.getOperatorFactory())) {
+      if (isWrapped(node.getOperatorFactory())) {
         node.setOperatorFactory(
-            new TimestampForwarder((StreamOperatorFactory<RowData>) node.getOperatorFactory()));
+            new OperatorWrapper((StreamOperatorFactory<RowData>) node.getOperatorFactory()));
       }
     }
   }
 
-  private static boolean erasesTimestamps(StreamOperatorFactory<?> factory) {
+  private static boolean isWrapped(StreamOperatorFactory<?> factory) {
     return factory instanceof CodeGenOperatorFactory
         || (factory instanceof SimpleOperatorFactory<?> simple
             && (simple.getOperator() instanceof StreamingJoinOperator
+                || (simple.getOperator() instanceof ProcessOperator<?, ?> lookup
+                    && lookup.getUserFunction() instanceof LookupJoinRunner)
                 || simple.getOperator() instanceof InputConversionOperator
                 || simple.getOperator() instanceof OutputConversionOperator));
   }
@@ -70,7 +79,11 @@ public final class TimestampForwarder extends AbstractStreamOperatorFactory<RowD
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Flink declares this signature.
   public <T extends StreamOperator<RowData>> T createStreamOperator(
       StreamOperatorParameters<RowData> parameters) {
-    StampedOutput output = new StampedOutput(parameters.getOutput());
+    StampedOutput output =
+        new StampedOutput(
+            parameters.getOutput(),
+            !(factory instanceof SimpleOperatorFactory<?> simple
+                && simple.getOperator() instanceof StreamingJoinOperator));
     StreamOperator<RowData> operator =
         StreamOperatorFactoryUtil.createOperator(
                 factory,
@@ -93,20 +106,42 @@ public final class TimestampForwarder extends AbstractStreamOperatorFactory<RowD
 
   private static final class StampedOutput implements Output<StreamRecord<RowData>> {
     private final Output<StreamRecord<RowData>> output;
+    private final boolean isStateless;
+
+    /** A task creates its operators on its own thread. */
+    private final CurrentRow row = CurrentRow.get();
+
     private boolean hasTimestamp;
+    private boolean wasRetraction;
     private long timestamp;
 
-    StampedOutput(Output<StreamRecord<RowData>> output) {
+    StampedOutput(Output<StreamRecord<RowData>> output, boolean isStateless) {
+      this.isStateless = isStateless;
       this.output = output;
     }
 
     void onInput(StreamRecord<RowData> input) {
       hasTimestamp = input.hasTimestamp();
       timestamp = input.getTimestamp();
+      wasRetraction = row.isRetraction;
+      // The input of a conversion is not always an internal row.
+      row.isRetraction =
+          ((StreamRecord<?>) input).getValue() instanceof RowData data
+              && RowDataUtil.isRetractMsg(data);
+      row.isRejected = false;
+    }
+
+    /** Restores the state of the preceding operator, which can emit further rows. */
+    void afterInput() {
+      row.isRetraction = wasRetraction;
+      row.isRejected = false;
     }
 
     @Override
     public void collect(StreamRecord<RowData> record) {
+      if (row.isRejected && isStateless) {
+        return;
+      }
       if (hasTimestamp) {
         record.setTimestamp(timestamp);
       } else {
@@ -167,6 +202,7 @@ public final class TimestampForwarder extends AbstractStreamOperatorFactory<RowD
     public void processElement(StreamRecord<RowData> input) throws Exception {
       output.onInput(input);
       operator.processElement(input);
+      output.afterInput();
     }
 
     @Override
@@ -195,6 +231,7 @@ public final class TimestampForwarder extends AbstractStreamOperatorFactory<RowD
     public void processElement1(StreamRecord<RowData> input) throws Exception {
       output.onInput(input);
       operator.processElement1(input);
+      output.afterInput();
     }
 
     @Override
@@ -216,6 +253,7 @@ public final class TimestampForwarder extends AbstractStreamOperatorFactory<RowD
     public void processElement2(StreamRecord<RowData> input) throws Exception {
       output.onInput(input);
       operator.processElement2(input);
+      output.afterInput();
     }
 
     @Override

@@ -1,0 +1,379 @@
+package io.milena.sql;
+
+import static io.milena.sql.SqlServerProcess.rows;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.milena.node.Await;
+import io.milena.sql.client.SqlClient;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.connect.data.Decimal;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.SchemaBuilder;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.json.JsonConverter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests on default settings that a value arrives exactly, or its record is rejected visibly. */
+@Tag("sql")
+@Timeout(300)
+@ExtendWith(ServerLogCheck.class)
+class SqlExactnessIT {
+  private static final Schema KEY =
+      SchemaBuilder.struct().name("db.public.t.Key").field("id", Schema.INT32_SCHEMA).build();
+  private static final Schema NUMERIC =
+      SchemaBuilder.struct()
+          .name("io.debezium.data.VariableScaleDecimal")
+          .optional()
+          .field("scale", Schema.INT32_SCHEMA)
+          .field("value", Schema.BYTES_SCHEMA)
+          .build();
+  private static final Schema ROW =
+      SchemaBuilder.struct()
+          .name("db.public.t.Value")
+          .optional()
+          .field("id", Schema.INT32_SCHEMA)
+          .field(
+              "amount",
+              Decimal.builder(2).parameter("connect.decimal.precision", "12").optional().build())
+          .field("fx", NUMERIC)
+          .field(
+              "at",
+              SchemaBuilder.int64().name("io.debezium.time.MicroTimestamp").optional().build())
+          .build();
+
+  private final String n = "X" + System.nanoTime();
+  private SqlServerProcess server;
+  private SqlClient client;
+  private KafkaProducer<String, String> producer;
+
+  @BeforeEach
+  void connect() throws Exception {
+    server = SqlServerProcess.shared();
+    client = server.client();
+    client.variables().put("n", n);
+    producer = server.producer();
+    try (Admin admin = server.admin()) {
+      admin.createTopics(List.of(new NewTopic(n, 1, (short) 1))).all().get();
+    }
+  }
+
+  @AfterEach
+  void terminateQueries() throws IOException {
+    producer.close();
+    for (String id : client.execute("SHOW QUERIES").findValuesAsText("id")) {
+      if (id.contains(n)) {
+        client.execute("TERMINATE " + id);
+      }
+    }
+  }
+
+  private void produce(String... values) {
+    produce(Stream.of(values));
+  }
+
+  private void produce(Stream<String> values) {
+    values.forEach(value -> producer.send(new ProducerRecord<>(n, value.replace('\'', '"'))));
+    producer.flush();
+  }
+
+  private void declare(String kind, String columns) throws IOException {
+    client.execute(
+        "CREATE %s ${n}_D (%s) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'JSON')"
+            .formatted(kind, columns));
+  }
+
+  /**
+   * Writes a change as a Debezium pipeline with the JsonConverter does. A null amount deletes the
+   * row.
+   */
+  private void capture(int id, String amount, String fx) throws Exception {
+    BigDecimal rate = new BigDecimal(fx);
+    Struct row =
+        amount == null
+            ? null
+            : new Struct(ROW)
+                .put("id", id)
+                .put("amount", new BigDecimal(amount))
+                .put("at", 1_769_853_600_123_456L)
+                .put(
+                    "fx",
+                    new Struct(NUMERIC)
+                        .put("scale", rate.scale())
+                        .put("value", rate.unscaledValue().toByteArray()));
+    try (JsonConverter converter = new JsonConverter()) {
+      converter.configure(Map.of(), false);
+      ProducerRecord<String, String> record =
+          new ProducerRecord<>(
+              n,
+              new String(converter.fromConnectData(n, KEY, new Struct(KEY).put("id", id)), UTF_8),
+              new String(converter.fromConnectData(n, ROW, row), UTF_8));
+      record.headers().add("__debezium.context.connectorName", "postgresql".getBytes(UTF_8));
+      producer.send(record).get();
+    }
+  }
+
+  private void captureChanges() throws Exception {
+    capture(1, "10.00", "1");
+    capture(2, "20.00", "1");
+    capture(3, "30.00", "0.000740740740740741");
+    capture(1, "11.00", "0.33333333333333333333");
+    capture(2, null, "0");
+  }
+
+  private void awaitRows(String query, String... expected) {
+    Await.await(query)
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofMillis(250))
+        .untilAsserted(() -> assertThat(rows(client, query)).containsExactlyInAnyOrder(expected));
+  }
+
+  private void awaitCounter(String sink, String name, int expected) {
+    Await.await(name)
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofMillis(250))
+        .untilAsserted(
+            () -> assertThat(server.query(n + sink).path(name).asInt()).isEqualTo(expected));
+  }
+
+  private void assertFails(String query, String reason) {
+    assertThatThrownBy(() -> rows(client, query)).hasMessageContaining(reason);
+  }
+
+  @Test
+  void aCapturedTableHasItsCurrentRows() throws Exception {
+    captureChanges();
+
+    assertThat(rows(client, "SELECT COUNT(*), SUM(amount), SUM(fx), MIN(fx), MAX(at) FROM ${n}"))
+        .containsExactly(
+            "[2,41.00,0.33407407407407407433,0.000740740740740741,\"2026-01-31T10:00:00.123456\"]");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          k STRING PRIMARY KEY, id INT     | VALUE_FORMAT
+          id BIGINT PRIMARY KEY            | VALUE_FORMAT
+          id INT PRIMARY KEY               | FORMAT
+          k STRUCT<id BIGINT> PRIMARY KEY, id INT | FORMAT
+          """)
+  void aDeclaredTableReadsThePayloadOfCapturedRows(String key, String property) throws Exception {
+    captureChanges();
+    client.execute(
+        "CREATE TABLE ${n}_D (%s, amount DECIMAL(12, 2)) WITH (KAFKA_TOPIC = '${n}', %s = 'JSON')"
+            .formatted(key, property));
+
+    assertThat(rows(client, "SELECT id, amount FROM ${n}_D"))
+        .containsExactly("[1,11.00]", "[3,30.00]");
+  }
+
+  @Test
+  void anInvalidColumnAffectsOnlyTheQueriesThatUseIt() throws Exception {
+    capture(1, "27.21", "1");
+    declare("TABLE", "id INT PRIMARY KEY, amount DECIMAL(12, 2), fx DECIMAL(38, 10)");
+    client.execute(
+        "CREATE TABLE ${n}_AMOUNT AS SELECT id, amount FROM (SELECT * FROM ${n}_D) t; CREATE TABLE"
+            + " ${n}_BOTH AS SELECT * FROM ${n}_D");
+    awaitRows("SELECT amount FROM ${n}_BOTH", "[27.21]");
+
+    capture(1, "1027.21", "0.33333333333333333333");
+
+    awaitRows("SELECT amount FROM ${n}_AMOUNT", "[1027.21]");
+    awaitRows("SELECT amount FROM ${n}_BOTH");
+    awaitCounter("_BOTH", "skippedRecords", 1);
+    awaitCounter("_AMOUNT", "skippedRecords", 0);
+    assertThat(rows(client, "SELECT SUM(amount) FROM ${n}_D")).containsExactly("[1027.21]");
+    assertFails("SELECT SUM(fx) FROM ${n}_D", "is not a value of type DECIMAL(38, 10)");
+    assertFails("SELECT * FROM ${n}_D WHERE id = 1", "would be incomplete");
+
+    capture(1, "5.00", "2");
+
+    assertThat(rows(client, "SELECT amount FROM ${n}_D WHERE fx = 2")).containsExactly("[5.00]");
+  }
+
+  @Test
+  void theResultOfACapturedTableHasSchemasForItsKeyAndValue() throws Exception {
+    captureChanges();
+    client.execute("CREATE TABLE ${n}_R AS SELECT id, amount * fx AS converted, at FROM ${n}");
+
+    assertThat(rows(client, "SELECT id, converted FROM ${n}_R"))
+        .containsExactly("[1,3.66666666666666666663]", "[3,0.02222222222222223]");
+    assertThat(client.execute("DESCRIBE ${n}_R").toString())
+        .contains("\"keyFormat\":\"AVRO\",\"valueFormat\":\"AVRO\"");
+    assertThat(rows(client, "PRINT ${n}_R FROM BEGINNING LIMIT 1").getFirst().replace("\\\"", ""))
+        .contains("{id:1}", "10:00:00.123456");
+  }
+
+  @Test
+  void aFractionInAnIntegerColumnFailsAQueryUnlessItsUserSkipsIt() throws Exception {
+    produce("{'v':1.9}", "{'v':2.9}", "{'v':4}");
+    declare("STREAM", "v INT");
+
+    assertFails("SELECT SUM(v) FROM ${n}_D", "'1.9' is not a value of type INTEGER");
+    assertThat(rows(client, "SELECT COUNT(*) FROM ${n}_D")).containsExactly("[3]");
+    client.properties().put("errors.tolerance", "all");
+    assertThat(rows(client, "SELECT SUM(v) FROM ${n}_D"))
+        .satisfiesExactly(
+            row -> assertThat(row).isEqualTo("[4]"),
+            warning -> assertThat(warning).startsWith("Skipped 2 invalid records"));
+  }
+
+  @Test
+  void aggregatesAreNeitherCappedNorOverflowed() throws Exception {
+    produce(IntStream.range(0, 1500).mapToObj("{'s':'%d','v':2000000000}"::formatted));
+    declare("STREAM", "s STRING, v INT");
+
+    assertThat(
+            rows(
+                client,
+                "SELECT ARRAY_LENGTH(COLLECT_LIST(s)), ARRAY_LENGTH(COLLECT_SET(s)),"
+                    + " ARRAY_LENGTH(MAP_KEYS(HISTOGRAM(s))), SUM(v) FROM ${n}_D"))
+        .containsExactly("[1500,1500,1500,3000000000000]");
+  }
+
+  @Test
+  void inferredColumnsHoldEveryRecord() throws Exception {
+    produce(
+        IntStream.rangeClosed(1, 200)
+            .mapToObj(i -> i == 100 ? "{'v':99.5,'refund':12345678901234567.89}" : "{'v':1}"));
+
+    assertThat(rows(client, "SELECT * FROM ${n} WHERE v > 1"))
+        .containsExactly("[99.5,12345678901234567.89]");
+    assertThat(rows(client, "SELECT SUM(v) FROM ${n}")).containsExactly("[298.5]");
+  }
+
+  @Test
+  void whatTheSampleOfALargeTopicLacksFailsTheQuery() throws Exception {
+    produce(
+        IntStream.rangeClosed(1, 20_000)
+            .mapToObj(i -> i == 10_000 ? "{'v':1,'w':0.5,'refund':1}" : "{'v':1,'w':1}"));
+
+    assertThat(rows(client, "SELECT SUM(v) FROM ${n}")).containsExactly("[20000]");
+    assertFails("SELECT SUM(w) FROM ${n}", "'0.5' is not a value of type BIGINT");
+    assertFails("SELECT * FROM ${n} WHERE v = 2", "the field 'refund'");
+  }
+
+  @Test
+  void theNameOfAFieldIsNeverSqlText() throws Exception {
+    produce("{'id':1,'unit\\nprice':2,'$absent':3,'s':{'a\\n*/`':4}}");
+
+    assertThat(rows(client, "SELECT * FROM ${n}")).containsExactly("[1,2,3,{\"a\\n*/`\":4}]");
+    assertThat(rows(client, "SELECT s, COUNT(*) FROM ${n} GROUP BY s EMIT CHANGES LIMIT 1"))
+        .containsExactly("[{\"a\\n*/`\":4},1]");
+  }
+
+  @Test
+  void allFormsOfAQueryKeepNanosecondsAndTheGroupNull() throws Exception {
+    produce(
+        "{'g':'a','ts':'2026-01-31T10:00:00.123456789','t':'10:00:00.000000001'}",
+        "{'ts':0,'t':0}");
+    declare("STREAM", "g STRING, ts TIMESTAMP, t TIME");
+    String query =
+        "SELECT g, MAX(TIMESTAMPADD(SECONDS, 1, ts)) AS ts, MAX(t) AS t FROM ${n}_D GROUP BY g";
+    String[] expected = {
+      "[\"a\",\"2026-01-31T10:00:01.123456789\",\"10:00:00.000000001\"]",
+      "[null,\"1970-01-01T00:00:01.000\",\"00:00\"]"
+    };
+    client.execute("CREATE TABLE ${n}_R AS " + query);
+
+    assertThat(rows(client, query)).containsExactlyInAnyOrder(expected);
+    assertThat(rows(client, query + " EMIT CHANGES LIMIT 2")).containsExactly(expected);
+    assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly(expected[0]);
+    assertThat(server.consume(n + "_R-sql-dead-letters"))
+        .singleElement()
+        .extracting(ConsumerRecord::value)
+        .asString()
+        .contains("\"G\":null");
+  }
+
+  @Test
+  void aFailedExpressionRejectsItsRecord() throws Exception {
+    produce("{'v':0}", "{'v':5}");
+    declare("STREAM", "v INT");
+    client.execute("CREATE STREAM ${n}_R AS SELECT 10 / v AS q FROM ${n}_D");
+
+    assertFails("SELECT 10 / v FROM ${n}_D", "by zero");
+    assertFails("SELECT v FROM ${n}_D WHERE 10 / v > 1", "by zero");
+    assertThat(rows(client, "SELECT 10 / v FROM ${n}_D WHERE v <> 0")).containsExactly("[2]");
+    assertThat(rows(client, "SELECT q FROM ${n}_R")).containsExactly("[2]");
+    assertThat(server.consume(n + "-sql-dead-letters"))
+        .map(ConsumerRecord::value)
+        .containsExactly("{\"v\":0}");
+  }
+
+  @Test
+  void aRowOfATableLeavesItsGroupWhileItsExpressionFails() throws Exception {
+    capture(1, "2.00", "1");
+    capture(2, "5.00", "1");
+    client.execute(
+        "CREATE TABLE ${n}_R AS SELECT fx, COUNT(*) AS c, SUM(CAST(10 / amount AS INT)) AS s FROM"
+            + " ${n} WHERE id > 0 AND amount >= 0 GROUP BY fx");
+    awaitRows("SELECT c, s FROM ${n}_R", "[2,7]");
+
+    capture(1, "0.00", "1");
+    awaitRows("SELECT c, s FROM ${n}_R", "[1,2]");
+    capture(1, "1.00", "1");
+    awaitRows("SELECT c, s FROM ${n}_R", "[2,12]");
+    awaitCounter("_R", "skippedRecords", 1);
+  }
+
+  @Test
+  void aRecordThatMatchesAnInvalidRowIsRejected() throws Exception {
+    capture(1, "1.50", "1");
+    capture(2, "2.00", "1");
+    declare("TABLE", "id INT PRIMARY KEY, amount INT");
+    client.execute(
+        """
+        CREATE STREAM ${n}_S (id INT) WITH (KAFKA_TOPIC = '${n}_S', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        INSERT INTO ${n}_S VALUES (1), (2), (3);
+        CREATE STREAM ${n}_R AS SELECT s.id, t.amount FROM ${n}_S s LEFT JOIN ${n}_D t ON s.id = t.id\
+        """);
+
+    assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly("[2,2]", "[3,null]");
+    assertThat(server.consume(n + "_S-sql-dead-letters"))
+        .map(ConsumerRecord::value)
+        .containsExactly("{\"ID\":1}");
+  }
+
+  @Test
+  void onlyARecordThatMissesItsWindowIsADeadLetter() throws Exception {
+    produce("{'t':15000}", "{'t':11000}", "{'t':9000}");
+    client.execute(
+        """
+        CREATE STREAM ${n}_D (t BIGINT) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'JSON', TIMESTAMP = 't');
+        CREATE TABLE ${n}_R AS SELECT 1 AS k, COUNT(*) AS c FROM ${n}_D WINDOW TUMBLING (SIZE 10 SECONDS, GRACE PERIOD 1 SECOND) GROUP BY 1\
+        """);
+
+    assertThat(rows(client, "SELECT c FROM ${n}_R")).containsExactly("[2]");
+    assertThat(server.consume(n + "-sql-dead-letters"))
+        .map(ConsumerRecord::value)
+        .containsExactly("{\"t\":9000}");
+    assertThat(server.consume(n + "_R").getLast().key())
+        .isEqualTo("{\"K\":1,\"WINDOWSTART\":10000,\"WINDOWEND\":20000}");
+    assertFails(
+        "SELECT COUNT(*) FROM ${n}_D WINDOW TUMBLING (SIZE 10 SECONDS, GRACE PERIOD 1 SECOND)",
+        "Skipped 1 late record");
+  }
+}
