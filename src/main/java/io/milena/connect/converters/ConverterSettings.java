@@ -10,9 +10,13 @@ import static org.apache.kafka.common.config.ConfigDef.Type.PASSWORD;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import io.milena.common.Spelling;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
@@ -43,7 +47,8 @@ final class ConverterSettings extends AbstractConfig {
   static final String SCRUB_NAMES = "scrub.invalid.names";
 
   private static final String IGNORE_DEFAULT = "ignore.default.for.nullables";
-  private static final String REPLACE_NULL = "replace.null.with.default";
+  static final String REPLACE_NULL = "replace.null.with.default";
+  static final String IGNORE_UNDECLARED = "ignore.undeclared.fields";
   private static final String STRATEGY = ".subject.name.strategy";
   private static final String STRATEGIES = "io.confluent.kafka.serializers.subject.";
   private static final int MISSPELLED_LETTERS_MAX = 2;
@@ -140,6 +145,11 @@ final class ConverterSettings extends AbstractConfig {
     definition.define(name, BOOLEAN, preset, LOW, documentation);
   }
 
+  /** Adds the setting of the formats whose records can have fields that their schema lacks. */
+  static void flagUndeclared(ConfigDef definition) {
+    flag(definition, IGNORE_UNDECLARED, false, "Whether a field that the schema lacks is dropped.");
+  }
+
   /** Adds a boolean setting of which only one value is implemented. */
   static void fixed(ConfigDef definition, String name, boolean value) {
     definition.define(
@@ -160,8 +170,18 @@ final class ConverterSettings extends AbstractConfig {
     return values().containsKey(name) && getBoolean(name);
   }
 
-  boolean replacesNull() {
-    return is(REPLACE_NULL) || !is(IGNORE_DEFAULT);
+  Dialect dialect(String format) {
+    Set<String> enabled =
+        values().keySet().stream()
+            .filter(name -> Boolean.TRUE.equals(get(name)))
+            .collect(Collectors.toCollection(HashSet::new));
+    if (!is(IGNORE_DEFAULT)) {
+      enabled.add(REPLACE_NULL);
+    }
+    String unit =
+        format.equals("PROTOBUF") ? getString(ProtobufConverter.TIME_PRECISION) : "millis";
+    return new Dialect(
+        format, enabled::contains, ChronoUnit.valueOf(unit.toUpperCase(Locale.ROOT)));
   }
 
   /** Returns the subject for a topic and a fully qualified record name, which may be empty. */

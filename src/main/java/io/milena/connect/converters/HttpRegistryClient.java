@@ -41,9 +41,13 @@ final class HttpRegistryClient {
     var _ = connection.send("/schemas/types", null);
   }
 
-  /** Parses a schema that has no references and is not registered yet. */
-  LoadedSchema parse(String text) {
-    return resolve(-1, body(text));
+  /** Parses a schema that has no references. Its ID is -1 unless it is registered. */
+  LoadedSchema parse(int id, String text) {
+    return resolve(id, body(text));
+  }
+
+  boolean has(String subject, String text) {
+    return connection.send(path(subject) + "?normalize=" + isNormalized, body(text)).has("id");
   }
 
   int register(String subject, String text) {
@@ -65,7 +69,7 @@ final class HttpRegistryClient {
 
   /** Checks that {@link #register} would succeed, without registering anything. */
   void checkCompatibility(String subject, String text) {
-    if (connection.send(path(subject) + "?normalize=" + isNormalized, body(text)).has("id")) {
+    if (has(subject, text)) {
       return;
     }
     JsonNode response =
@@ -87,6 +91,14 @@ final class HttpRegistryClient {
   LoadedSchema latest(String subject) {
     JsonNode found = version(subject, "latest");
     return resolve(found.path("id").asInt(), found);
+  }
+
+  /** Returns the latest schema, or null if the subject has none of the converter's type. */
+  @Nullable LoadedSchema latestIfPresent(String subject) {
+    JsonNode found = connection.send(path(subject) + "/versions/latest", null);
+    return found.path("schemaType").asText().equals(type)
+        ? resolve(found.path("id").asInt(), found)
+        : null;
   }
 
   /** Like {@link #latest}, for a schema that records will be written with. */

@@ -1,25 +1,17 @@
 package io.milena.connect.converters;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.milena.schema.client.LoadedSchema;
-import io.milena.schema.payload.Codec;
-import io.milena.schema.type.ExactJson;
+import io.milena.schema.mapping.Convention;
 import io.milena.schema.type.JsonSchema;
-import java.util.function.Function;
+import java.util.EnumSet;
+import java.util.Set;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.connect.data.Schema;
-import org.apache.kafka.connect.errors.DataException;
-import org.jspecify.annotations.Nullable;
 
 /** Converts between Connect data and JSON records whose schemas are in a schema registry. */
 public class JsonSchemaConverter extends RegistryConverter {
 
-  static final String UNION = "io.confluent.connect.json.OneOf";
-  static final String OPEN_OBJECTS = "object.additional.properties";
-  static final String USE_REQUIRED = "use.optional.for.nonrequired";
+  private static final String OPEN_OBJECTS = "object.additional.properties";
+  private static final String USE_REQUIRED = "use.optional.for.nonrequired";
 
   private static final String DECIMAL_FORMAT = "decimal.format";
   private static final String VALIDATE = "json.fail.invalid.schema";
@@ -42,63 +34,37 @@ public class JsonSchemaConverter extends RegistryConverter {
     ConverterSettings.flag(all, OPEN_OBJECTS, true, "Whether objects allow other properties.");
     ConverterSettings.flag(all, USE_REQUIRED, false, "Whether 'required' expresses optionality.");
     ConverterSettings.flag(all, VALIDATE, false, "Whether every record is validated.");
+    ConverterSettings.flagUndeclared(all);
     ConverterSettings.fixed(all, "connect.meta.data", true);
     ConverterSettings.fixed(all, "generalized.sum.type.support", false);
     return all;
   }
 
   @Override
-  String unionName() {
-    return UNION;
-  }
-
-  @Override
-  String schemaText(Schema schema) {
-    return new JsonSchemas(settings(), isBase64()).of(schema).toString();
+  Set<Convention> conventions() {
+    Set<Convention> all = EnumSet.of(Convention.UNVALIDATED, Convention.DECIMAL_EXPONENTS);
+    if (!settings().is(OPEN_OBJECTS)) {
+      all.add(Convention.CLOSED_OBJECTS);
+    }
+    if (settings().is(USE_REQUIRED)) {
+      all.add(Convention.REQUIRED_LIST);
+    }
+    if (settings().getString(DECIMAL_FORMAT).equalsIgnoreCase("BASE64")) {
+      all.add(Convention.BASE64_DECIMALS);
+    }
+    return all;
   }
 
   @Override
   String recordName(LoadedSchema schema) {
     String title = schema.codec().name();
-    return title.isEmpty() ? json(schema).root().at("/oneOf/1/title").asText() : title;
+    return title.isEmpty()
+        ? ((JsonSchema) schema.schema()).root().at("/oneOf/1/title").asText()
+        : title;
   }
 
   @Override
-  Function<Object, byte[]> encoding(
-      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict) {
-    JsonWriter writer = new JsonWriter(isBase64());
-    JsonShape shape = JsonShape.of(json(target));
-    return value -> {
-      byte[] payload = Utils.utf8(writer.write(shape, value).toString());
-      if (settings().is(VALIDATE) || (!isDerived && isStrict)) {
-        codec.validate(payload);
-      }
-      return payload;
-    };
-  }
-
-  @Override
-  Mapping decoding(
-      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version) {
-    return new JsonReader(settings())
-        .mapping(JsonShape.of(json(reader)), version)
-        .after(payload -> {
-          if (settings().is(VALIDATE)) {
-            reader.codec().validate((byte[]) payload);
-          }
-          try {
-            return JsonReader.orNull(ExactJson.read(new String((byte[]) payload, UTF_8)));
-          } catch (JsonProcessingException failure) {
-            throw new DataException("The JSON payload is invalid: " + failure.getOriginalMessage());
-          }
-        });
-  }
-
-  private boolean isBase64() {
-    return settings().getString(DECIMAL_FORMAT).equalsIgnoreCase("BASE64");
-  }
-
-  private static JsonSchema json(LoadedSchema entry) {
-    return (JsonSchema) entry.schema();
+  boolean validates(boolean isStrictChoice) {
+    return isStrictChoice || settings().is(VALIDATE);
   }
 }

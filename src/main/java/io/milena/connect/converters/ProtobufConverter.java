@@ -1,36 +1,28 @@
 package io.milena.connect.converters;
 
-import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.DynamicMessage;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.TypeRegistry;
 import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.data.Conversion;
+import io.milena.schema.mapping.Convention;
+import io.milena.schema.mapping.Identifiers;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.schema.type.InvalidSchemaException;
-import io.milena.schema.type.ProtobufSchema;
-import java.util.function.Function;
+import java.util.EnumSet;
+import java.util.Set;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.connect.data.Schema;
-import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between Connect data and Protobuf messages whose schemas are in a schema registry. */
 public class ProtobufConverter extends RegistryConverter {
 
-  static final String NAMESPACE = "io.confluent.connect.protobuf";
-  static final String UNION = NAMESPACE + ".Union";
-  static final String TAG = NAMESPACE + ".Tag";
   static final String ENHANCED = "enhanced.protobuf.schema.support";
-  static final String OPTIONAL = "optional.for.nullables";
-  static final String WRAPPERS = "wrapper.for.nullables";
+  private static final String OPTIONAL = "optional.for.nullables";
+  private static final String WRAPPERS = "wrapper.for.nullables";
   static final String FLATTEN_UNIONS = "flatten.unions";
   static final String INDEX_UNIONS = "generate.index.for.unions";
 
-  static final String DECIMAL = "confluent.type.Decimal";
-  static final String DATE = "google.type.Date";
-  static final String TIME = "google.type.TimeOfDay";
-  static final String TIMESTAMP = "google.protobuf.Timestamp";
+  static final String EMPTY_COLLECTIONS = "empty.for.null.collections";
+  static final String TIME_PRECISION = "time.precision";
 
   public ProtobufConverter() {
     super("PROTOBUF");
@@ -38,7 +30,17 @@ public class ProtobufConverter extends RegistryConverter {
 
   @Override
   public ConfigDef config() {
-    ConfigDef all = ConverterSettings.definition();
+    ConfigDef all =
+        ConverterSettings.definition()
+            .define(
+                TIME_PRECISION,
+                ConfigDef.Type.STRING,
+                "millis",
+                ConfigDef.ValidString.in("millis", "micros", "nanos"),
+                ConfigDef.Importance.MEDIUM,
+                "The precision with which timestamps and times of day are read.");
+    ConverterSettings.flagUndeclared(all);
+    ConverterSettings.flag(all, EMPTY_COLLECTIONS, false, "Whether a null array or map is empty.");
     ConverterSettings.flag(all, ENHANCED, false, "Whether struct names include the package.");
     ConverterSettings.flag(all, OPTIONAL, true, "Whether nullable fields are 'optional'.");
     ConverterSettings.flag(all, WRAPPERS, false, "Whether nullable fields have wrapper types.");
@@ -54,13 +56,13 @@ public class ProtobufConverter extends RegistryConverter {
   }
 
   @Override
-  String unionName() {
-    return UNION;
-  }
-
-  @Override
-  String schemaText(Schema schema) {
-    return new ProtobufSchemas(settings()).file(schema);
+  Set<Convention> conventions() {
+    Set<Convention> all = EnumSet.of(Convention.UNVALIDATED, Convention.WELL_KNOWN_STRUCTS);
+    all.add(settings().is(WRAPPERS) ? Convention.NULLS_AS_WRAPPERS : Convention.WRAPPER_STRUCTS);
+    if (!settings().is(OPTIONAL)) {
+      all.add(Convention.NULLS_AS_ZEROS);
+    }
+    return all;
   }
 
   /** Chooses the message that is named like the struct, or else the file's first. */
@@ -69,56 +71,15 @@ public class ProtobufConverter extends RegistryConverter {
     try {
       return schema == null || schema.name() == null
           ? target.codec()
-          : target.codec().message(Names.simple(schema.name()));
+          : target.codec().message(Identifiers.simple(schema.name()));
     } catch (InvalidPayloadException _) {
       return target.codec();
     }
   }
 
+  /** With optional.for.nullables=false, the user has chosen zero values in place of null. */
   @Override
-  Function<Object, byte[]> encoding(
-      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict) {
-    Descriptor type = message(target, codec.name());
-    // With optional.for.nullables=false, the user has chosen zero values in place of null.
-    ProtobufWriter writer = new ProtobufWriter(isStrict, isStrict && settings().is(OPTIONAL));
-    return value -> writer.message(type, value).toByteArray();
-  }
-
-  @Override
-  Mapping decoding(
-      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version) {
-    Descriptor type = message(reader, codec.name());
-    return new ProtobufReader(settings(), (ProtobufSchema) reader.schema())
-        .mapping(type, version)
-        .after(payload -> {
-          try {
-            return DynamicMessage.parseFrom(type, (byte[]) payload);
-          } catch (InvalidProtocolBufferException failure) {
-            throw new DataException("The Protobuf payload is invalid", failure);
-          }
-        });
-  }
-
-  private static Descriptor message(LoadedSchema schema, String name) {
-    try {
-      Descriptor found =
-          TypeRegistry.newBuilder()
-              .add(((ProtobufSchema) schema.schema()).descriptor().getMessageTypes())
-              .build()
-              .find(name);
-      if (found == null) {
-        throw new DataException("Schema %d has no message %s".formatted(schema.id(), name));
-      }
-      return found;
-    } catch (InvalidSchemaException failure) {
-      throw new DataException("The schema is invalid: " + failure.getMessage());
-    }
-  }
-
-  /** Checks for a type of {@code google/protobuf/wrappers.proto}. */
-  static boolean isWrapper(Descriptor type) {
-    return type.getFile().getPackage().equals("google.protobuf")
-        && type.getName().endsWith("Value")
-        && type.findFieldByName("value") != null;
+  Conversion conversion(boolean isStrict) {
+    return new Conversion(!isStrict, !isStrict || !settings().is(OPTIONAL));
   }
 }

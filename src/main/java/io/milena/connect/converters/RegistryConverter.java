@@ -7,13 +7,20 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.client.SchemaCache;
+import io.milena.schema.data.Conversion;
+import io.milena.schema.mapping.Convention;
+import io.milena.schema.mapping.Identifiers;
+import io.milena.schema.mapping.SchemaText;
+import io.milena.schema.mapping.ValueCodec;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -42,16 +49,16 @@ public abstract class RegistryConverter implements Converter {
   /** The capacity of each cache. An evicted entry is fetched from the registry again. */
   private static final int CACHED_MAX = 1_000;
 
-  private record Writer(
-      int id, Codec codec, Function<Object, byte[]> encoding, long createdNanos) {}
+  private record Writer(Function<Object, byte @Nullable []> encoding, long createdNanos) {}
 
   private final LRUCache<List<?>, Writer> writers = new LRUCache<>(CACHED_MAX);
   private final SchemaCache schemas = new SchemaCache();
-  private final LRUCache<List<?>, Mapping> readers = new LRUCache<>(CACHED_MAX);
+  private final LRUCache<List<?>, Function<byte[], SchemaAndValue>> readers =
+      new LRUCache<>(CACHED_MAX);
   private final String type;
   private @Nullable ConverterSettings settings;
   private @Nullable HttpRegistryClient registry;
-  private @Nullable PlainValues values;
+
   private boolean isKey;
 
   RegistryConverter(String type) {
@@ -67,11 +74,8 @@ public abstract class RegistryConverter implements Converter {
     };
   }
 
-  /** Returns the name, or the name prefix, of the structs that represent this format's unions. */
-  abstract String unionName();
-
-  /** Derives the text of this format's schema from a Connect schema. */
-  abstract String schemaText(Schema schema);
+  /** Returns the conventions that the settings select. */
+  abstract Set<Convention> conventions();
 
   /** Returns the codec of the type in {@code target} that represents {@code schema}. */
   Codec codecFor(LoadedSchema target, @Nullable Schema schema) {
@@ -84,30 +88,98 @@ public abstract class RegistryConverter implements Converter {
   }
 
   /**
-   * Returns a function that encodes {@link PlainValues plain values}.
+   * Returns the conversion to the type of the schema that is written with.
    *
-   * @param isDerived whether {@code target} was derived from the values' own schema
-   * @param isStrict whether a field that {@code target} lacks is an error, or is dropped
+   * @param isStrict whether a field that the schema lacks is an error, or is dropped
    */
-  abstract Function<Object, byte[]> encoding(
-      LoadedSchema target, Codec codec, boolean isDerived, boolean isStrict);
+  Conversion conversion(boolean isStrict) {
+    return new Conversion(!isStrict, false);
+  }
 
   /**
-   * Returns the mapping from payloads, as byte arrays, to Connect values.
+   * Returns whether payloads are checked against constraints that their type does not express.
+   *
+   * @param isStrictChoice whether they are written strictly with a schema that the settings name
+   */
+  boolean validates(boolean isStrictChoice) {
+    return false;
+  }
+
+  /** Derives the text of this format's schema from a Connect schema. */
+  final String schemaText(Schema schema, @Nullable LoadedSchema previous) {
+    return SchemaText.of(
+        type,
+        new FromConnect(schema, settings().dialect(type)).type(),
+        conventions(),
+        previous == null ? null : previous.schema());
+  }
+
+  /**
+   * Returns a function from Connect values to records.
+   *
+   * @param strictSetting the setting that applies if the settings name {@code target}, or null if
+   *     it was derived from {@code schema}
+   */
+  final Function<Object, byte @Nullable []> encoding(
+      LoadedSchema target, @Nullable Schema schema, @Nullable String strictSetting) {
+    Codec codec = strictSetting == null ? target.codec() : codecFor(target, schema);
+    Set<Convention> conventions = new HashSet<>(conventions());
+    // A wrapper in the target takes either a plain value or a struct, whichever the source has.
+    conventions.remove(Convention.WRAPPER_STRUCTS);
+    ValueCodec values = ValueCodec.of(target.schema(), codec, conventions);
+    FromConnect source = new FromConnect(schema, settings().dialect(type));
+    boolean isStrict = strictSetting == null || settings().is(strictSetting);
+    Conversion conversion = conversion(isStrict);
+    boolean validates = validates(strictSetting != null && isStrict);
+    return given -> {
+      Object value = source.value(given);
+      if (value == null) {
+        return null;
+      }
+      byte[] payload = values.encode(conversion.apply(value, source.type(), values.type()));
+      if (validates) {
+        codec.validate(payload);
+      }
+      return Envelope.wrap(target.id(), codec, payload);
+    };
+  }
+
+  /**
+   * Returns a function from payloads to Connect values.
    *
    * @param codec the codec of the type in {@code writer} that the payloads have
    * @param reader the schema to present the data with; usually the same as {@code writer}
    * @param version the version to give the Connect schema unless the schema has its own
    */
-  abstract Mapping decoding(
-      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version);
+  final Function<byte[], SchemaAndValue> decoding(
+      LoadedSchema writer, Codec codec, LoadedSchema reader, @Nullable Integer version) {
+    ValueCodec values = ValueCodec.of(reader.schema(), codec, conventions());
+    boolean isResolved = reader.id() != writer.id();
+    Dialect dialect = settings().dialect(type);
+    // The fields that the latest message no longer has are unknown to it.
+    boolean ignoresUndeclared =
+        settings().is(ConverterSettings.IGNORE_UNDECLARED) || (isResolved && dialect.isProtobuf());
+    ToConnect target = new ToConnect(values.type(), version, dialect, ignoresUndeclared);
+    if (isResolved && type.equals("AVRO")) {
+      ValueCodec written = ValueCodec.of(writer.schema(), codec, conventions());
+      return payload ->
+          target.convert(
+              conversion(false).apply(written.decode(payload), written.type(), values.type()));
+    }
+    boolean validates = validates(false);
+    return payload -> {
+      if (validates) {
+        reader.codec().validate(payload);
+      }
+      return target.convert(values.decode(payload));
+    };
+  }
 
   @Override
   public void configure(Map<String, ?> given, boolean isKey) {
     this.isKey = isKey;
     settings = new ConverterSettings(config(), given);
     registry = new HttpRegistryClient(settings, type);
-    values = new PlainValues(settings, unionName());
   }
 
   final ConverterSettings settings() {
@@ -126,7 +198,7 @@ public abstract class RegistryConverter implements Converter {
   /** Checks that {@link #fromConnectData} would succeed, without registering a schema. */
   public final void checkWrite(String topic, @Nullable Schema schema, @Nullable Object value) {
     if (value != null) {
-      var _ = guarded(() -> write(writer(topic, schemaOf(schema, value), true), schema, value));
+      var _ = guarded(() -> writer(topic, schemaOf(schema, value), true).encoding.apply(value));
     }
   }
 
@@ -144,7 +216,7 @@ public abstract class RegistryConverter implements Converter {
         writer = writer(topic, known, false);
         writers.put(key, writer);
       }
-      return write(writer, schema, value);
+      return writer.encoding.apply(value);
     });
   }
 
@@ -161,13 +233,6 @@ public abstract class RegistryConverter implements Converter {
         && System.nanoTime() - writer.createdNanos >= TimeUnit.SECONDS.toNanos(seconds);
   }
 
-  private byte @Nullable [] write(Writer writer, @Nullable Schema schema, Object value) {
-    Object plain = requireNonNull(values).of(schema, value);
-    return plain == null
-        ? null
-        : Envelope.wrap(writer.id, writer.codec, writer.encoding.apply(plain));
-  }
-
   private Writer writer(String topic, @Nullable Schema schema, boolean isDryRun) {
     boolean isRegistering = settings().is(AUTO_REGISTER);
     if (!isRegistering && settings().getInt(USE_ID) >= 0) {
@@ -178,7 +243,10 @@ public abstract class RegistryConverter implements Converter {
       String name = schema == null || schema.name() == null ? "" : schema.name();
       return chosen(
           registry()
-              .latestForWriting(settings().subject(topic, isKey, Names.qualified(name, type))),
+              .latestForWriting(
+                  settings()
+                      .subject(
+                          topic, isKey, type.equals("JSON") ? name : Identifiers.qualified(name))),
           schema,
           ConverterSettings.LATEST_STRICT);
     }
@@ -187,28 +255,27 @@ public abstract class RegistryConverter implements Converter {
           "The record has no schema: register one, and set auto.register.schemas = false and"
               + " use.latest.version = true; or use JsonConverter");
     }
-    String text = schemaText(schema);
-    LoadedSchema derived = registry().parse(text);
-    String subject = settings().subject(topic, isKey, recordName(derived));
-    int id = -1;
-    if (!isRegistering) {
-      id = registry().lookUp(subject, text);
+    return new Writer(encoding(derived(topic, schema, isDryRun), schema, null), System.nanoTime());
+  }
+
+  /** Derives the schema, and registers it or finds its ID. */
+  private LoadedSchema derived(String topic, Schema schema, boolean isDryRun) {
+    String fresh = schemaText(schema, null);
+    String subject = settings().subject(topic, isKey, recordName(registry().parse(-1, fresh)));
+    // Only Protobuf identifies fields by something that a Connect schema lacks.
+    String text =
+        type.equals("PROTOBUF") ? schemaText(schema, registry().latestIfPresent(subject)) : fresh;
+    if (!settings().is(AUTO_REGISTER)) {
+      String known = text.equals(fresh) || registry().has(subject, text) ? text : fresh;
+      return registry().parse(registry().lookUp(subject, known), known);
     } else if (isDryRun) {
       registry().checkCompatibility(subject, text);
-    } else {
-      id = registry().register(subject, text);
     }
-    return new Writer(
-        id, derived.codec(), encoding(derived, derived.codec(), true, true), System.nanoTime());
+    return registry().parse(isDryRun ? -1 : registry().register(subject, text), text);
   }
 
   private Writer chosen(LoadedSchema target, @Nullable Schema schema, String strictSetting) {
-    Codec codec = codecFor(target, schema);
-    return new Writer(
-        target.id(),
-        codec,
-        encoding(target, codec, false, settings().is(strictSetting)),
-        System.nanoTime());
+    return new Writer(encoding(target, schema, strictSetting), System.nanoTime());
   }
 
   @Override
@@ -229,26 +296,26 @@ public abstract class RegistryConverter implements Converter {
                 new DataException(
                     "Unknown magic byte: the %s was not written with a schema registry"
                         .formatted(isKey ? "key" : "value")));
-    return requireNonNull(guarded(() -> read(topic, envelope)));
+    return guarded(() -> read(topic, envelope));
   }
 
   private SchemaAndValue read(String topic, Envelope envelope) {
     LoadedSchema writer = schemas.get(envelope, registry()::of);
     Envelope.Payload payload = envelope.open(writer.codec());
     List<?> key = List.of(topic, envelope.schema(), payload.codec().name());
-    Mapping mapping = readers.get(key);
-    if (mapping == null) {
-      mapping = reader(topic, writer, payload.codec());
-      readers.put(key, mapping);
+    Function<byte[], SchemaAndValue> reader = readers.get(key);
+    if (reader == null) {
+      reader = reader(topic, writer, payload.codec());
+      readers.put(key, reader);
     }
-    return new SchemaAndValue(mapping.schema(), mapping.read(Utils.toArray(payload.bytes())));
+    return reader.apply(Utils.toArray(payload.bytes()));
   }
 
   /**
    * The latest version is fetched when a writer's schema is first seen, so it is never older than
    * that schema.
    */
-  private Mapping reader(String topic, LoadedSchema writer, Codec codec) {
+  private Function<byte[], SchemaAndValue> reader(String topic, LoadedSchema writer, Codec codec) {
     String name = codec.name().isEmpty() ? topic : codec.name();
     String subject = settings().subject(topic, isKey, name);
     LoadedSchema reader = settings().is(USE_LATEST) ? registry().latest(subject) : writer;
@@ -256,13 +323,14 @@ public abstract class RegistryConverter implements Converter {
   }
 
   /** Reports every failure that the record can cause as a {@link DataException}. */
-  private static <T> @Nullable T guarded(Supplier<@Nullable T> conversion) {
+  static <T extends @Nullable Object> T guarded(Supplier<T> conversion) {
     try {
       return conversion.get();
     } catch (DataException failure) {
       throw failure;
     } catch (InvalidPayloadException failure) {
-      throw new DataException("The record does not match its schema: " + failure.getMessage());
+      throw new DataException(
+          "The record cannot be converted: " + failure.getMessage() + Remedies.of(failure));
     } catch (RuntimeException failure) {
       throw new DataException("The record cannot be converted", failure);
     } catch (StackOverflowError _) {

@@ -1,11 +1,11 @@
 /**
- * Kafka Connect converters that store Avro, Protobuf and JSON Schema records with the ID of their
- * schema in a schema registry.
+ * Kafka Connect converters that never alter a value: for Avro, Protobuf and JSON Schema with a
+ * schema registry, and for plain JSON.
  *
  * <p>{@link io.milena.connect.converters.RegistryConverter} handles the registry and the wire
- * format. Each format has three classes: {@code *Schemas} derives a schema from a Connect schema,
- * {@code *Writer} encodes values with a given schema, and {@code *Reader} maps a schema and its
- * payloads to Connect's types.
+ * format. {@link io.milena.connect.converters.FromConnect} and {@link
+ * io.milena.connect.converters.ToConnect} adapt Connect's data to {@link io.milena.schema.data},
+ * and {@link io.milena.schema.mapping} does the rest.
  */
 @NullMarked
 package io.milena.connect.converters;

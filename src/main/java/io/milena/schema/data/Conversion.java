@@ -59,6 +59,11 @@ public record Conversion(boolean dropsFields, boolean replacesNull) {
     if (InvalidValue.check(value) instanceof Choice choice && from.shape() instanceof Union union) {
       return apply(choice.value(), union.fields().get(choice.index()).type(), to);
     }
+    if (value instanceof List<?> row
+        && isWrapper(from)
+        && !(to.shape() instanceof Struct || to.shape() == Primitive.ANY)) {
+      return apply(row.getFirst(), ((Struct) from.shape()).fields().getFirst().type(), to);
+    }
     if (to.logical() != null) {
       return logical(value, from, to);
     }
@@ -74,6 +79,14 @@ public record Conversion(boolean dropsFields, boolean replacesNull) {
       case ArrayOf(DataType element) -> array(value, from, element);
       default -> scalar(value, to.shape());
     };
+  }
+
+  /** Checks for one of Protobuf's wrappers that was read as a struct. */
+  private static boolean isWrapper(DataType type) {
+    return type.shape() instanceof Struct struct
+        && struct.fields().size() == 1
+        && struct.indexOf("value") == 0
+        && struct.name().endsWith("Value");
   }
 
   private Object logical(Object value, DataType from, DataType to) {

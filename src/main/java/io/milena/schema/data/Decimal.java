@@ -29,6 +29,9 @@ public record Decimal(int precision, @Nullable Integer scale) implements Logical
   /** A decimal of any precision and scale. */
   public static final Decimal VARIABLE = new Decimal(0, null);
 
+  /** The decimal that holds an unsigned 64-bit integer. */
+  public static final Decimal UINT64 = new Decimal(20, 0);
+
   /** Arithmetic takes more than linear time. Both limits cover PostgreSQL's NUMERIC. */
   private static final int UNSCALED_BYTES_MAX = 64 * 1024;
 
@@ -136,7 +139,8 @@ public record Decimal(int precision, @Nullable Integer scale) implements Logical
                   switch (field.name()) {
                     case "value" -> ByteBuffer.wrap(unscaled);
                     case "scale" -> (Object) number.scale();
-                    default -> (Object) number.precision();
+                    default ->
+                        Numbers.convert(number.precision(), (Primitive) field.type().shape());
                   })
               .toList();
       case Fixed(_, int size) -> signExtended(unscaled, size);
@@ -175,6 +179,11 @@ public record Decimal(int precision, @Nullable Integer scale) implements Logical
 
   @Override
   public String toString() {
-    return scale == null ? "a decimal" : "a decimal with scale " + scale;
+    if (scale == null) {
+      return "a decimal";
+    }
+    return precision == 0
+        ? "a decimal with scale " + scale
+        : "a decimal(%d, %d)".formatted(precision, scale);
   }
 }

@@ -1,7 +1,6 @@
 package io.milena.schema.mapping;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.milena.schema.data.Annotations;
 import io.milena.schema.data.DataType;
 import io.milena.schema.data.Field;
@@ -16,12 +15,13 @@ import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.cache.LRUCache;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the envelope of Connect's JsonConverter, which has a {@code schema} next to the {@code
- * payload}. An instance remembers the last schema, and is not thread-safe.
+ * payload}. An instance remembers the latest schemas, and is not thread-safe.
  */
 public final class ConnectJson {
   private static final JsonReader READER = new JsonReader(false, (_, _) -> -1);
@@ -30,8 +30,9 @@ public final class ConnectJson {
   private static final Pattern SCHEMA_TYPE =
       Pattern.compile("struct|array|map|string|bytes|boolean|int(8|16|32|64)|float|double");
 
-  private JsonNode lastSchema = JsonNodeFactory.instance.nullNode();
-  private DataType lastType = DataType.ANY;
+  private static final int CACHED_MAX = 16;
+
+  private final LRUCache<JsonNode, DataType> types = new LRUCache<>(CACHED_MAX);
 
   /** Returns the parsed envelope, or null if the data is anything else, which is quickly seen. */
   public static @Nullable JsonNode envelope(ByteBuffer data) {
@@ -44,12 +45,15 @@ public final class ConnectJson {
     } catch (InvalidPayloadException _) {
       return null;
     }
+    return isEnvelope(root) ? root : null;
+  }
+
+  /** Returns whether JSON has only a payload and a schema, which may be null. */
+  public static boolean isEnvelope(JsonNode root) {
     JsonNode schema = root.path("schema");
-    boolean isEnvelope =
-        root.size() == 2
-            && root.has("payload")
-            && (schema.isNull() || SCHEMA_TYPE.matcher(schema.path("type").asText()).matches());
-    return isEnvelope ? root : null;
+    return root.size() == 2
+        && root.has("payload")
+        && (schema.isNull() || SCHEMA_TYPE.matcher(schema.path("type").asText()).matches());
   }
 
   /**
@@ -60,14 +64,17 @@ public final class ConnectJson {
    */
   public @Nullable Typed read(byte[] data) {
     JsonNode root = envelope(ByteBuffer.wrap(data));
-    if (root == null) {
-      return null;
+    return root == null ? null : read(root.path("schema"), root.path("payload"));
+  }
+
+  /** Like {@link #read(byte[])}, for the two parts of an envelope. */
+  public Typed read(JsonNode schema, JsonNode payload) {
+    DataType type = types.get(schema);
+    if (type == null) {
+      type = type(schema);
+      types.put(schema, type);
     }
-    if (!root.path("schema").equals(lastSchema)) {
-      lastType = type(root.path("schema"));
-      lastSchema = root.path("schema");
-    }
-    return new Typed(lastType, READER.read(root.path("payload"), lastType.optional()));
+    return new Typed(type, READER.read(payload, type.optional()));
   }
 
   /** Returns the type that the {@code schema} of an envelope describes. */

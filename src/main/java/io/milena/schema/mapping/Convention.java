@@ -20,6 +20,8 @@ public enum Convention {
   CLOSED_OBJECTS,
   /** JSON Schemas express optionality with {@code required}, rather than by allowing null. */
   REQUIRED_LIST,
+  /** JSON has an exponent for decimals below 0.000001, as Jackson writes them. */
+  DECIMAL_EXPONENTS,
   /** Derived JSON Schemas have decimals in Base64, rather than as numbers. */
   BASE64_DECIMALS
 }

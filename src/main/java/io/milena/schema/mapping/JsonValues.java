@@ -8,19 +8,12 @@ import io.milena.schema.type.JsonSchema;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The payloads of a JSON Schema.
- *
- * @param validator checks the constraints of each encoded payload
- */
-record JsonValues(DataType type, JsonReader reader, @Nullable Codec validator)
+/** The payloads of a JSON Schema. */
+record JsonValues(DataType type, JsonReader reader, Codec codec, Set<Convention> conventions)
     implements ValueCodec {
   static JsonValues of(JsonSchema schema, Codec codec, Set<Convention> conventions) {
     JsonTypes types = new JsonTypes(conventions);
-    return new JsonValues(
-        types.of(schema),
-        types.reader(),
-        conventions.contains(Convention.UNVALIDATED) ? null : codec);
+    return new JsonValues(types.of(schema), types.reader(), codec, conventions);
   }
 
   @Override
@@ -30,9 +23,9 @@ record JsonValues(DataType type, JsonReader reader, @Nullable Codec validator)
 
   @Override
   public byte[] encode(@Nullable Object value) {
-    byte[] payload = JsonWriter.stored(value, type).getBytes(UTF_8);
-    if (validator != null) {
-      validator.validate(payload);
+    byte[] payload = JsonWriter.text(value, type, false, conventions).getBytes(UTF_8);
+    if (!conventions.contains(Convention.UNVALIDATED)) {
+      codec.validate(payload);
     }
     return payload;
   }

@@ -29,6 +29,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,10 @@ public final class JsonWriter {
   private final JsonGenerator out;
   private final boolean isReadable;
 
-  private JsonWriter(JsonGenerator out, boolean isReadable) {
+  private final Set<Convention> conventions;
+
+  private JsonWriter(JsonGenerator out, boolean isReadable, Set<Convention> conventions) {
+    this.conventions = conventions;
     this.out = out;
     this.isReadable = isReadable;
   }
@@ -56,7 +60,7 @@ public final class JsonWriter {
    * @throws InvalidPayloadException for an {@link InvalidValue}, or a number that is not finite
    */
   public static String stored(@Nullable Object value, DataType type) {
-    return text(value, type, false);
+    return text(value, type, false, Set.of());
   }
 
   /**
@@ -65,7 +69,7 @@ public final class JsonWriter {
    * @throws InvalidPayloadException for an {@link InvalidValue}
    */
   public static String readable(@Nullable Object value, DataType type) {
-    return text(value, type, true);
+    return text(value, type, true, Set.of());
   }
 
   /** Returns the default of a type as it is stored, or null unless it is a finite scalar. */
@@ -84,10 +88,11 @@ public final class JsonWriter {
     };
   }
 
-  private static String text(@Nullable Object value, DataType type, boolean isReadable) {
+  static String text(
+      @Nullable Object value, DataType type, boolean isReadable, Set<Convention> conventions) {
     StringWriter text = new StringWriter();
     try (JsonGenerator out = JSON.createGenerator(text)) {
-      new JsonWriter(out, isReadable).write(value, type);
+      new JsonWriter(out, isReadable, conventions).write(value, type);
     } catch (IOException tooDeep) {
       throw new InvalidPayloadException(String.valueOf(tooDeep.getMessage()));
     }
@@ -111,7 +116,9 @@ public final class JsonWriter {
       case ByteBuffer bytes -> out.writeBinary(Utils.toArray(bytes));
       case BigDecimal number ->
           out.writeNumber(
-              number.scale() < 0 || number.scale() > PLAIN_SCALE_MAX
+              number.scale() < 0
+                      || number.scale() > PLAIN_SCALE_MAX
+                      || conventions.contains(Convention.DECIMAL_EXPONENTS)
                   ? number.toString()
                   : number.toPlainString());
       case Number number
@@ -177,8 +184,20 @@ public final class JsonWriter {
       out.writeEndObject();
     } else {
       out.writeStartArray();
+      List<Field> fields =
+          type.entryFields().stream()
+              .map(field ->
+                  new Field(
+                      field.name(),
+                      field.type(),
+                      0,
+                      Set.of(),
+                      null,
+                      conventions.contains(Convention.REQUIRED_LIST)
+                          && field.type().defaultValue() == null))
+              .toList();
       for (Map.Entry<?, ?> entry : map.entrySet()) {
-        row(Arrays.asList(entry.getKey(), entry.getValue()), type.entryFields());
+        row(Arrays.asList(entry.getKey(), entry.getValue()), fields);
       }
       out.writeEndArray();
     }

@@ -3,6 +3,7 @@ package io.milena.schema.mapping;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.milena.schema.data.Annotations;
 import io.milena.schema.data.DataType;
@@ -20,6 +21,8 @@ import io.milena.schema.data.Temporal;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.ProtobufParameters;
 import io.milena.schema.type.ProtobufSchema;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,6 +45,22 @@ final class ProtobufTypes {
   ProtobufTypes(ProtobufSchema schema, Set<Convention> conventions) throws InvalidSchemaException {
     this.conventions = conventions;
     this.parameters = ProtobufParameters.of(schema);
+  }
+
+  /** Returns the types of all messages of a file, by their full names. */
+  static Map<String, DataType> messages(ProtobufSchema schema, FileDescriptor file)
+      throws InvalidSchemaException {
+    ProtobufTypes types = new ProtobufTypes(schema, Set.of());
+    Map<String, DataType> all = new LinkedHashMap<>();
+    Deque<Descriptor> pending = new ArrayDeque<>(file.getMessageTypes());
+    while (!pending.isEmpty()) {
+      Descriptor message = pending.pop();
+      all.put(message.getFullName(), types.root(message));
+      message.getNestedTypes().stream()
+          .filter(nested -> !nested.getOptions().getMapEntry())
+          .forEach(pending::add);
+    }
+    return all;
   }
 
   /** Returns the type of a payload. A wrapper stands for its value. */

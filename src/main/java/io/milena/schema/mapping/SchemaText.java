@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives schemas from types, with the annotations that Connect's converters understand. */
 public final class SchemaText {
-  private static final int UINT64_DIGITS = 20;
 
   private SchemaText() {}
 
@@ -43,7 +42,7 @@ public final class SchemaText {
         type.logical() != null
             ? type.logical()
             : switch (type.shape()) {
-              case Primitive.UINT64 -> new Decimal(UINT64_DIGITS, 0);
+              case Primitive.UINT64 -> Decimal.UINT64;
               case Primitive.INTEGER -> new Decimal(0, 0);
               case Primitive.NUMBER -> Decimal.VARIABLE;
               default -> null;

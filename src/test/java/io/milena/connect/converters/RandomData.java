@@ -99,7 +99,7 @@ public final class RandomData {
       case Decimal.LOGICAL_NAME ->
           new BigDecimal(
               new BigInteger(random.nextInt(120), random).subtract(BigInteger.valueOf(1000)),
-              PlainValues.scale(schema));
+              Integer.parseInt(schema.parameters().get(Decimal.SCALE_FIELD)));
       case Date.LOGICAL_NAME -> Date.toLogical(schema, random.nextInt(-700_000, 700_000));
       case Time.LOGICAL_NAME -> Time.toLogical(schema, random.nextInt(86_400_000));
       case Timestamp.LOGICAL_NAME -> Timestamp.toLogical(schema, random.nextLong() >> 19);

@@ -191,7 +191,7 @@ class RegistryConvertersTest {
     List<Object> parts = new ArrayList<>(List.of(schema.type()));
     if (schema.type().isPrimitive()) {
       parts.add(String.valueOf(schema.name()));
-      parts.add(PlainValues.parameters(schema).getOrDefault("allowed", ""));
+      parts.add(schema.parameters() == null ? "" : schema.parameters().getOrDefault("allowed", ""));
     } else if (schema.type() != Schema.Type.STRUCT) {
       parts.add(describe(schema.valueSchema(), type));
     } else {
@@ -315,7 +315,7 @@ class RegistryConvertersTest {
          'size':{'oneOf':[{'type':'integer'},{'type':'string'}]}}}
         """,
         "base.json=base");
-    String field = JsonSchemaConverter.UNION + ".field.";
+    String field = "io.confluent.connect.json.OneOf.field.";
     assertThat(
             json(
                 converter("JSON", "")
