@@ -1,6 +1,7 @@
 package io.milena.schema;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.schema.mapping.LogicalChanges;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ProtobufSchema;
 import java.util.ArrayList;
@@ -315,9 +316,13 @@ public final class Registration {
             .filter(each -> config.group(each.content()).equals(config.group(content)))
             .toList();
     BiFunction<ParsedSchema, ParsedSchema, List<String>> reads =
-        config.isLenient()
-            ? ParsedSchema::lenientIncompatibilities
-            : ParsedSchema::incompatibilities;
+        (reader, writer) -> {
+          List<String> structural =
+              config.isLenient()
+                  ? reader.lenientIncompatibilities(writer)
+                  : reader.incompatibilities(writer);
+          return structural.isEmpty() ? LogicalChanges.between(reader, writer) : structural;
+        };
     if (level == CompatibilityLevel.NONE || versions.isEmpty()) {
       return List.of();
     }

@@ -1,5 +1,6 @@
 package io.milena.schema;
 
+import io.milena.schema.type.AvroSchema;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.ParsedSchema;
 import io.milena.schema.type.ReferencedSchema;
@@ -32,7 +33,13 @@ public final class Schemas {
   ParsedSchema parse(SchemaContent content, boolean isNew) {
 
     try {
-      return ParsedSchema.of(content.type(), content.text(), referred(content), isNew);
+      List<ReferencedSchema> referred = referred(content);
+      // A schema that was registered before this limit existed remains usable.
+      if (content.type().equals(SchemaContent.AVRO)
+          && registry.ids(SchemaGuid.of(content)).isEmpty()) {
+        AvroSchema.limitChains(content.text(), referred);
+      }
+      return ParsedSchema.of(content.type(), content.text(), referred, isNew);
     } catch (InvalidSchemaException wrong) {
       throw new RegistryException(
           RegistryException.INVALID_SCHEMA,

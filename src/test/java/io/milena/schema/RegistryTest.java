@@ -74,6 +74,37 @@ class RegistryTest {
         new Registration(registry).register(subject, Registration.Submission.of(body, false)));
   }
 
+  @Test
+  void aChangedDecimalScaleIsIncompatible() {
+    String price =
+        fields(
+            "{'name':'a','type':{'type':'bytes','logicalType':'decimal','precision':%d,'scale':%d}}");
+    register(price.formatted(10, 2));
+    assertThatThrownBy(() -> register(price.formatted(12, 4)))
+        .hasMessageContaining("field 'a' is written as a decimal(10, 2)");
+    assertThat(register(price.formatted(12, 2)).version()).isEqualTo(2);
+  }
+
+  private static String chain(int records) {
+    return IntStream.range(0, records)
+        .mapToObj(i ->
+            "{'type':'record','name':'R%d','fields':[{'name':'f','type':'%s'}]}"
+                .formatted(i, i == 0 ? "int" : "R" + (i - 1)))
+        .collect(Collectors.joining(",", "[", "]"))
+        .replace('\'', '"');
+  }
+
+  @Test
+  void longChainsOfAvroRecordsAreRefusedBeforeTheyAreParsed() {
+    assertThatThrownBy(() -> register(chain(9_000)))
+        .hasMessageContaining("more than 5000 named types");
+    assertThatThrownBy(() -> register(chain(1_500)))
+        .hasMessageContaining("chains that are too long");
+    assertThatThrownBy(() -> new Registration(registry).incompatibilities("s", sent(chain(1_500))))
+        .hasMessageContaining("chains that are too long");
+    assertThat(register(chain(300)).version()).isEqualTo(1);
+  }
+
   private void read(String key, String value) {
     registry =
         registry.apply(key.replace('\'', '"'), value == null ? null : value.replace('\'', '"'), 1);

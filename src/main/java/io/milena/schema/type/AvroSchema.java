@@ -2,8 +2,10 @@ package io.milena.schema.type;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.milena.common.notation.Excerpts;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,6 +30,8 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
 
+  private static final ObjectMapper TREES = new ObjectMapper(JSON);
+
   @SuppressWarnings("deprecation") // No other method prints a schema without its references.
   static AvroSchema parse(String text, List<ReferencedSchema> referred, boolean isNew)
       throws InvalidSchemaException {
@@ -44,6 +48,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
               }
             });
     parser.setValidateDefaults(false);
+
     try {
       for (ReferencedSchema each : referred) {
         parser.parse(withinLimits(each.text()));
@@ -61,6 +66,20 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
           schema, known.isEmpty() ? schema.toString() : schema.toString(known, false));
     } catch (AvroRuntimeException wrong) {
       throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  /** Rejects a schema whose named types would take the parser seconds to resolve. */
+  public static void limitChains(String text, List<ReferencedSchema> referred)
+      throws InvalidSchemaException {
+    AvroChains chains = new AvroChains();
+    try {
+      for (ReferencedSchema each : referred) {
+        chains.add(TREES.readTree(withinLimits(each.text())));
+      }
+      chains.add(TREES.readTree(withinLimits(text)));
+    } catch (JsonProcessingException _) {
+      // Avro's parser reports the syntax error.
     }
   }
 
