@@ -1,7 +1,7 @@
 // Forms that produce records: a new record, a copy of a record, a tombstone, and dead letters sent back to their source topic.
 
 import { get, requestJson, v3 } from '../lib/api.js';
-import { count, toBase64 } from '../lib/format.js';
+import { count, fromBase64, toBase64 } from '../lib/format.js';
 import { html, useRef, useState } from '../lib/html.js';
 import { path } from '../lib/route.js';
 import { indented, isJson } from './code.js';
@@ -28,6 +28,9 @@ const FORMATS = [
   ...BINARY_FORMATS,
 ];
 
+/** The formats whose text only encodes the data, and must not be stored in its place. */
+const ENCODED = ['base64', 'hex', 'escaped'];
+
 /** Returns the key or value of a record or header in Base64, or null if it is null. */
 export const base64Of = (record, part) => record[`${part}Base64`] ?? (record[part] === null ? null : toBase64(record[part]));
 
@@ -42,11 +45,11 @@ const isFromShareGroup = record => record.headers?.some(({ key }) => key === '__
 /** Checks whether a format refers to a schema. Such a format is the JSON field that identifies the schema in a produce request. */
 const isSchema = format => format.startsWith('"');
 
-/** Returns a key or value of a produce request as JSON text. The user's JSON is embedded verbatim so that large integers are not rounded. */
-function data(format, text) {
+/** Returns a key or value of a produce request as JSON text. The user's JSON is embedded verbatim so that large integers are not rounded. `original` is the Base64 of the data that was edited. */
+function data(format, text, original = null) {
   if (isSchema(format)) {
     if (!isJson(text)) throw new Error('Data that is serialized with a schema must be valid JSON');
-    return `{"serializer": "schema", ${format}, "data": ${text}}`;
+    return `{"serializer": "schema", ${format}, "original": ${JSON.stringify(original)}, "data": ${text}}`;
   }
   if (format === 'crlf') return data('string', text.replace(/\r?\n/g, '\r\n'));
   if (format !== 'escaped') return JSON.stringify({ serializer: format, data: text });
@@ -68,9 +71,18 @@ function schemasOf(part, topic, subjects, decoded) {
   ];
 }
 
+/** Returns the stored text of data with a JSON Schema if it has line breaks, which its decoded text lacks. */
+function multilineJson(raw, part) {
+  const bytes = fromBase64(base64Of(raw, part));
+  const framing = { 0: 5, 1: 17 }[bytes[0]] ?? 0; // A schema ID or a GUID, unless that is in a header.
+  const text = new TextDecoder().decode(bytes.subarray(framing)).trim().replaceAll('\r\n', '\n');
+  return text.includes('\n') ? text : undefined;
+}
+
 /** Returns the initial format and text of a key or value in the form. Together they represent its bytes exactly. */
-function editable(part, decoded, schemas) {
-  const text = decoded[part] ?? '';
+function editable(part, raw, decoded, schemas) {
+  // The key field holds one line.
+  const text = (part === 'value' && decoded.valueSchema?.type === 'JSON' ? multilineJson(raw, part) : undefined) ?? decoded[part] ?? '';
   if (decoded[`${part}Schema`] || (!text && !(`${part}Base64` in decoded))) return [schemas[0]?.[0] ?? 'string', text];
   if (`${part}Base64` in decoded) return ['base64', decoded[`${part}Base64`]];
   if (decoded[`${part}Format`]) return [decoded[`${part}Format`], text];
@@ -78,16 +90,19 @@ function editable(part, decoded, schemas) {
   return part === 'value' && !/\r(?!\n)|(?<!\r)\n/.test(text) ? ['crlf', text.replaceAll('\r', '')] : ['escaped', JSON.stringify(text)];
 }
 
-/** Formats a header as one line of the form: `name` for a null value, and `name=base64:...` for a value that is not single-line text. */
+/** Formats a header as one line of the form: `name` for a null value, and `name=base64:...` for a value that is not single-line text. A name that a line could not hold is a JSON string. */
 function headerLine(header) {
   const isText = typeof header.value === 'string' && !/^base64:|\p{Cc}/u.test(header.value);
   const value = header.value === null ? '' : `=${isText ? header.value : `base64:${base64Of(header, 'value')}`}`;
-  return header.key.replace(/[\r\n]/g, ' ') + value;
+  return (/^$|^"|[=\p{Cc}]/u.test(header.key) ? JSON.stringify(header.key) : header.key) + value;
 }
 
 function parseHeader(line) {
-  const [, name, equals, base64, value] = /^([^=]*)(=(base64:)?)?(.*)$/s.exec(line);
-  return { name, value: equals ? (base64 ? value : toBase64(value)) : null };
+  const [, name, equals, base64, value] = /^("(?:[^"\\]|\\.)*"(?==|$)|[^=]*)(=(base64:)?)?(.*)$/s.exec(line);
+  return {
+    name: name.startsWith('"') && isJson(name) ? JSON.parse(name) : name,
+    value: equals ? (base64 ? value : toBase64(value)) : null,
+  };
 }
 
 async function produce(topic, { partition, key, value, headers = [] }) {
@@ -118,18 +133,21 @@ export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
   const [key, value] = ['key', 'value'].map(part => {
     const schemas = schemasOf(part, topic, subjects, decoded);
     // Connect's envelope is edited as a whole, because its consumers need the schema.
-    const [format, text] = editable(part, decoded[`${part}Format`] === 'connect' ? raw : decoded, schemas);
+    const [format, text] = editable(part, raw, decoded[`${part}Format`] === 'connect' ? raw : decoded, schemas);
     return { part, schemas, format, text };
   });
   // An unedited key or value keeps its bytes, which also distinguishes an empty key from none.
   const entered = ({ part, format, text }, fields) => {
-    const isUnchanged = raw.topic && raw[part] !== null && fields[part] === text && fields[`${part}Format`] === format;
-    if (isUnchanged) return data('base64', base64Of(raw, part));
-    return part === 'key' && fields.key === '' ? null : data(fields[`${part}Format`], fields[part]);
+    const isCopy = raw.topic && raw[part] !== null;
+    const isSameFormat = fields[`${part}Format`] === format;
+    if (isCopy && fields[part] === text) {
+      if (isSameFormat) return data('base64', base64Of(raw, part));
+      if (ENCODED.includes(format))
+        throw new Error(`The ${part} is still in its former format: enter it in the new format, or select the former one`);
+    }
+    const original = isCopy && isSameFormat && decoded[`${part}Schema`] ? base64Of(raw, part) : null;
+    return part === 'key' && fields.key === '' ? null : data(fields[`${part}Format`], fields[part], original);
   };
-  // A header whose line is not edited keeps its name, even one with a line break or an equals sign.
-  const originalHeaders = (raw.headers ?? []).map(header => [headerLine(header), { name: header.key, value: base64Of(header, 'value') }]);
-  const header = line => new Map(originalHeaders).get(line) ?? parseHeader(line);
   // The original partition belongs to the original key. Another key in it would escape compaction and ordering.
   const onKeyEdited = ({
     target: {
@@ -152,7 +170,7 @@ export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
       partition: fields.partition === '' ? null : Number(fields.partition),
       key: entered(key, fields),
       value: fields.tombstone ? null : entered(value, fields),
-      headers: fields.headers.split(/\r?\n/).filter(Boolean).map(header),
+      headers: fields.headers.split(/\r?\n/).filter(Boolean).map(parseHeader),
     });
   return html`
     <${Action} label=${label} variant=${variant} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>
@@ -164,7 +182,7 @@ export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
         <${Field} label="Partition" name="partition" value=${raw.partition} type="number" min="0" placeholder="by key" onInput=${() => (isPartitionTyped.current = true)} />
       </div>
       ${[key, value].map(warning)}
-      <${Field} label="Headers" name="headers" value=${originalHeaders.map(([line]) => line).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one per line" />
+      <${Field} label="Headers" name="headers" value=${(raw.headers ?? []).map(headerLine).join('\n')} rows="2" placeholder="name=value or name=base64:AAAAKg==, one per line" />
     <//>`;
 }
 

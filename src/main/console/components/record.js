@@ -67,7 +67,7 @@ function Part({ part, raw, decoded }) {
   const [chosen, choose] = useState(0);
   return html`
     <div class="heading">
-      <span><b>${part === 'key' ? 'Key' : 'Value'}</b> <span class="muted">${bytes(size)}${schema && `, schema ${schema.id}`}</span></span>
+      <span><b>${part === 'key' ? 'Key' : 'Value'}</b> <span class="muted">${bytes(size)}${schema && `, schema ${schema.id}`}${schema?.message && `, message ${schema.message}`}</span></span>
       <span class="choice">${views.map(([label], i) => html`<button aria-pressed=${i === chosen} onClick=${() => choose(i)}>${label}</button>`)}</span>
     </div>
     ${decoded[`${part}Error`] && html`<p class="notice warning">Not decoded: ${decoded[`${part}Error`]}</p>`}

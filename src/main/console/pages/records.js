@@ -99,7 +99,14 @@ function SearchResults({ topic, criteria, query, view }) {
     if (search.failure?.status === 400) throw search.failure;
     if (unavailablePartitions.length)
       throw new Error('Cannot download while a partition has no leader. Limit the search to a partition that has one.');
-    await download(`${topic}.${as}`, '/stream', { ...criteria, topics: topic, from: criteria.from || 'earliest', follow: false, as });
+    await download(`${topic}.${as}`, '/stream', {
+      ...criteria,
+      topics: topic,
+      from: criteria.from || 'earliest',
+      follow: false,
+      stored: true,
+      as,
+    });
     if (records.some(record => record.transaction))
       announce('The file includes aborted or pending records, marked in the field "transaction". Select "Committed only" to omit them.');
   };
@@ -116,11 +123,11 @@ function SearchResults({ topic, criteria, query, view }) {
       ${!criteria.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
       ${deadLetters.length > 0 && html`<${Resend} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
       ${[
-        ['ndjson', 'Download JSON'],
-        ['csv', 'Download CSV'],
+        ['ndjson', 'Download JSON', 'with their exact bytes, for produce --input json'],
+        ['csv', 'Download CSV', 'as text for a spreadsheet'],
       ].map(
-        ([as, label]) => html`
-        <button title="Downloads all matching records, including those not shown" onClick=${() => save(as).catch(failure => announce(failure.message))}>${label}</button>`,
+        ([as, label, form]) => html`
+        <button title="Downloads all matching records, including those not shown, ${form}" onClick=${() => save(as).catch(failure => announce(failure.message))}>${label}</button>`,
       )}
     </div>
     <${Failure} of=${search.failure} />

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,10 @@ public final class StreamLine {
   /** The fields that describe a record's origin. They are ignored when the record is copied. */
   private static final Set<String> ORIGIN_FIELDS =
       Set.of("topic", "offset", "timestampType", POSITION);
+
+  /** The fields that describe the decoding of a key or value. */
+  private static final Pattern DECODING =
+      Pattern.compile("(key|value)(Decoded|Schema|Format|Error)");
 
   /** The field in which the last line of a stream may report an error. */
   private static final String ERROR = "message";
@@ -58,7 +63,18 @@ public final class StreamLine {
     if (!line.names.contains("value") && !line.names.contains("valueBase64")) {
       throw new InputException("no \"value\" (for a tombstone, specify \"value\":null)");
     }
+    line.requireStored("key");
+    line.requireStored("value");
     return record;
+  }
+
+  private void requireStored(String part) {
+    if ((names.contains(part + "Schema") || names.contains(part + "Format"))
+        && !names.contains(part + "Decoded")) {
+      throw new InputException(
+          "the %s is decoded, so a copy would have other bytes. Read the stream with stored=true"
+              .formatted(part));
+    }
   }
 
   private boolean take(String name, JsonParser json) throws IOException {
@@ -74,7 +90,8 @@ public final class StreamLine {
     if (name.equals("records")) {
       throw new InputException("send the records themselves, without the field \"records\"");
     }
-    if (ORIGIN_FIELDS.contains(name)) {
+    if (ORIGIN_FIELDS.contains(name)
+        || (name.length() > "value".length() && DECODING.matcher(name).matches())) {
       json.skipChildren();
       return true;
     }

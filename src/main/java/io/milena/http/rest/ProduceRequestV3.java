@@ -50,13 +50,13 @@ record ProduceRequestV3(
    *
    * @param choice the requested schema, or null
    * @param schema the resolved schema, once the record is encoded
-   * @param isReadable whether Avro data is readable JSON instead of Avro's JSON encoding
+   * @param input the meaning of the JSON for a schema
    */
   record Form(
       String type,
       @Nullable SchemaChoice choice,
       @Nullable SchemaVersion schema,
-      boolean isReadable) {}
+      RecordEncoder.Input input) {}
 
   /** Serializes the records that specify schemas. A record that fails is marked as rejected. */
   static CompletionStage<List<ProduceRequestV3>> encode(
@@ -81,8 +81,7 @@ record ProduceRequestV3(
           ? this
           : new ProduceRequestV3(
               id,
-              schemas.encode(
-                  record, choice(key), isReadable(key), choice(value), isReadable(value)),
+              schemas.encode(record, choice(key), input(key), choice(value), input(value)),
               resolved(key, schemas),
               resolved(value, schemas),
               null);
@@ -95,8 +94,8 @@ record ProduceRequestV3(
     return form == null ? null : form.choice();
   }
 
-  private static boolean isReadable(@Nullable Form form) {
-    return form != null && form.isReadable();
+  private static RecordEncoder.Input input(@Nullable Form form) {
+    return form == null ? RecordEncoder.Input.STANDARD : form.input();
   }
 
   private static @Nullable Form resolved(@Nullable Form form, RecordEncoder.Session schemas) {
@@ -106,7 +105,7 @@ record ProduceRequestV3(
     }
     SchemaVersion schema = schemas.version(choice);
     return new Form(
-        EmbeddedFormat.ofSchemas(schema.content().type()).name(), choice, schema, isReadable(form));
+        EmbeddedFormat.ofSchemas(schema.content().type()).name(), choice, schema, input(form));
   }
 
   static ProduceRequestV3 rejected(HttpFailure failure) {

@@ -9,6 +9,7 @@ import io.milena.common.notation.JsonKey;
 import io.milena.common.notation.NewRecord;
 import io.milena.common.notation.StrictJson;
 import io.milena.http.HttpFailure;
+import io.milena.http.schema.RecordEncoder;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,6 +41,7 @@ final class RecordParserV3 {
           "type",
           "data",
           "serializer",
+          "original",
           "schema",
           "schema_id",
           "schema_version",
@@ -201,6 +203,7 @@ final class RecordParserV3 {
     DataFormat serializer = null;
     SchemaFields schema = new SchemaFields(description.equals("key"));
     ByteBuffer data = null;
+    ByteBuffer original = null;
     String text = null;
     boolean isGiven = false;
     int given = 0;
@@ -216,6 +219,8 @@ final class RecordParserV3 {
           type = json.getText();
         }
         case "serializer" -> serializer = serializer(description, of);
+        case "original" ->
+            original = of == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(base64(json.getText()));
         case "data" -> {
           data = of == JsonToken.VALUE_NULL ? null : StrictJson.raw(json, source);
           text =
@@ -237,14 +242,21 @@ final class RecordParserV3 {
           "the serializer %s of the %s conflicts with its type or schema"
               .formatted(serializer, description));
     }
+    if (original != null && !isReadable) {
+      throw new InputException(
+          "the original of the " + description + " requires the serializer schema");
+    }
     if (hasSchema) {
       SchemaChoice choice =
           schema.choice(type == null ? null : EmbeddedFormat.valueOf(type).schemaType());
-      return new Part(new ProduceRequestV3.Form(JSON, choice, null, isReadable), data);
+      return new Part(
+          new ProduceRequestV3.Form(
+              JSON, choice, null, new RecordEncoder.Input(isReadable, original)),
+          data);
     }
     if (serializer != null) {
       return new Part(
-          new ProduceRequestV3.Form("BINARY", null, null, false),
+          new ProduceRequestV3.Form("BINARY", null, null, RecordEncoder.Input.STANDARD),
           data == null ? null : ByteBuffer.wrap(serializer.serialize(text(data, "a string"))));
     }
     String plain = type == null ? JSON : type;
@@ -253,7 +265,7 @@ final class RecordParserV3 {
           "%s is of type %s, which has no schema".formatted(description, Excerpts.of(plain)));
     }
     return new Part(
-        new ProduceRequestV3.Form(plain, null, null, false),
+        new ProduceRequestV3.Form(plain, null, null, RecordEncoder.Input.STANDARD),
         data == null ? null : decoded(description, plain, data, text));
   }
 

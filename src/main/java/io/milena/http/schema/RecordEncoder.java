@@ -9,6 +9,7 @@ import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.ConnectRows;
+import io.milena.schema.payload.EditedCopy;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.store.SchemaChoice;
@@ -17,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +96,17 @@ public final class RecordEncoder {
     };
   }
 
+  /**
+   * The meaning of the JSON of a key or value.
+   *
+   * @param isReadable whether it is {@linkplain Codec#readable readable} JSON
+   * @param original the key or value of which it is an {@link EditedCopy}, or null
+   */
+  public record Input(boolean isReadable, @Nullable ByteBuffer original) {
+    /** The JSON encoding that the format's specification defines. */
+    public static final Input STANDARD = new Input(false, null);
+  }
+
   /** The schemas and resource budget of one request. Its methods throw {@link HttpFailure}. */
   public static final class Session {
     private final SchemaStore store;
@@ -119,26 +133,29 @@ public final class RecordEncoder {
     /** Serializes a record. A key or value that is null or has no schema is left unchanged. */
     public NewRecord encode(
         NewRecord json, @Nullable SchemaChoice key, @Nullable SchemaChoice value) {
-      return encode(json, key, false, value, false);
+      return encode(json, key, Input.STANDARD, value, Input.STANDARD);
     }
 
     /** Encodes a record whose key or value may be {@linkplain Codec#readable readable} JSON. */
     public NewRecord encode(
         NewRecord json,
         @Nullable SchemaChoice key,
-        boolean isKeyReadable,
+        Input keyInput,
         @Nullable SchemaChoice value,
-        boolean isValueReadable) {
+        Input valueInput) {
       return new NewRecord(
           json.partition(),
           json.timestampMs(),
-          encode(json.key(), key, isKeyReadable),
-          encode(json.value(), value, isValueReadable),
+          encode(json.key(), key, keyInput, json.headers()),
+          encode(json.value(), value, valueInput, json.headers()),
           json.headers());
     }
 
     private @Nullable ByteBuffer encode(
-        @Nullable ByteBuffer json, @Nullable SchemaChoice choice, boolean isReadable) {
+        @Nullable ByteBuffer json,
+        @Nullable SchemaChoice choice,
+        Input input,
+        List<Header> headers) {
       if (json == null || choice == null) {
         return json;
       }
@@ -154,9 +171,7 @@ public final class RecordEncoder {
       try {
         Codec codec = store.codecs().of(store.known(), schema.content());
         byte[] bytes =
-            isReadable
-                ? ConnectRows.write(schema.id(), codec.readable(), json)
-                : Envelope.write(schema.id(), codec, json);
+            encode(json, schema, codec, choice.isKey(), input, headers.toArray(Header[]::new));
         growthBytes += bytes.length - json.remaining();
         return ByteBuffer.wrap(bytes);
       } catch (InvalidPayloadException wrong) {
@@ -168,6 +183,37 @@ public final class RecordEncoder {
       } finally {
         spentNanos += clock.monotonicNanos() - beginNanos;
       }
+    }
+
+    private byte[] encode(
+        ByteBuffer json,
+        SchemaVersion schema,
+        Codec codec,
+        boolean isKey,
+        Input input,
+        Header[] headers) {
+      ByteBuffer original = input.original();
+      if (original == null) {
+        if (Envelope.of(ByteBuffer.allocate(0), headers, isKey).isPresent()) {
+          throw new InvalidPayloadException(
+              "it would have two schema IDs: remove the header " + Envelope.header(isKey));
+        }
+        return input.isReadable()
+            ? ConnectRows.write(schema.id(), codec.readable(), json)
+            : Envelope.write(schema.id(), codec, json);
+      }
+      Envelope envelope =
+          Envelope.of(original, headers, isKey)
+              .filter(each ->
+                  store
+                      .known()
+                      .schema(each)
+                      .filter(known -> known.content().equals(schema.content()))
+                      .isPresent())
+              .orElseThrow(() ->
+                  new InvalidPayloadException(
+                      "the original does not refer to schema " + schema.id()));
+      return EditedCopy.encode(original, envelope, codec, json);
     }
   }
 }

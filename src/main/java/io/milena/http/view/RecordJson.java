@@ -29,8 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param positions whether each record includes the reader's position after it
  * @param truncatedBytes the size to which keys and values are truncated, text at a character
  *     boundary; their full size is then reported in {@code keySize} and {@code valueSize}
+ * @param keepsStored whether {@code key} and {@code value} have the stored bytes, so that the line
+ *     can be produced again; decoded text is then in {@code keyDecoded} and {@code valueDecoded}
  */
-public record RecordJson(Values style, boolean positions, int truncatedBytes) {
+public record RecordJson(Values style, boolean positions, int truncatedBytes, boolean keepsStored) {
 
   private static final String POSITION = "position";
 
@@ -49,7 +51,7 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
   }
 
   /**
-   * Creates a writer from the query parameters {@code value} and {@code truncate}.
+   * Creates a writer from the query parameters {@code value}, {@code truncate} and {@code stored}.
    *
    * @throws HttpFailure 400 if a parameter is invalid
    */
@@ -63,7 +65,8 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
     return new RecordJson(
         style,
         positions,
-        (int) exchange.queryLong("truncate", Integer.MAX_VALUE, 0, Integer.MAX_VALUE));
+        (int) exchange.queryLong("truncate", Integer.MAX_VALUE, 0, Integer.MAX_VALUE),
+        exchange.queryFlag("stored", false));
   }
 
   /** Returns a line that contains only the reader's start position. */
@@ -109,8 +112,8 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
           partition,
           record,
           json -> {
-            put(json, "key", decoded.key(), Values.TEXT);
-            put(json, "value", decoded.value(), style);
+            put(json, "key", record.key(), decoded.key(), Values.TEXT);
+            put(json, "value", record.value(), decoded.value(), keepsStored ? Values.TEXT : style);
             if (record.headers().length > 0) {
               JsonRecord.writeHeaders(json, record.headers());
             }
@@ -134,7 +137,8 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
 
   /** Returns a writer that truncates a record that is too large, instead of failing. */
   public RecordJson truncatingOversized() {
-    return new RecordJson(style, positions, Math.min(truncatedBytes, Integer.MAX_VALUE - 1));
+    return new RecordJson(
+        style, positions, Math.min(truncatedBytes, Integer.MAX_VALUE - 1), keepsStored);
   }
 
   private static byte[] line(TopicPartition partition, Record record, ExtraFields fields) {
@@ -181,9 +185,14 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
     }
   }
 
-  private void put(JsonGenerator json, String field, DecodedRecord.Data data, Values as)
+  private void put(
+      JsonGenerator json,
+      String field,
+      @Nullable ByteBuffer stored,
+      DecodedRecord.Data data,
+      Values as)
       throws IOException {
-    ByteBuffer bytes = data.bytes();
+    ByteBuffer bytes = keepsStored ? stored : data.bytes();
     if (bytes != null && bytes.remaining() > truncatedBytes) {
       putTruncated(json, field, bytes.slice());
     } else if (as == Values.TEXT
@@ -192,10 +201,19 @@ public record RecordJson(Values style, boolean positions, int truncatedBytes) {
         || !putJson(json, bytes)) {
       JsonRecord.writeData(json, field, bytes);
     }
+    if (keepsStored
+        && data.format() != null
+        && bytes != null
+        && bytes.remaining() <= truncatedBytes) {
+      JsonRecord.writeData(json, field + "Decoded", data.bytes());
+    }
     if (data.schema() != null) {
       json.writeObjectFieldStart(field + "Schema");
       json.writeNumberField("id", data.schema().id());
       json.writeStringField("type", data.schema().type());
+      if (data.schema().type().equals("PROTOBUF")) {
+        json.writeStringField("message", data.schema().codec().name());
+      }
       json.writeEndObject();
     } else if (data.format() != null) {
       json.writeStringField(field + "Format", data.format().toString());

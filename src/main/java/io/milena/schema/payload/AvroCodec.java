@@ -28,7 +28,8 @@ record AvroCodec(Schema schema, boolean isReadable) implements Codec {
 
   @Override
   public byte[] fromJson(String json) {
-    return JsonToAvro.convert(schema, JsonCodec.tree(json), new Budget(json.length()), isReadable);
+    return JsonToAvro.convert(
+        schema, JsonPayload.tree(json), new Budget(json.length()), isReadable);
   }
 
   @Override

@@ -77,6 +77,11 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
     return List.of();
   }
 
+  /** Returns whether two valid payloads differ only in ways that no reader can see. */
+  default boolean hasSameValue(byte[] one, byte[] other) {
+    return toJson(one).equals(toJson(other));
+  }
+
   /** Validates a payload against the schema, and throws if it does not match. */
   void validate(byte[] payload);
 

@@ -70,7 +70,7 @@ public final class ConnectRows {
     }
     JsonNode root;
     try {
-      root = JsonCodec.tree(JsonCodec.text(data.duplicate()));
+      root = JsonPayload.tree(JsonCodec.text(data.duplicate()));
     } catch (InvalidPayloadException _) {
       return null;
     }
@@ -185,7 +185,7 @@ public final class ConnectRows {
     int end = (int) in.currentLocation().getCharOffset();
     String converted =
         conversion
-            .apply(type, JsonCodec.tree(json.substring(start, end)), schema::parameter)
+            .apply(type, JsonPayload.tree(json.substring(start, end)), schema::parameter)
             .toString();
     budget.spend(converted.length());
     out.append(json, copied, start).append(converted);

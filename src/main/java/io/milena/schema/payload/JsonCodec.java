@@ -1,9 +1,7 @@
 package io.milena.schema.payload;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.common.Clock;
-import io.milena.schema.type.ExactJson;
 import io.milena.schema.type.JsonValidator;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -24,14 +22,6 @@ record JsonCodec(JsonNode schema, JsonValidator validator, Clock clock) implemen
   /** The strings that Avro and Protobuf use for numbers that JSON cannot represent. */
   static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
-  static JsonNode tree(String json) {
-    try {
-      return ExactJson.read(json);
-    } catch (JsonProcessingException wrong) {
-      throw new InvalidPayloadException("it cannot be read as JSON: " + wrong.getOriginalMessage());
-    }
-  }
-
   static String text(ByteBuffer utf8) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(utf8).toString();
@@ -48,7 +38,7 @@ record JsonCodec(JsonNode schema, JsonValidator validator, Clock clock) implemen
   @Override
   public String toJson(byte[] payload) {
     String json = text(ByteBuffer.wrap(payload));
-    var _ = tree(json);
+    var _ = JsonPayload.tree(json);
     // In JSON, line breaks occur only between tokens.
     return json.replace('\n', ' ').replace('\r', ' ').strip();
   }
@@ -65,7 +55,7 @@ record JsonCodec(JsonNode schema, JsonValidator validator, Clock clock) implemen
   }
 
   private void check(String json) {
-    JsonNode value = tree(json);
+    JsonNode value = JsonPayload.tree(json);
     long begin = clock.monotonicNanos();
     Optional<String> fault =
         validator.fault(value, () -> clock.monotonicNanos() - begin > NANOS_MAX);

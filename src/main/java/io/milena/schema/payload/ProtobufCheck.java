@@ -1,7 +1,9 @@
 package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Any;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -9,9 +11,13 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.WireFormat;
+import io.milena.schema.data.Numbers;
+import io.milena.schema.data.Shape.Primitive;
 import io.milena.schema.type.ExactJson;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.BitSet;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -32,12 +38,16 @@ final class ProtobufCheck {
   /** The heap size of an escape sequence of six characters, in bytes. */
   private static final int ESCAPE = 12;
 
+  private static final BigDecimal UNDERFLOW = new BigDecimal("-1e-400");
   private static final String ANY = "google.protobuf.Any";
   private static final Pattern WRAPPER =
       Pattern.compile("google\\.protobuf\\.(U?Int..|Float|Double)Value");
 
   private final TypeRegistry types;
   private final Budget budget;
+
+  /** The JSON numbers of floating-point fields. */
+  private final IdentityHashMap<JsonNode, Primitive> floats = new IdentityHashMap<>(0);
 
   /**
    * @param size the size of the input, in bytes
@@ -140,10 +150,39 @@ final class ProtobufCheck {
   }
 
   /**
-   * Checks the JSON form of a message. Numbers may be quoted there, in which case the JSON parser
-   * has not limited their size.
+   * Checks the JSON form of a message, and returns the text for the library's parser. Numbers may
+   * be quoted there, in which case the JSON parser has not limited their size.
+   *
+   * @param rounds whether a floating-point field takes the nearest value, as Protobuf specifies
    */
-  void json(Descriptor type, JsonNode value) {
+  String json(Descriptor type, String text, boolean rounds) {
+    JsonNode value = JsonPayload.tree(text);
+    json(type, value);
+    for (Map.Entry<JsonNode, Primitive> each : floats.entrySet()) {
+      if (!rounds) {
+        var _ = Numbers.convert(each.getKey().numberValue(), each.getValue());
+      }
+    }
+    return floats.keySet().stream().anyMatch(JsonNode::isDouble)
+        ? withSignedZeros(value).toString()
+        : text;
+  }
+
+  /** The library's parser drops the sign of -0.0, but keeps that of a number that underflows. */
+  private JsonNode withSignedZeros(JsonNode value) {
+    if (value instanceof ObjectNode object) {
+      object.properties().forEach(each -> each.setValue(withSignedZeros(each.getValue())));
+    } else if (value instanceof ArrayNode array) {
+      for (int i = 0; i < array.size(); i++) {
+        array.set(i, withSignedZeros(array.get(i)));
+      }
+    }
+    return value.isDouble() && floats.containsKey(value)
+        ? JsonNodeFactory.instance.numberNode(UNDERFLOW)
+        : value;
+  }
+
+  private void json(Descriptor type, JsonNode value) {
     budget.enter();
     budget.spend(MESSAGE + (long) Budget.VALUE * type.getFields().size());
     Descriptor held = type.getFullName().equals(ANY) ? held(value.path("@type").asText()) : null;
@@ -181,7 +220,17 @@ final class ProtobufCheck {
     } else if (!value.isMissingNode()) {
       switch (field.getJavaType()) {
         case MESSAGE -> json(field.getMessageType(), value);
-        case INT, LONG, FLOAT, DOUBLE -> number(field, value, JsonCodec.NOT_FINITE::contains);
+        case INT, LONG -> number(field, value, _ -> false);
+        case FLOAT, DOUBLE -> {
+          number(field, value, JsonCodec.NOT_FINITE::contains);
+          if (value.isNumber()) {
+            floats.put(
+                value,
+                field.getType() == FieldDescriptor.Type.FLOAT
+                    ? Primitive.FLOAT32
+                    : Primitive.FLOAT64);
+          }
+        }
         case ENUM ->
             number(field, value, name -> field.getEnumType().findValueByName(name) != null);
         case BOOLEAN, STRING, BYTE_STRING -> {}
@@ -190,7 +239,7 @@ final class ProtobufCheck {
   }
 
   private static void number(FieldDescriptor field, JsonNode value, Predicate<String> isName) {
-    if (value.isTextual()
+    if ((value.isTextual() || value.isBigDecimal() || value.isBigInteger())
         && !isName.test(value.asText())
         && !ExactJson.isBoundedNumber(value.asText())) {
       throw new InvalidPayloadException(

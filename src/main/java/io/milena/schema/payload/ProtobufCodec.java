@@ -1,6 +1,5 @@
 package io.milena.schema.payload;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -189,13 +188,22 @@ record ProtobufCodec(
 
   private byte[] parse(String json) {
     try {
-      JsonNode value = JsonCodec.tree(json);
-      new ProtobufCheck(types, json.length()).json(type, value);
+      String checked = new ProtobufCheck(types, json.length()).json(type, json, !isReadable);
       DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
-      JsonFormat.parser().usingTypeRegistry(types).merge(json, message);
+      JsonFormat.parser().usingTypeRegistry(types).merge(checked, message);
       return message.build().toByteArray();
     } catch (InvalidProtocolBufferException | UninitializedMessageException wrong) {
       throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  /** The JSON omits the fields that the schema lacks. */
+  @Override
+  public boolean hasSameValue(byte[] one, byte[] other) {
+    try {
+      return DynamicMessage.parseFrom(type, one).equals(DynamicMessage.parseFrom(type, other));
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new InvalidPayloadException(String.valueOf(malformed.getMessage()));
     }
   }
 

@@ -40,12 +40,12 @@ final class ReadableProtobuf {
 
   static String toReadable(Descriptor type, String json) {
     Budget budget = new Budget(json.length());
-    return convert(type, JsonCodec.tree(json), (name, value) -> show(name, value, budget))
+    return convert(type, JsonPayload.tree(json), (name, value) -> show(name, value, budget))
         .toString();
   }
 
   static String fromReadable(Descriptor type, String json) {
-    return convert(type, JsonCodec.tree(json), ReadableProtobuf::parse).toString();
+    return convert(type, JsonPayload.tree(json), ReadableProtobuf::parse).toString();
   }
 
   private static JsonNode convert(

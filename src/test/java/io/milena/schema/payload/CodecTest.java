@@ -210,7 +210,7 @@ class CodecTest {
             } catch (InvalidPayloadException _) {
               continue;
             }
-            assertThat(JsonCodec.tree(shown).isObject()).isTrue();
+            assertThat(JsonPayload.tree(shown).isObject()).isTrue();
           }
         });
   }
@@ -246,7 +246,7 @@ class CodecTest {
             doubling
                 .validator()
                 .fault(
-                    JsonCodec.tree("[".repeat(60) + "]".repeat(60)),
+                    JsonPayload.tree("[".repeat(60) + "]".repeat(60)),
                     () -> lookups.incrementAndGet() > 10_000))
         .get()
         .asString()
