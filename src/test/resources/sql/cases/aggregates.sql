@@ -74,17 +74,20 @@ SELECT n, COUNT(*) FROM (SELECT player, COUNT(*) AS n FROM ag_scores WHERE game 
 SELECT TOPK(points, game, ROWTIME, 2), ROUND(CORRELATION(points, 1 - 2 * points), 9) FROM ag_scores;
 < [[{"sort_col":9,"col0":"go","col1":3000},{"sort_col":4,"col0":"go","col1":1000}],-1.0]
 
--- A sum is NULL while it does not fit in its type.
+-- A group has no row while its sum does not fit in its type.
 CREATE STREAM ag_large (k STRING KEY, n BIGINT) WITH (KAFKA_TOPIC = 'ag_large', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
-INSERT INTO ag_large VALUES ('a', 9223372036854775807), ('a', 1), ('a', -2);
+INSERT INTO ag_large (k, n, ROWTIME) VALUES ('a', 9223372036854775807, 1), ('a', 1, 2), ('a', -2, 3);
 SELECT SUM(n) FROM ag_large GROUP BY k EMIT CHANGES;
 < [9223372036854775807]
-< [null]
+< -[null]
 < [9223372036854775806]
+SELECT SUM(n) FROM ag_large WHERE n > 0;
+! does not fit in a BIGINT
 
 -- The record cache keeps only the last update of each key.
 SET 'cache.max.bytes.buffering' = '10000000';
 SET 'commit.interval.ms' = '5000';
-SELECT player, COUNT(*) FROM ag_scores GROUP BY player EMIT CHANGES LIMIT 2;
+SELECT player, COUNT(*) FROM ag_scores GROUP BY player EMIT CHANGES LIMIT 3;
 < ["ana",3]
+< [null,1]
 < ["bo",2]

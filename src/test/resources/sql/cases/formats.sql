@@ -2,7 +2,9 @@
 CREATE TYPE fm_place AS STRUCT<city STRING, zip INT>;
 CREATE STREAM fm_avro (id INT KEY, place fm_place, tags ARRAY<STRING>, sizes MAP<STRING, DOUBLE>, day DATE)
   WITH (KAFKA_TOPIC = 'fm_avro', PARTITIONS = 1, VALUE_FORMAT = 'AVRO');
-INSERT INTO fm_avro VALUES (1, STRUCT(city := 'Oslo', zip := 150, ignored := 1), ARRAY['a', NULL, 'c'], MAP('x' := 1.5), '2024-02-29');
+INSERT INTO fm_avro (place) VALUES (STRUCT(city := 'Oslo', unknown := 1));
+! Expected STRUCT
+INSERT INTO fm_avro VALUES (1, STRUCT(city := 'Oslo', zip := 150), ARRAY['a', NULL, 'c'], MAP('x' := 1.5), '2024-02-29');
 INSERT INTO fm_avro (id, tags) VALUES (2, ARRAY['d']);
 CREATE STREAM fm_inferred WITH (KAFKA_TOPIC = 'fm_avro', VALUE_FORMAT = 'AVRO');
 SELECT * FROM fm_inferred;

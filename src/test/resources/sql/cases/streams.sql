@@ -17,7 +17,15 @@ SELECT id, customer + '!', CASE WHEN qty > 2 THEN 'large' ELSE 'small' END, ROWT
 < ["o1","ana!","small",1000,0]
 < ["o3","ana!","large",3000,2]
 
--- A bad value makes its column NULL and fails a filter, but the query continues. CONCAT and GREATEST ignore NULL.
+-- An error rejects its record in a continuous query, and fails a one-shot query.
+SELECT id, 10 / qty FROM st_orders EMIT CHANGES;
+< ["o1",5]
+< ["o3",2]
+SELECT id FROM st_orders WHERE 10 / qty > 0;
+! / by zero
+
+-- A tolerated error makes its column NULL and fails a filter, but the query continues. CONCAT and GREATEST ignore NULL.
+SET 'errors.tolerance' = 'all';
 SELECT id, 10 / qty, CAST(note AS INT), CONCAT(customer, note), GREATEST(price, qty) FROM st_orders EMIT CHANGES;
 < ["o1",5,7,"ana7",2.00]
 < ["o2",null,null,"borush",10.00]
@@ -25,6 +33,7 @@ SELECT id, 10 / qty, CAST(note AS INT), CONCAT(customer, note), GREATEST(price, 
 SELECT id FROM st_orders WHERE 10 / qty > 0;
 ~ ["o1"]
 ~ ["o3"]
+SET 'errors.tolerance' = 'none';
 
 -- The key and the timestamp of a record are propagated.
 CREATE STREAM st_totals AS SELECT id, AS_VALUE(id) AS copy, qty * price AS total FROM st_orders WHERE qty > 0 EMIT CHANGES;

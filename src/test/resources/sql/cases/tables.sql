@@ -30,8 +30,10 @@ CREATE TABLE tb_large (id STRING PRIMARY KEY, g STRING, d DOUBLE, c DECIMAL(38, 
 > tb_large 1 a {"g": "x", "d": 1e308, "c": 9e37}
 > tb_large 2 b {"g": "x", "d": 1e308, "c": 9e37}
 > tb_large 3 c {"g": "x", "d": 2, "c": 5}
-SELECT SUM(c) IS NULL, AVG(c) = 6e37 FROM tb_large;
-< [true,true]
+SELECT SUM(c) FROM tb_large;
+! The sum is out of range
+SELECT AVG(c) = 6e37, SUM(CAST(c AS DECIMAL)) FROM tb_large;
+< [true,180000000000000000000000000000000000005]
 > tb_large 4 a {"g": "x", "d": 3, "c": 1}
 > tb_large 5 b {"g": "x", "d": 1, "c": 1}
 CREATE TABLE tb_exact AS SELECT g, SUM(d) AS s, AVG(d) AS m, STDDEV_SAMP(d) AS e, CORRELATION(d, -d) AS r, SUM(c) AS t FROM tb_large GROUP BY g;

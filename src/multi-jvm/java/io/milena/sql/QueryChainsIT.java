@@ -286,13 +286,13 @@ class QueryChainsIT {
                       sink.equals("JOINED")
                           ? bothSides.equals(record.value())
                           : record.timestamp() >= phase * PHASE_MS + PHASE_MS / 2
-                              && record.key().startsWith(MARKER)));
+                              && record.key().contains(MARKER)));
     }
 
     /** The updates of a join of tables depend on the order of the fetches, but its rows do not. */
     private List<String> records(String sink) {
       List<ConsumerRecord<String, String>> records = server.consume(prefix + sink);
-      records.removeIf(record -> record.key().startsWith(MARKER));
+      records.removeIf(record -> record.key().contains(MARKER));
       assertThat(records).as(prefix + sink).isNotEmpty();
       if (!sink.equals("JOINED")) {
         return records.stream().map(r -> r.timestamp() + " " + r.key() + " " + r.value()).toList();

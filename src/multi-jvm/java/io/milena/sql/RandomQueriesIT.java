@@ -181,7 +181,7 @@ class RandomQueriesIT {
     return "%s x %s JOIN rq_right y ON %s%s".formatted(left, type, equality, more);
   }
 
-  /** The key is never NULL, because a continuous query drops such rows. */
+  /** The key is never NULL, because a table cannot store such a group. */
   private static String aggregate(RandomQueries r, String from, String... tables) {
     String key =
         r.oneOf("COALESCE(%sa, 9)", "CONCAT(%ss, '!')", "(%sd IS NULL)").formatted(r.oneOf(tables));

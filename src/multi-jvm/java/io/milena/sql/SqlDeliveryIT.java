@@ -166,8 +166,9 @@ class SqlDeliveryIT {
   }
 
   @Test
-  void errorsAndNullGroupsAreCounted() throws Exception {
+  void toleratedErrorsAndNullGroupsAreCounted() throws Exception {
     createStream("A", 1);
+    client.properties().put("errors.tolerance", "all");
     client.execute("CREATE TABLE ${n} AS SELECT k, SUM(CAST(v AS INT)) s FROM ${n}A GROUP BY k");
 
     client.execute("INSERT INTO ${n}A VALUES ('a', 'n/a'), (NULL, '1'), ('a', '2')");

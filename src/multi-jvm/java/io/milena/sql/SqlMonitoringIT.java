@@ -68,7 +68,7 @@ class SqlMonitoringIT {
           "milena_sql_query_lag_seconds" + LABELS + "} 3",
           LABELS + ",state=\"paused\"} 1.0");
       assertThat(server.query("COPY").path("delayMs").asLong()).isBetween(3_600_000L, 4_200_000L);
-      assertThat(server.command(0, "check"))
+      assertThat(server.command(1, "check"))
           .contains("Query CSAS_COPY_1 is paused", "Query CSAS_COPY_1 has rejected records");
     }
   }

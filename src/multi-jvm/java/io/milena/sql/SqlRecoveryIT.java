@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -126,9 +127,9 @@ class SqlRecoveryIT {
         .execute(
             """
             CREATE STREAM numbers (k STRING KEY, v INT) WITH (KAFKA_TOPIC = 'numbers', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
-            SET 'commit.interval.ms' = '300';
+            SET 'processing.guarantee' = 'at_least_once';
             CREATE STREAM at_least AS SELECT * FROM numbers;
-            SET 'processing.guarantee' = 'exactly_once_v2';
+            UNSET 'processing.guarantee';
             CREATE STREAM copied AS SELECT * FROM numbers;
             CREATE TABLE counted AS SELECT k, COUNT(*) AS n FROM numbers GROUP BY k\
             """);
@@ -177,6 +178,7 @@ class SqlRecoveryIT {
         .execute(
             """
             CREATE STREAM events (k STRING KEY, v INT) WITH (KAFKA_TOPIC = 'events', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+            SET 'processing.guarantee' = 'at_least_once';
             CREATE STREAM plain AS SELECT * FROM events;
             SET 'processing.guarantee' = 'exactly_once_v2';
             SET 'commit.interval.ms' = '99999999';
@@ -324,7 +326,7 @@ class SqlRecoveryIT {
   }
 
   @Test
-  void queryReportsDeletedRecordsAndReadsNewPartitions() throws Exception {
+  void queryStopsAtDeletedRecordsUntilTheirLossIsAcceptedAndReadsNewPartitions() throws Exception {
     String id = pausedCount("TRIMMED");
     server.produce("in_TRIMMED", "k", "{}", "k", "{}", "k", "{}");
     assertThat(server.query("TRIMMED").path("lag").asLong()).isEqualTo(3);
@@ -344,9 +346,33 @@ class SqlRecoveryIT {
 
     server.awaitFailure(
         "TRIMMED", "Offsets 1 to 2 of partition 0 of topic 'in_TRIMMED' were deleted");
+    assertThat(numbers("TRIMMED")).containsExactly(1);
+    server.client().execute("SET 'errors.tolerance' = 'all'; RESUME " + id);
     awaitNumber(3, "TRIMMED");
     assertThat(numbers("TRIMMED")).containsExactly(1, 2, 3);
     assertThat(server.query("TRIMMED").path("skippedRecords").asLong()).isEqualTo(2);
+  }
+
+  @Test
+  void queryThatMayHaveMissedDeletionsFails() throws Exception {
+    SqlClient client = server.client();
+    try (Admin admin = server.admin()) {
+      admin
+          .createTopics(
+              List.of(
+                  new NewTopic("rows", 1, (short) 3)
+                      .configs(Map.of("cleanup.policy", "compact", "delete.retention.ms", "1"))))
+          .all()
+          .get();
+    }
+    server.produce("rows", "a", "{\"v\":1}");
+    client.execute("CREATE TABLE kept AS SELECT * FROM rows");
+    awaitNumber(1, "KEPT");
+    client.execute("PAUSE ALL");
+    server.produce("rows", "a", null);
+    client.execute("RESUME ALL");
+
+    server.awaitFailure("KEPT", "longer than its delete.retention.ms");
   }
 
   @Test

@@ -301,6 +301,26 @@ class SqlSecurityIT {
   }
 
   @Test
+  void queryIsRejectedWithoutThePermissionForItsTransactions() throws Exception {
+    SqlClient jo = createUser("jo");
+    admin
+        .deleteAcls(
+            List.of(
+                allow("jo", AclOperation.ALL, ResourceType.TRANSACTIONAL_ID, "milena-sql-jo-")
+                    .toFilter()))
+        .all()
+        .get();
+    jo.execute(
+        "CREATE STREAM jo_in (v INT) WITH (KAFKA_TOPIC = 'jo-in', VALUE_FORMAT = 'JSON', PARTITIONS"
+            + " = 1)");
+
+    assertDenied(
+        () ->
+            jo.execute("CREATE STREAM jo_out WITH (KAFKA_TOPIC = 'jo-out') AS SELECT * FROM jo_in"),
+        "begin with 'milena-sql-jo-'");
+  }
+
+  @Test
   void queryOfDeletedUserStops() throws Exception {
     createUser("ed")
         .execute(

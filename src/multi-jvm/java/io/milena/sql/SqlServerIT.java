@@ -108,6 +108,9 @@ class SqlServerIT {
   @Test
   void queriesUndeclaredTopicAndKeepsInvalidRecordOnce() throws Exception {
     server.produce(n, "a", "{\"v\":1}", "b", "{\"v\":", "c", "{\"v\":3}");
+    assertThatThrownBy(() -> rows(client, "SELECT COUNT(*) FROM ${n}"))
+        .hasMessageContaining("Skipped 1 invalid record");
+    client.properties().put("errors.tolerance", "all");
 
     assertThat(rows(client, "SELECT ROWKEY, v, ROWOFFSET, ROWHEADERS FROM ${n} ORDER BY v DESC"))
         .hasSize(3)
@@ -135,6 +138,7 @@ class SqlServerIT {
         """
             .formatted(format));
     server.produce(n, null, "\0\0\1\1\1 refers to a schema that does not exist");
+    client.properties().put("errors.tolerance", "all");
 
     assertThat(rows(client, "SELECT * FROM ${n}"))
         .contains("[1.50,{\"T\":\"2026-01-31T12:00:00.000\"}]")
@@ -586,13 +590,14 @@ class SqlServerIT {
   }
 
   @Test
-  void streamQueryWarnsAboutEarlierRecordsInItsTopic() throws Exception {
+  void streamQueryDoesNotRepeatEarlierRecordsInItsTopic() throws Exception {
     createStream();
     String create = "CREATE STREAM s${n} AS SELECT * FROM ${n}";
-    assertThat(client.execute(create).toString()).doesNotContain("Warning");
+    client.execute(create);
     client.execute("INSERT INTO s${n} VALUES ('a', 1); DROP STREAM s${n}");
 
-    assertThat(client.execute(create).toString()).contains("already has records");
+    assertRejected(create, "already has records");
+    client.execute("SET 'auto.offset.reset' = 'latest'; " + create);
   }
 
   @Test
@@ -648,6 +653,23 @@ class SqlServerIT {
                         .collect(joining())))
         .hasSize(3);
     assertThat(client.info().path("ksqlServiceId").asText()).isEqualTo("default");
+  }
+
+  @Test
+  void queryStreamFailsInsteadOfSkippingARecordWithoutAWarning() throws Exception {
+    createStream();
+    server.produce(n, "a", "{\"v\":1.5}");
+
+    assertThat(
+            post(
+                    "/query-stream",
+                    server.directory().readEndpoint().token(),
+                    "{'sql':'SELECT * FROM " + n + " EMIT CHANGES;'}")
+                .body()
+                .toList())
+        .last()
+        .asString()
+        .contains("statement_error", "Skipped 1 invalid record");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.milena.sql.format.SchemaLookup;
 import io.milena.sql.format.SchemaTypes;
 import io.milena.sql.format.TopicInference;
 import io.milena.sql.kafka.Cluster;
+import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.Topic;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
@@ -87,9 +88,13 @@ final class Definitions {
         && isKept(request, existing, create.ifExists(), create.kind(), create.name())) {
       return Entities.status(request, label(existing.definition()) + " already exists.", null);
     }
+    Statement.Create complete = create;
+    for (Definition other : request.catalog().visibleSources()) {
+      complete = Declarations.withKeysOf(other, complete);
+    }
     Translation.Sink sink =
         Declarations.declare(
-            create, (topic, format, isKey) -> registeredColumns(request, topic, format, isKey));
+            complete, (topic, format, isKey) -> registeredColumns(request, topic, format, isKey));
     Definition definition =
         sink.definition().withDefaults(foundOptions(request, sink.definition()));
     if (existing != null && !writers(request, existing.definition()).isEmpty()) {
@@ -224,6 +229,27 @@ final class Definitions {
     store(request, new StoredSource(definition, request.text(), false, request.user().name()));
     start(request, job);
     return created(request, label(definition) + " with query " + query.id(), query.id());
+  }
+
+  /** Without these permissions, the query would be created and then fail at its start. */
+  private static void requireTransactions(Cluster cluster, StoredQuery query, Position position) {
+    cluster.find(query.sink().topic()).ifPresent(topic -> topic.require(AclOperation.READ));
+    String id = QueryRun.transactionalIdPrefix(query);
+    try {
+      var _ =
+          StatementException.await(
+              cluster.admin().describeTransactions(List.of(id)).all(), "describe a transaction");
+    } catch (StatementException failure) {
+      if (failure.getCause() instanceof TransactionalIdAuthorizationException) {
+        throw new SqlException(
+            position,
+            "The query is exactly once, but you are not authorized to use the transactional IDs that begin with '%s'."
+                .formatted(id.replace(query.uuid(), "")),
+            "An administrator can grant Write on them with 'bin/milena acls add'. To accept"
+                + " repeated rows after a crash instead, SET 'processing.guarantee' ="
+                + " 'at_least_once'.");
+      }
+    }
   }
 
   /** A join can wait only for the queries of its own server. */
@@ -432,6 +458,9 @@ final class Definitions {
             false,
             translation.version().name());
     requireLocalWriters(request, query, position);
+    if (QueryRun.isExactlyOnce(query)) {
+      requireTransactions(request.cluster(), query, position);
+    }
     return query;
   }
 

@@ -2,13 +2,13 @@ package io.milena.sql.engine;
 
 import io.milena.sql.flink.RunningJob;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 
 /**
- * Takes a checkpoint soon after an exactly-once query has written a row, because that commits the
- * row. A short interval of Flink's own checkpoints would write to the disk even while a query is
- * idle.
+ * Takes a checkpoint soon after a query has written a row, because that commits the row. A short
+ * interval of Flink's own checkpoints would write to the disk even while a query is idle.
  */
 final class PromptCommits {
   /**
@@ -16,24 +16,34 @@ final class PromptCommits {
    */
   static final Duration IDLE_INTERVAL = Duration.ofSeconds(2);
 
-  private PromptCommits() {}
+  private final RunningJob job;
+  private final Semaphore writes;
+  private final Duration delay;
+  private final Thread thread = Thread.ofVirtual().name("sql-commits").unstarted(this::run);
+  private CompletableFuture<?> checkpoint = CompletableFuture.completedFuture(null);
+  private boolean isStopped;
 
   /**
-   * Starts a thread that ends with the job. The delay collects further rows for each checkpoint.
+   * Starts a thread that ends with the job.
+   *
+   * @param delay the time during which further rows are collected for each checkpoint
    */
-  static void start(RunningJob job, Semaphore writes, Duration delay) {
-    Thread thread = Thread.ofVirtual().name("sql-commits").start(() -> run(job, writes, delay));
+  PromptCommits(RunningJob job, Semaphore writes, Duration delay) {
+    this.job = job;
+    this.writes = writes;
+    this.delay = delay;
+    thread.start();
     var _ = job.end().thenRun(thread::interrupt);
   }
 
-  private static void run(RunningJob job, Semaphore writes, Duration delay) {
+  private void run() {
     try {
       while (!job.end().isDone()) {
         writes.acquire();
         Thread.sleep(delay);
         writes.drainPermits();
         try {
-          job.checkpoint().get();
+          trigger().get();
         } catch (ExecutionException _) {
           writes.release(); // Flink declines a checkpoint until all tasks are running.
         }
@@ -41,5 +51,21 @@ final class PromptCommits {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private synchronized CompletableFuture<?> trigger() {
+    if (!isStopped) {
+      checkpoint = job.checkpoint();
+    }
+    return checkpoint;
+  }
+
+  /**
+   * Returns the last checkpoint. Flink mishandles one that follows the savepoint that stops a job.
+   */
+  synchronized CompletableFuture<?> stop() {
+    isStopped = true;
+    thread.interrupt();
+    return checkpoint.handle((_, _) -> null);
   }
 }

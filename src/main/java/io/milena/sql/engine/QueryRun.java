@@ -95,6 +95,7 @@ final class QueryRun {
   private volatile int readerCount;
 
   private RunDirectory directory;
+  private @Nullable PromptCommits commits;
   private @Nullable String reportedProblem;
   private int failures;
   private boolean acceptsDowntime;
@@ -249,9 +250,11 @@ final class QueryRun {
     checkpoints.prune(directory);
     RunningJob started = flink.submitPersistent(planned);
     job = started;
-    if (duration(Setting.COMMIT_INTERVAL).compareTo(PromptCommits.IDLE_INTERVAL) < 0) {
-      PromptCommits.start(started, planned.context().writes(), duration(Setting.COMMIT_INTERVAL));
-    }
+    Duration delay = duration(Setting.COMMIT_INTERVAL);
+    commits =
+        delay.compareTo(PromptCommits.IDLE_INTERVAL) < 0
+            ? new PromptCommits(started, planned.context().writes(), delay)
+            : null;
     startedNanos = verifiedNanos = measuredNanos = System.nanoTime();
     measuredRecords = started.report().processed();
     recordsPerSecond = 0;
@@ -404,6 +407,9 @@ final class QueryRun {
     RunningJob running = job;
     if (running == null) {
       return;
+    }
+    if (commits != null) {
+      await(commits.stop(), "during a checkpoint");
     }
     await(running.suspend(directory.path()), "without a savepoint");
     running.cancel();

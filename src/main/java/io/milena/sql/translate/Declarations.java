@@ -95,6 +95,54 @@ public final class Declarations {
     return validated(definition, with);
   }
 
+  /**
+   * Returns a statement that reads keys as the query that has created its topic writes them, unless
+   * the statement specifies otherwise. The default format would silently misread a record with
+   * fields.
+   *
+   * @throws SqlException if the statement has other key columns
+   */
+  public static Statement.Create withKeysOf(Definition result, Statement.Create statement) {
+    WithClause with = new WithClause(statement.position(), statement.properties());
+    List<String> declared =
+        statement.columns().stream()
+            .map(Statement.ColumnDeclaration::column)
+            .filter(c -> c.role() == Role.KEY)
+            .map(c -> Names.folded(c.name()))
+            .toList();
+    Format format = with.format("KEY_FORMAT");
+    if (!result.topic().equals(with.text("KAFKA_TOPIC"))
+        || !Boolean.parseBoolean(result.formatOptions().get(Definition.WRAP_KEY))
+        || with.text(Definition.WRAP_KEY) != null
+        || declared.isEmpty()
+        || (format != null && format != result.keyFormat())) {
+      return statement;
+    }
+    List<String> written =
+        result.columns(Role.KEY).stream().map(c -> Names.folded(c.name())).toList();
+    if (!written.containsAll(declared)) {
+      throw new SqlException(
+          statement.position(),
+          "The keys of topic '%s' have the fields %s."
+              .formatted(result.topic(), String.join(", ", written)),
+          "Give the key columns these names.");
+    }
+    List<Statement.Property> properties = new ArrayList<>(statement.properties());
+    properties.add(new Statement.Property(statement.position(), Definition.WRAP_KEY, "true"));
+    if (format == null) {
+      properties.add(
+          new Statement.Property(statement.position(), "KEY_FORMAT", result.keyFormat().name()));
+    }
+    return new Statement.Create(
+        statement.position(),
+        statement.kind(),
+        statement.name(),
+        statement.ifExists(),
+        statement.readOnly(),
+        statement.columns(),
+        properties);
+  }
+
   /** Returns the columns of a schema. An unwrapped record is the single column ROWVAL. */
   private static List<Column> valueColumns(List<Column> fields, WithClause with) {
     if (!"false".equalsIgnoreCase(with.text("WRAP_SINGLE_VALUE"))
