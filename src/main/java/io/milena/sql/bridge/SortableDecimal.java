@@ -25,7 +25,7 @@ final class SortableDecimal {
     BigDecimal magnitude = number.abs().stripTrailingZeros();
     String digits =
         Integer.toString(EXPONENT_BIAS + magnitude.precision() - magnitude.scale())
-            + magnitude.unscaledValue();
+            + magnitude.scaleByPowerOfTen(magnitude.scale());
     return number.signum() > 0 ? POSITIVE + digits : NEGATIVE + complement(digits) + END;
   }
 
@@ -37,8 +37,8 @@ final class SortableDecimal {
     String digits =
         isNegative ? complement(text.substring(1, text.length() - 1)) : text.substring(1);
     int exponent = Integer.parseInt(digits.substring(0, EXPONENT_DIGITS)) - EXPONENT_BIAS;
-    BigDecimal magnitude =
-        new BigDecimal("0." + digits.substring(EXPONENT_DIGITS)).movePointRight(exponent);
+    int count = digits.length() - EXPONENT_DIGITS;
+BigDecimal magnitude = new BigDecimal(digits.substring(EXPONENT_DIGITS)).movePointRight(exponent - count);
     return isNegative ? magnitude.negate() : magnitude;
   }
 

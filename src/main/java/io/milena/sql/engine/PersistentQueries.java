@@ -297,7 +297,7 @@ final class PersistentQueries implements AutoCloseable {
   /** Returns the health of the queries of this server, as their owners see it. */
   List<QueryHealth> health() {
     return runs.values().stream()
-        .map(run -> run.status(users.apply(run.query().owner()).cluster()).health(run.query().id()))
+        .map(run -> run.status(users.apply(run.query().owner()).cluster()).health(run.query()))
         .toList();
   }
 

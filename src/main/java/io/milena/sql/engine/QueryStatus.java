@@ -1,5 +1,7 @@
 package io.milena.sql.engine;
 
+import io.milena.sql.plan.PlanVersion;
+import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.http.QueryHealth;
 import io.milena.sql.recovery.QueryTotals;
 import java.util.Locale;
@@ -42,15 +44,13 @@ record QueryStatus(
   }
 
   /** Omits the failure, which can quote records. */
-  QueryHealth health(String id) {
-    return new QueryHealth(
-        id,
+  QueryHealth health(StoredQuery query) { return new QueryHealth(query.id(),
         state.name().toLowerCase(Locale.ROOT),
         lag,
         delayMs,
         totals.skipped(),
         totals.late(),
         totals.errors(),
-        totals.lastLossMs());
+        totals.lastLossMs(), PlanVersion.V2.name().equals(query.planVersion()));
   }
 }

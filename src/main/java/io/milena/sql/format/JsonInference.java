@@ -55,16 +55,7 @@ final class JsonInference {
   }
 
   private static SqlType numberType(List<JsonNode> numbers) {
-    if (numbers.stream().allMatch(JsonNode::isIntegralNumber)) {
-      return numbers.stream().allMatch(JsonNode::canConvertToLong)
-          ? Primitive.BIGINT
-          : Primitive.DECIMAL;
-    }
-    return numbers.stream()
-            .allMatch(number -> Numbers.reproduces(number.doubleValue(), number.decimalValue()))
-        ? Primitive.DOUBLE
-        : Primitive.DECIMAL;
-  }
+    return numbers.stream().allMatch(number -> number.isIntegralNumber() && number.canConvertToLong()) ? Primitive.BIGINT : Primitive.DECIMAL; }
 
   private static SqlType objectType(List<JsonNode> objects, int depth) {
     Map<String, List<JsonNode>> fields = new LinkedHashMap<>();

@@ -38,13 +38,12 @@ final class JsonReader {
     Object read(JsonParser in) throws IOException;
   }
 
-  /** A DOUBLE reproduces any number with this many digits. */
-  private static final int EXACT_DIGITS = 15;
+  
 
   /** The most values that one record may have. Each takes up to about 64 bytes of heap. */
   private static final long VALUES_MAX = RecordLimits.JSON_TOKENS_MAX;
 
-  private final boolean isInferred;
+  
   private final ValueReader root;
   private long valueCount;
   private @Nullable String otherField;
@@ -54,11 +53,9 @@ final class JsonReader {
    *
    * @param columnDepth the number of structs around the one whose fields are columns, or -1. A
    *     column that does not have its type is an {@link InvalidValue}
-   * @param isInferred whether the user has not chosen the type, in which case a DOUBLE is never
-   *     rounded
+   
    */
-  JsonReader(SqlType type, int columnDepth, boolean isInferred) {
-    this.isInferred = isInferred;
+  JsonReader(SqlType type, int columnDepth) {
     this.root = reader(type, columnDepth);
   }
 
@@ -132,16 +129,7 @@ final class JsonReader {
         || (type == Primitive.BOOLEAN && !in.currentToken().isBoolean())) {
       throw Scalars.mismatch(string(in), type);
     }
-    Object value = Scalars.parse(in.getText(), type);
-    if (isInferred
-        && value instanceof Double nearest
-        && in.getTextLength() > EXACT_DIGITS
-        && in.currentToken().isNumeric()
-        && !Numbers.reproduces(nearest, new BigDecimal(in.getText()))) {
-      throw Scalars.mismatch(in.getText(), type);
-    }
-    return value;
-  }
+    return Scalars.parse(in.getText(), type); }
 
   private static String string(JsonParser in) throws IOException {
     if (in.currentToken().isScalarValue()) {

@@ -1,5 +1,6 @@
 package io.milena.sql.format;
 
+import java.math.BigDecimal;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -36,7 +37,9 @@ public final class JsonValues {
         ((List<?>) value).forEach(each -> elements.add(toJson(each, array.element(), style)));
         yield elements;
       }
-      default -> Scalars.toJson(value, style);
+      // A reader that infers its types from the first record must not take the column for an integer.
+case SqlType.Primitive.DECIMAL -> Scalars.toJson(style == JsonStyle.RECORD && ((BigDecimal) value).scale() == 0 ? ((BigDecimal) value).setScale(1) : value, style);
+default -> Scalars.toJson(value, style);
     };
   }
 
@@ -55,7 +58,7 @@ public final class JsonValues {
    * @throws io.milena.schema.payload.InvalidPayloadException if it does not have the type
    */
   public static @Nullable Object fromJson(JsonNode json, SqlType type) {
-    return new JsonReader(type, -1, false).read(toText(json).getBytes(StandardCharsets.UTF_8), 0);
+    return new JsonReader(type, -1).read(toText(json).getBytes(StandardCharsets.UTF_8), 0);
   }
 
   private static JsonNode struct(List<?> values, SqlType.Struct type, JsonStyle style) {

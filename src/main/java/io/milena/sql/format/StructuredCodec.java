@@ -47,7 +47,7 @@ final class StructuredCodec implements FieldsCodec {
   StructuredCodec(Layout layout, SchemaLookup schemas) {
     this.layout = layout;
     this.schemas = schemas;
-    this.json = new JsonReader(layout.outerType(), layout.columnDepth(), layout.isInferred());
+    this.json = new JsonReader(layout.outerType(), layout.columnDepth());
     this.writer = new TypedWriter(layout, schemas);
   }
 

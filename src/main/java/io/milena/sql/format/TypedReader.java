@@ -73,7 +73,7 @@ interface TypedReader {
                   index -> of(union.fields().get(index).type(), to, List::of, columnDepth))
               .read(((Choice) value).value());
     }
-    JsonReader json = new JsonReader(to, columnDepth, false);
+    JsonReader json = new JsonReader(to, columnDepth);
     return value -> {
       Object scalar = scalar(value, from, to);
       return scalar != null ? scalar : json.read(Utils.utf8(JsonWriter.readable(value, from)), 0);
@@ -115,7 +115,7 @@ interface TypedReader {
       // Only a declaration makes a decimal a DOUBLE, so its user has asked for the nearest one.
       case BigDecimal number
           when to == Primitive.DOUBLE
-              && from.logical() instanceof Decimal
+              
               && Double.isFinite(number.doubleValue()) ->
           number.doubleValue();
       case Number number when to == Primitive.DOUBLE ->

@@ -1,5 +1,7 @@
 package io.milena.sql.function;
 
+import java.math.MathContext;
+import java.math.BigDecimal;
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.Arithmetic;
 import io.milena.sql.expression.Casts;
@@ -179,7 +181,7 @@ final class AggregateFunctions {
   private static boolean needsExactSums(CallSite call, SqlType type) {
     return type instanceof Decimal decimal
         ? decimal.precision() > SAFELY_SUMMED_DIGITS
-        : type == Primitive.DECIMAL || (type == Primitive.DOUBLE && call.retractsRows());
+        : type == Primitive.DOUBLE && call.retractsRows();
   }
 
   private static Aggregator exact(ExactStatistic.Kind kind) {
@@ -212,13 +214,18 @@ final class AggregateFunctions {
     if (needsExactSums(call, summed.type())) {
       return call.aggregate(exact(ExactStatistic.Kind.MEAN), value);
     }
-    Term total = Casts.cast(total(call, summed), Primitive.DOUBLE);
+    if (value.type() == Primitive.DECIMAL) {
+  // The sum of a table's group is 0 rather than NULL after its last value was deleted.
+  return Term.strict("MEAN", Primitive.DOUBLE, List.of(total(call, value), count(call, value)),
+     a -> a.bigint(1) == 0 ? null : Arithmetic.finite(Casts.toDecimal(a.get(0)).divide(BigDecimal.valueOf(a.bigint(1)), MathContext.DECIMAL128).doubleValue()));
+}
+Term total = Casts.cast(total(call, summed), Primitive.DOUBLE);
     return Arithmetic.binary(Operator.DIVIDE, total, count(call, value));
   }
 
   private static Term total(CallSite call, Term value) {
     SqlType type = accumulated(value.type());
-    return call.aggregate(new Aggregators.Sum(type), Casts.cast(value, type));
+    return call.aggregate(type == Primitive.DECIMAL ? new Aggregators.UnconstrainedSum() : new Aggregators.Sum(type), Casts.cast(value, type));
   }
 
   private static SqlType accumulated(SqlType type) {

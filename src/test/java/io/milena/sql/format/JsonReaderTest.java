@@ -19,7 +19,7 @@ class JsonReaderTest {
             IntStream.range(0, 1000)
                 .mapToObj(i -> new SqlType.Field("f" + i, SqlType.Primitive.INTEGER))
                 .toList());
-    JsonReader reader = new JsonReader(new SqlType.ArrayOf(wide), -1, false);
+    JsonReader reader = new JsonReader(new SqlType.ArrayOf(wide), -1);
     byte[] json = Utils.utf8("[" + "{},".repeat(1_000_000) + "{}]");
 
     assertThatThrownBy(() -> reader.read(json, 0))

@@ -11,7 +11,7 @@ class ServiceHealthTest {
   private static final long NOW_MS = Duration.ofDays(10).toMillis();
 
   private static QueryHealth query(String id, String state, long lastLossMs) {
-    return new QueryHealth(id, state, 0L, 0L, lastLossMs > 0 ? 1 : 0, 0, 0, lastLossMs);
+    return new QueryHealth(id, state, 0L, 0L, lastLossMs > 0 ? 1 : 0, 0, 0, lastLossMs, false);
   }
 
   @Test
