@@ -1,7 +1,7 @@
 // Components that both pipeline pages share, and the form for a new pipeline. The `group` URL parameter selects a non-default worker group.
 
 import { get, requestJson } from '../lib/api.js';
-import { rate, words } from '../lib/format.js';
+import { duration, rate, words } from '../lib/format.js';
 import { html, useState } from '../lib/html.js';
 import { useAsync } from '../lib/live.js';
 import { navigate, path, search } from '../lib/route.js';
@@ -34,6 +34,9 @@ export const STATUS_COLUMNS = [
   figure('Records', 'records'),
   figure('Rate', 'rate', rate),
 ];
+/** Formats the delay of a pipeline, which is negative if it is unknown. */
+export const delay = ({ health: { delay_seconds: seconds } }) => duration(seconds < 0 ? null : seconds * 1000);
+
 export const CAUSE = { label: 'Last error', cell: row => html`<${WorkerMessage} of=${row.cause} />` };
 
 export const pipelineUrl = (name, group) => path`#/pipelines/${name}` + search({ group });

@@ -2,11 +2,11 @@
 
 import { Action, Delete } from '../components/form.js';
 import { Failure, Figures, Header, Section, Status } from '../components/layout.js';
-import { CAUSE, PipelineSettings, STATUS_COLUMNS, WorkerMessage } from '../components/pipeline.js';
+import { CAUSE, delay, PipelineSettings, STATUS_COLUMNS, WorkerMessage } from '../components/pipeline.js';
 import { Resend } from '../components/produce.js';
 import { actions, figure, Table } from '../components/table.js';
 import { get, requestJson } from '../lib/api.js';
-import { number, rate, words } from '../lib/format.js';
+import { bytes, number, rate, words } from '../lib/format.js';
 import { html } from '../lib/html.js';
 import { useAsync, usePolled } from '../lib/live.js';
 import { navigate, path, search } from '../lib/route.js';
@@ -60,6 +60,11 @@ function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
     <//>`;
 }
 
+function healthFigures(pipeline) {
+  const retained = pipeline.health.slot_retained_bytes;
+  return [['Delay', delay(pipeline)], ...(retained < 0 ? [] : [['Retained log', bytes(retained), 'for its PostgreSQL slot']])];
+}
+
 export default function Pipeline({ name, query: { group } }) {
   const live = usePolled('/pipelines', { group });
   const pipeline = live.view?.pipelines.find(each => each.name === name);
@@ -79,7 +84,7 @@ export default function Pipeline({ name, query: { group } }) {
         }
         ${action('Restart', 'The connector and its tasks restart and continue from their current offsets.')}
         ${action('Reset', 'The offsets of the pipeline are deleted, and it copies all data again.')}
-        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => navigate(all))}>The pipeline's settings will be deleted. Its offsets and topics are retained.<//>`
+        <${Delete} kind="pipeline" name=${name} onDelete=${() => send('DELETE').then(() => navigate(all))}>The pipeline's settings will be deleted. Its topics are retained. So are its offsets, unless it has created a PostgreSQL replication slot, which is dropped.<//>`
       }
     <//>
     <${Status} of=${live} />
@@ -87,7 +92,8 @@ export default function Pipeline({ name, query: { group } }) {
     ${
       pipeline &&
       html`
-      <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started'], ['Skipped', number(pipeline.skipped), 'since it was created']]} />
+      <${Figures} of=${[['State', words(pipeline.state)], ['Rate', rate(pipeline.rate)], ['Records', number(pipeline.records), 'since its tasks started'], ['Skipped', number(pipeline.skipped), 'since it was created'], ...healthFigures(pipeline)]} />
+      ${pipeline.health.warnings.map(warning => html`<p class="notice warning"><${WorkerMessage} of=${warning} /></p>`)}
       ${pipeline.note && html`<p class="muted"><${WorkerMessage} of=${pipeline.note} /></p>`}
       <${Section} title="Tasks"><${Table} label="Tasks" columns=${PARTS} rows=${pipeline.parts} id=${row => row.name}>No task has started yet.<//><//>
       ${

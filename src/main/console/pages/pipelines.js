@@ -1,7 +1,7 @@
 // Lists the connectors that run on Kafka Connect workers.
 
 import { Header, Status } from '../components/layout.js';
-import { CAUSE, NewPipeline, pipelineUrl, STATUS_COLUMNS } from '../components/pipeline.js';
+import { CAUSE, delay, NewPipeline, pipelineUrl, STATUS_COLUMNS } from '../components/pipeline.js';
 import { Filter, figure, matches, pageOf, Table } from '../components/table.js';
 import { count } from '../lib/format.js';
 import { html } from '../lib/html.js';
@@ -15,6 +15,7 @@ export default function Pipelines({ query }) {
     { label: 'Pipeline', cell: ({ name }) => html`<a href=${pipelineUrl(name, group)}>${name}</a>` },
     { label: 'Type', cell: row => row.type },
     ...STATUS_COLUMNS,
+    { label: 'Delay', isNumber: true, cell: delay },
     figure('Skipped', 'skipped'),
     figure('Dead letters', 'dead_letters'),
     CAUSE,
@@ -25,6 +26,7 @@ export default function Pipelines({ query }) {
     <//>
     <div class="toolbar"><${Filter} label="Filter pipelines" query=${query} /></div>
     <${Status} of=${live} />
+    ${workers.length === 0 && pipelines.length > 0 && html`<p class="notice warning">No worker is running, so no records are copied.</p>`}
     ${
       live.view &&
       html`

@@ -100,7 +100,7 @@ class ArchitectureTest {
 
   /** The code that runs only in a Connect worker, or in a process with its class path. */
   private static final String WORKER =
-      "io.milena.connect.[converters|dryrun|install|search|transforms|worker]";
+      "io.milena.connect.[converters|copy|dryrun|install|search|transforms|worker]..";
 
   /** The packages whose subpackages must not form dependency cycles. */
   private static final List<String> DIVIDED =

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.broker.monitor.Finding;
 import io.milena.connect.cli.ConnectCommand;
+import io.milena.connect.http.PipelineCollector;
 import io.milena.connect.http.PipelineDiagnosis;
 import io.milena.connect.http.PipelineEndpoints;
 import io.milena.feature.Feature;
@@ -12,6 +13,7 @@ import io.milena.http.Endpoint;
 import io.milena.http.live.ViewContext;
 import io.milena.http.port.HttpServices;
 import io.milena.metadata.image.MetadataImage;
+import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +38,12 @@ public final class ConnectFeature implements Feature {
 
       @Override
       public List<Finding> findings(ViewContext view) {
-        return requireNonNull(diagnosis).findings(view.snapshot());
+        return requireNonNull(diagnosis).findings();
+      }
+
+      @Override
+      public List<MultiCollector> metrics(HttpServices http) {
+        return List.of(new PipelineCollector(requireNonNull(diagnosis)::overviews));
       }
 
       @Override

@@ -20,11 +20,13 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.utils.Utils;
 
 /** Runs examples/database-to-search on dedicated ports, with a secured node. */
 final class Chain implements AutoCloseable {
@@ -130,6 +132,21 @@ final class Chain implements AutoCloseable {
         "%s --timeout 60 --bootstrap %s --command-config %s"
             .formatted(words, node.bootstrap(), node.data().resolve("client.properties"))
             .split(" "));
+  }
+
+  /** Reads a path of the node's HTTP port as the administrator. */
+  String get(String path) throws IOException, InterruptedException {
+    Properties admin = Utils.loadProps(node.data().resolve("client.properties").toString());
+    return scripts.run(
+        0,
+        "curl -sS --cacert %s -u %s https://%s%s"
+            .formatted(
+                admin.get("ssl.truststore.location"),
+                admin
+                    .getProperty("sasl.jaas.config")
+                    .replaceFirst(".*username=\"(.*?)\".*password=\"(.*?)\".*", "$1:$2"),
+                node.http().replaceFirst(".*://", ""),
+                path));
   }
 
   JsonNode status(String pipeline) throws IOException {

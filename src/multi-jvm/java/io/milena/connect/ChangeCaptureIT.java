@@ -86,7 +86,7 @@ class ChangeCaptureIT {
   }
 
   @Test
-  void longTextSurvivesUpdatesAndRemovalNamesTheSlot() throws Exception {
+  void longTextSurvivesUpdatesAndRemovalDropsTheSlot() throws Exception {
     postgres.sql(
         "CREATE TABLE products (id int PRIMARY KEY, name text, body text); INSERT INTO products SELECT g, 'a', %s FROM generate_series(1, 2) g"
             .formatted(LONG_TEXT));
@@ -108,8 +108,7 @@ class ChangeCaptureIT {
     postgres.sql("SET lock_timeout = '20s'; ALTER TABLE products ADD COLUMN more int");
 
     assertThat(chain.milena(0, "connect remove toast"))
-        .contains(
-            "SELECT pg_drop_replication_slot('milena_toast');", "DROP PUBLICATION milena_toast;");
+        .contains("slot milena_toast was dropped", "publication milena_toast was dropped");
     chain.milena(0, "connect remove toast-sink");
   }
 
@@ -168,18 +167,24 @@ class ChangeCaptureIT {
   }
 
   @Test
-  void anAddedTableIsReportedUntilAResetCopiesIt() throws Exception {
+  void withoutAnExactCopyAnAddedTableIsReportedUntilAResetCopiesIt() throws Exception {
     postgres.sql(
         "CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE two (LIKE one INCLUDING ALL); CREATE"
             + " TABLE empty (LIKE one INCLUDING ALL); INSERT INTO one VALUES (1); INSERT INTO two"
             + " VALUES (2)");
     Path files = pipelines("added", "one");
+    // A removal keeps the offsets of a source whose slot is not its own.
+    postgres.sql("CREATE PUBLICATION milena_added FOR TABLE one");
+    postgres.sql("SELECT pg_create_logical_replication_slot('milena_added', 'pgoutput')");
+    String inexact = "milena.exact.copy = false";
+    Files.writeString(files.resolve("added.properties"), inexact, StandardOpenOption.APPEND);
     assertThat(chain.milena(0, "connect apply " + files)).doesNotContain("not copied");
     postgres.sql("INSERT INTO one VALUES (10)");
     awaitDocument("added/_doc/10", row -> row.has("id"));
 
     Files.writeString(
-        files.resolve("added.properties"), source("added", "public.one, public.two, public.empty"));
+        files.resolve("added.properties"),
+        source("added", "public.one, public.two, public.empty") + inexact);
     String warning = "the existing rows of public.two are not copied";
     assertThat(chain.milena(0, "connect apply " + files)).contains(warning);
     assertThat(chain.milena(0, "connect apply " + files)).contains("added: unchanged");

@@ -44,6 +44,11 @@ final class Postgres implements AutoCloseable {
     return psql("debezium", "shop", statements);
   }
 
+  /** Runs statements as the superuser in another database of the server. */
+  String elsewhere(String statements) throws IOException, InterruptedException {
+    return psql("postgres", "postgres", statements);
+  }
+
   private String psql(String user, String database, String statements)
       throws IOException, InterruptedException {
     return scripts

@@ -42,9 +42,12 @@ abstract class ActionCommand implements Callable<Integer> {
   @Override
   public Integer call() throws ExecutionException, InterruptedException {
     confirm(name);
-    List<Verdict> verdicts = workers.request(WorkerRequest.of(action, name, List.of()));
+    List<Verdict> verdicts = workers.request(WorkerRequest.of(action, name, List.of())).pipelines();
     BulkOperation several = new BulkOperation(output, "pipeline");
     several.done(name, done);
+    verdicts.stream()
+        .flatMap(verdict -> verdict.differences().stream())
+        .forEach(line -> output.note(Utf8.printable(line)));
     verdicts.stream()
         .flatMap(verdict -> verdict.findings().stream())
         .forEach(finding -> output.warning(Utf8.printable(finding.text())));
@@ -88,7 +91,11 @@ abstract class ActionCommand implements Callable<Integer> {
     }
   }
 
-  @Command(name = "remove", description = "Remove a pipeline. Its offsets and topics are retained.")
+  @Command(
+      name = "remove",
+      description =
+          "Remove a pipeline. Its topics are retained. So are its offsets, unless it has created a"
+              + " PostgreSQL replication slot, which is dropped.")
   static final class Remove extends ActionCommand {
     @Mixin private TerminalPrompt prompt = new TerminalPrompt();
 

@@ -62,11 +62,13 @@ final class ApplyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, ExecutionException, InterruptedException {
     List<Verdict> verdicts =
-        workers.request(
-            WorkerRequest.of(
-                isDryRun ? WorkerRequest.Action.DRY_RUN : WorkerRequest.Action.APPLY,
-                Files.isDirectory(path) ? PipelineFile.nameOf(path) : "",
-                PipelineFile.read(path)));
+        workers
+            .request(
+                WorkerRequest.of(
+                    isDryRun ? WorkerRequest.Action.DRY_RUN : WorkerRequest.Action.APPLY,
+                    Files.isDirectory(path) ? PipelineFile.nameOf(path) : "",
+                    PipelineFile.read(path)))
+            .pipelines();
     if (verdicts.isEmpty()) {
       output.note(path + " contains no NAME.properties or NAME.json files");
     }

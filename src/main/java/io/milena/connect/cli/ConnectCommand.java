@@ -26,6 +26,7 @@ import picocli.CommandLine.Command;
       StatusCommand.class,
       LogsCommand.class,
       ErrorsCommand.class,
+      VerifyCommand.class,
       ActionCommand.Restart.class,
       ActionCommand.Pause.class,
       ActionCommand.Resume.class,

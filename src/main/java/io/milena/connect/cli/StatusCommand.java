@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
     name = "status",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Show the status of pipelines: state, rate, dead letters, and the last error.",
+    description =
+        "Show the status of pipelines: state, rate, delay, dead letters, and the last error.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena connect status",
@@ -57,6 +58,7 @@ final class StatusCommand implements Callable<Integer> {
             "STATE",
             "RECORDS",
             "PER SECOND",
+            "DELAY",
             "SKIPPED",
             "DEAD LETTERS");
     for (PipelineStatus each : overview.pipelines()) {
@@ -67,6 +69,7 @@ final class StatusCommand implements Callable<Integer> {
           ApplyCommand.word(each.state()),
           each.records(),
           Math.round(each.rate()),
+          delay(each),
           each.skipped(),
           each.deadLetters());
     }
@@ -75,7 +78,10 @@ final class StatusCommand implements Callable<Integer> {
             : table.lines())
         .forEach(output::line);
     output.line("");
-    overview.pipelines().forEach(each -> printCause(each.name(), each.cause()));
+    for (PipelineStatus each : overview.pipelines()) {
+      printCause(each.name(), each.cause());
+      printHealth(each);
+    }
     output.line(
         "workers: "
             + overview.workers().stream()
@@ -99,6 +105,8 @@ final class StatusCommand implements Callable<Integer> {
     output.line("");
     pipeline.parts().forEach(part -> printCause(part.name(), part.cause()));
     printCause(pipeline.name(), pipeline.note());
+    printHealth(pipeline);
+    output.line("delay: " + delay(pipeline));
     output.line(
         "topics: "
             + (pipeline.topics().isEmpty() ? "none yet" : String.join(", ", pipeline.topics())));
@@ -109,6 +117,21 @@ final class StatusCommand implements Callable<Integer> {
       output.line(
           "dead letters: %d, see 'bin/milena connect errors %s'"
               .formatted(pipeline.deadLetters(), pipeline.name()));
+    }
+  }
+
+  private static String delay(PipelineStatus pipeline) {
+    return pipeline.health().delaySeconds() < 0 ? "-" : pipeline.health().delaySeconds() + " s";
+  }
+
+  private void printHealth(PipelineStatus pipeline) {
+    pipeline.health().warnings().forEach(warning -> printCause(pipeline.name(), warning));
+    long bytes = pipeline.health().slotRetainedBytes();
+    if (bytes >= 0) {
+      printCause(
+          pipeline.name(),
+          "PostgreSQL retains %d MiB of its log for the slot"
+              .formatted(Math.ceilDiv(bytes, 1 << 20)));
     }
   }
 

@@ -9,7 +9,6 @@ import io.milena.connect.cli.local.GroupOption;
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.connect.pipeline.message.Overview;
 import io.milena.connect.pipeline.message.PipelineStatus;
-import io.milena.connect.pipeline.message.Verdict;
 import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.connect.pipeline.message.WorkerRequest;
 import io.milena.connect.pipeline.message.WorkerResponse;
@@ -71,7 +70,7 @@ final class Workers {
   }
 
   /** Sends a request to a worker and waits for the response. */
-  List<Verdict> request(WorkerRequest request) throws ExecutionException, InterruptedException {
+  WorkerResponse request(WorkerRequest request) throws ExecutionException, InterruptedException {
     String worker = overview().workerForRequests().orElseThrow();
     TopicPartition partition = option.group().requests();
     try (KafkaConsumer<byte[], byte[]> consumer = consumer();
@@ -90,7 +89,7 @@ final class Workers {
               .offset());
       WorkerResponse response = await(consumer, request, worker);
       return switch (response.status()) {
-        case 200 -> response.pipelines();
+        case 200 -> response;
         case 404 -> throw new CliException(ExitCode.NOT_FOUND, response.errorMessage());
         case 409 -> throw new CliException(ExitCode.CONFLICT, response.errorMessage());
         default -> throw new CliException(ExitCode.FAILURE, response.errorMessage());
@@ -100,7 +99,7 @@ final class Workers {
 
   private WorkerResponse await(
       KafkaConsumer<byte[], byte[]> consumer, WorkerRequest request, String worker) {
-    long deadlineNanos = System.nanoTime() + WorkerRequest.TIMEOUT.toNanos();
+    long deadlineNanos = System.nanoTime() + request.action().timeout().toNanos();
     while (System.nanoTime() - deadlineNanos < 0) {
       ConsumerRecords<byte[], byte[]> records = consumer.poll(WorkerReport.LIFETIME);
       for (ConsumerRecord<byte[], byte[]> record : records) {

@@ -1,7 +1,9 @@
 package io.milena.connect.dryrun;
 
+import io.milena.connect.copy.Databases;
 import io.milena.connect.pipeline.AppliedSettings;
 import io.milena.connect.pipeline.DebeziumSettings;
+import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.cdc.Table;
 import io.milena.connect.pipeline.cdc.TableFilter;
@@ -43,7 +45,11 @@ final class AddedTablesCheck {
       return;
     }
     try {
-      added = dryRun.inConnector(() -> addedWithRows(dryRun, before, after));
+      added = dryRun.inConnector(() -> added(dryRun, before, after));
+      if (ExactCopy.copiesTables(dryRun.settings)) {
+        dryRun.tablesToCopy.addAll(added);
+        return;
+      }
     } catch (ExecutionException _) {
       // The database cannot be queried, so the added entries of the lists are reported instead.
     }
@@ -67,6 +73,7 @@ final class AddedTablesCheck {
       settings.remove("offsets.storage.topic");
       if (dryRun
           .worker
+          .runtime()
           .offsets(name, settings)
           .get(OFFSETS_WAIT_SECONDS, TimeUnit.SECONDS)
           .offsets()
@@ -88,9 +95,10 @@ final class AddedTablesCheck {
             .formatted(finding, name));
   }
 
-  private static List<String> addedWithRows(
-      PipelineDryRun dryRun, TableFilter before, TableFilter after) throws SQLException {
-    try (Connection connection = Jdbc.connectToSource(dryRun);
+  /** A source that copies the tables itself also needs the empty ones, which may not stay empty. */
+  private static List<String> added(PipelineDryRun dryRun, TableFilter before, TableFilter after)
+      throws SQLException {
+    try (Connection connection = Databases.ofSource(dryRun.settings, dryRun.loader());
         Statement statement = connection.createStatement()) {
       List<Table> added = new ArrayList<>();
       try (ResultSet row =
@@ -104,6 +112,9 @@ final class AddedTablesCheck {
             added.add(table);
           }
         }
+      }
+      if (ExactCopy.copiesTables(dryRun.settings)) {
+        return added.stream().map(Table::toString).toList();
       }
       List<String> withRows = new ArrayList<>();
       String quote = connection.getMetaData().getIdentifierQuoteString();

@@ -2,8 +2,12 @@ package io.milena.connect.dryrun;
 
 import static io.milena.connect.pipeline.Finding.Step.CONNECTION;
 
+import io.milena.connect.copy.Databases;
+import io.milena.connect.copy.source.PostgresSlot;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.Finding.Severity;
+import io.milena.connect.pipeline.KnownConnector;
+import io.milena.connect.pipeline.cdc.PostgresObjects;
 import io.milena.connect.pipeline.cdc.PostgresRules;
 import io.milena.connect.pipeline.cdc.Problem;
 import java.sql.Connection;
@@ -13,6 +17,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 
 /**
@@ -66,11 +71,12 @@ final class ChangeLogCheck {
   private ChangeLogCheck() {}
 
   static void run(PipelineDryRun dryRun) throws InterruptedException {
-    List<Condition> conditions = CONDITIONS.get(Jdbc.scheme(dryRun));
+    String scheme = KnownConnector.simpleName(dryRun.connector().getClass().getPackageName());
+    List<Condition> conditions = CONDITIONS.get(scheme);
     if (conditions == null || dryRun.setting("snapshot.mode").equals("initial_only")) {
       return;
     }
-    boolean isPostgres = Jdbc.scheme(dryRun).equals("postgresql");
+    boolean isPostgres = scheme.equals("postgresql");
     try {
       dryRun
           .inConnector(() -> problems(dryRun, conditions, isPostgres))
@@ -96,7 +102,7 @@ final class ChangeLogCheck {
   private static List<Problem> problems(
       PipelineDryRun dryRun, List<Condition> conditions, boolean isPostgres) throws SQLException {
     List<Problem> problems = new ArrayList<>();
-    try (Connection connection = Jdbc.connectToSource(dryRun);
+    try (Connection connection = Databases.ofSource(dryRun.settings, dryRun.loader());
         Statement statement = connection.createStatement()) {
       for (Condition condition : conditions) {
         try (ResultSet row = statement.executeQuery("SELECT " + condition.holds)) {
@@ -107,14 +113,53 @@ final class ChangeLogCheck {
       }
       if (isPostgres) {
         String publication = dryRun.setting("publication.name");
+        PostgresRules.Publication state = PostgresCatalog.publication(connection, publication);
         problems.addAll(
             PostgresRules.check(
                 dryRun.settings,
                 dryRun.running,
-                PostgresCatalog.publication(connection, publication),
+                state,
                 PostgresCatalog.tables(connection, publication)));
+        PostgresObjects used = PostgresObjects.usedBy(dryRun.settings);
+        dryRun.toCreate =
+            new PostgresObjects(
+                PostgresSlot.retainedBytes(connection, used.slot()) < 0 ? used.slot() : "",
+                state == PostgresRules.Publication.ABSENT
+                        && !dryRun
+                            .setting("publication.autocreate.mode")
+                            .equalsIgnoreCase("disabled")
+                    ? used.publication()
+                    : "");
+      } else {
+        rdsRetention(statement).ifPresent(problems::add);
       }
     }
     return problems;
+  }
+
+  /** Amazon RDS ignores the server's setting, and by default deletes a binlog as soon as it can. */
+  private static Optional<Problem> rdsRetention(Statement statement) throws SQLException {
+
+    String state = "keeps its binlog for a day at most";
+    try (ResultSet row = statement.executeQuery("CALL mysql.rds_show_configuration()")) {
+      while (row.next()) {
+        if (row.getString("name").equals("binlog retention hours") && row.getInt("value") > 24) {
+          return Optional.empty();
+        }
+      }
+    } catch (SQLException _) {
+      try (ResultSet row = statement.executeQuery("SELECT @@basedir LIKE '/rdsdbbin/%'")) {
+        if (!row.next() || !row.getBoolean(1)) {
+          return Optional.empty();
+        }
+      }
+      state = "by default keeps no binlog, and this user cannot read the setting";
+    }
+    return Optional.of(
+        new Problem(
+            Severity.WARNING,
+            "database.hostname",
+            "Amazon RDS %s. A pipeline that is down for longer must copy everything again: CALL mysql.rds_set_configuration('binlog retention hours', 168);"
+                .formatted(state)));
   }
 }

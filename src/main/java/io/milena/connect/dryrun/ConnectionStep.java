@@ -3,6 +3,7 @@ package io.milena.connect.dryrun;
 import static io.milena.connect.pipeline.Finding.Severity.SKIPPED;
 import static io.milena.connect.pipeline.Finding.Step.CONNECTION;
 
+import io.milena.connect.copy.Databases;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Pipeline;
@@ -119,8 +120,7 @@ final class ConnectionStep {
 
   /** Connects through JDBC, and returns false if no driver accepts the URL. */
   private boolean connectByJdbc() throws SQLException {
-    Optional<java.sql.Connection> connection =
-        Jdbc.connect(dryRun, dryRun.setting(URL), "connection.");
+    Optional<java.sql.Connection> connection = Databases.ofSink(dryRun.settings, dryRun.loader());
     if (connection.isPresent()) {
       connection.get().close();
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.milena.connect.copy.DetectingConverter;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -28,7 +29,7 @@ final class ConverterAdvice {
       advice =
           "SIDEs appear to be in the schema registry's wire format: set SIDE.converter ="
               + " AvroConverter, ProtobufConverter or JsonSchemaConverter";
-    } else if (hasSchema(bytes)) {
+    } else if (DetectingConverter.hasSchema(bytes)) {
       advice =
           "SIDEs are JSON with schemas: set SIDE.converter = JsonConverter and"
               + " SIDE.converter.schemas.enable = true";
@@ -44,12 +45,6 @@ final class ConverterAdvice {
               + " org.apache.kafka.connect.converters.ByteArrayConverter";
     }
     return "the " + advice.replace("SIDE", side);
-  }
-
-  /** Returns whether the bytes are in JsonConverter's format with an embedded schema. */
-  static boolean hasSchema(byte[] bytes) {
-    JsonNode json = parse(bytes);
-    return json.size() == 2 && json.has("schema") && json.has("payload");
   }
 
   private static JsonNode parse(byte[] bytes) {

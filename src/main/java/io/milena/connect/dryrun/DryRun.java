@@ -7,6 +7,7 @@ import io.milena.connect.pipeline.Finding.Severity;
 import io.milena.connect.pipeline.Finding.Step;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.RequiredAcl;
+import io.milena.connect.pipeline.cdc.PostgresObjects;
 import io.milena.connect.pipeline.message.Verdict;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -35,12 +36,19 @@ public final class DryRun {
    * The result for one pipeline.
    *
    * @param uncopiedTables the tables that the change adds without their existing rows
+   * @param tablesToCopy the tables that the change adds, and whose rows the source must copy
+   * @param toCreate the slot and the publication that the source will create
    */
   public record Result(
-      List<Finding> findings, List<List<Verdict.Stage>> samples, List<String> uncopiedTables) {
+      List<Finding> findings,
+      List<List<Verdict.Stage>> samples,
+      List<String> uncopiedTables,
+      List<String> tablesToCopy,
+      PostgresObjects toCreate) {
 
     /** The result for a pipeline that was not checked. */
-    public static final Result NONE = new Result(List.of(), List.of(), List.of());
+    public static final Result NONE =
+        new Result(List.of(), List.of(), List.of(), List.of(), PostgresObjects.NONE);
   }
 
   private interface Check {
@@ -63,7 +71,7 @@ public final class DryRun {
       EnumSet.range(Step.VALUES, Step.RECORDS)
           .forEach(step ->
               findings.add(new Finding(step, Severity.SKIPPED, 0, "the file cannot be read")));
-      return new Result(findings, List.of(), List.of());
+      return new Result(findings, List.of(), List.of(), List.of(), PostgresObjects.NONE);
     }
     PipelineDryRun dryRun = new PipelineDryRun(worker, pipeline, running);
     TopicsStep topics = new TopicsStep(dryRun, needsOfSources, wouldBeWritten);
@@ -88,7 +96,12 @@ public final class DryRun {
     if (!dryRun.isSink()) {
       needsOfSources.addAll(RequiredAcl.of(worker.group(), dryRun.settings, false));
     }
-    return new Result(dryRun.findings(), dryRun.samples, dryRun.uncopiedTables);
+    return new Result(
+        dryRun.findings(),
+        dryRun.samples,
+        dryRun.uncopiedTables,
+        dryRun.tablesToCopy,
+        dryRun.toCreate);
   }
 
   private void run(PipelineDryRun dryRun, Step step, Check check) {

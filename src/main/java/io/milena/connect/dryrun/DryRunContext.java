@@ -1,28 +1,20 @@
 package io.milena.connect.dryrun;
 
+import io.milena.connect.copy.WorkerRuntime;
 import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.WorkerGroup;
-import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.config.provider.ConfigProvider;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.connect.connector.Connector;
 import org.apache.kafka.connect.errors.ConnectException;
-import org.apache.kafka.connect.runtime.AbstractHerder;
 import org.apache.kafka.connect.runtime.Herder;
-import org.apache.kafka.connect.runtime.Worker;
 import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.isolation.Plugins;
-import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffsets;
 import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
-import org.apache.kafka.connect.util.FutureCallback;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,34 +50,13 @@ public record DryRunContext(
     }
   }
 
-  /** Reads the offsets that a connector would start with. It need not exist. */
-  Future<ConnectorOffsets> offsets(String name, Map<String, String> connectorSettings) {
-    FutureCallback<ConnectorOffsets> offsets = new FutureCallback<>();
-    try {
-      ((Worker) workerField().get(herder)).connectorOffsets(name, connectorSettings, offsets);
-    } catch (ReflectiveOperationException failure) {
-      offsets.onCompletion(failure, null);
-    }
-    return offsets;
-  }
-
-  /** The herder reads the offsets only of existing connectors, and does not expose its worker. */
-  static Field workerField() throws NoSuchFieldException {
-    Field field = AbstractHerder.class.getDeclaredField("worker");
-    field.setAccessible(true);
-    return field;
+  /** Returns access to the worker's plugins, offsets and cluster. */
+  public WorkerRuntime runtime() {
+    return new WorkerRuntime(herder, settings, client);
   }
 
   Plugins plugins() {
     return herder.plugins();
-  }
-
-  /** Creates a read_committed consumer of raw bytes that belongs to no group. */
-  KafkaConsumer<byte[], byte[]> consumer() {
-    Map<String, Object> all = new HashMap<>(client);
-    all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-    all.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-    return new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
   /** Creates the config providers for {@code ${name:...}}. The caller must close them. */

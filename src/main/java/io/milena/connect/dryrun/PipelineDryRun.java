@@ -6,6 +6,7 @@ import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Finding.Severity;
 import io.milena.connect.pipeline.Finding.Step;
 import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.cdc.PostgresObjects;
 import io.milena.connect.pipeline.message.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +46,12 @@ final class PipelineDryRun {
 
   /** The tables that this change adds without their existing rows. */
   final List<String> uncopiedTables = new ArrayList<>();
+
+  /** The tables that this change adds, and whose existing rows the source copies. */
+  final List<String> tablesToCopy = new ArrayList<>();
+
+  /** The slot and the publication that do not exist yet, and that the source will create. */
+  PostgresObjects toCreate = PostgresObjects.NONE;
 
   final List<List<Verdict.Stage>> samples = new ArrayList<>();
 

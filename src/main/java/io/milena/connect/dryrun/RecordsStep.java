@@ -3,7 +3,11 @@ package io.milena.connect.dryrun;
 import static io.milena.connect.pipeline.Finding.Step.RECORDS;
 
 import io.milena.connect.converters.RegistryConverter;
+import io.milena.connect.copy.DetectingConverter;
+import io.milena.connect.copy.WorkerRuntime;
+import io.milena.connect.copy.sink.SinkRows;
 import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Finding.Severity;
 import io.milena.connect.pipeline.Pipeline;
@@ -181,7 +185,8 @@ final class RecordsStep {
           dryRun,
           side,
           converter -> {
-            if (converter.getClass().getName().startsWith("org.apache.kafka.")) {
+            if (converter instanceof DetectingConverter
+                || converter.getClass().getName().startsWith("org.apache.kafka.")) {
               return converter.fromConnectData(topic, schema, data);
             }
             if (converter instanceof RegistryConverter registry) {
@@ -270,6 +275,18 @@ final class RecordsStep {
     if (record == null || !dryRun.setting("connection.url").startsWith("jdbc:")) {
       return;
     }
+    if (ExactCopy.isEnabled(dryRun.settings)) {
+      try {
+        var _ = new SinkRows(dryRun.settings).of(record, _ -> true);
+      } catch (DataException failure) {
+        report(
+            ofInvalidRecord(),
+            "topics",
+            "the sink cannot write a record of %s. %s"
+                .formatted(record.topic(), Causes.summary(failure)));
+      }
+      return;
+    }
     if (record.value() != null && record.valueSchema() == null) {
       dryRun.fault(
           RECORDS,
@@ -299,13 +316,9 @@ final class RecordsStep {
 
   private List<ConsumerRecord<byte[], byte[]>> firstOfTopics() {
     List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-    try (KafkaConsumer<byte[], byte[]> consumer = dryRun.worker.consumer()) {
-      List<TopicPartition> partitions =
-          consumer.listTopics().values().stream()
-              .flatMap(List::stream)
-              .filter(each -> isRead(each.topic()))
-              .map(each -> new TopicPartition(each.topic(), each.partition()))
-              .toList();
+    try (KafkaConsumer<byte[], byte[]> consumer =
+        dryRun.worker.runtime().consumer(dryRun.settings, Map.of())) {
+      List<TopicPartition> partitions = WorkerRuntime.partitions(consumer, this::isRead);
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
       Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
@@ -333,7 +346,7 @@ final class RecordsStep {
       if (bytes != null
           && data.value() instanceof Map<?, ?> fields
           && fields.containsKey("payload")
-          && ConverterAdvice.hasSchema(bytes)) {
+          && DetectingConverter.hasSchema(bytes)) {
         dryRun.add(RECORDS, Severity.WARNING, setting, ConverterAdvice.of(side, bytes));
       }
       return data;

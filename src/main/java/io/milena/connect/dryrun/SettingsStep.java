@@ -7,6 +7,7 @@ import io.milena.common.Spelling;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.DebeziumSettings;
+import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.KnownConnector;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.UrlPasswords;
@@ -61,7 +62,8 @@ final class SettingsStep {
 
   private final PipelineDryRun dryRun;
   private final Map<String, String> written;
-  private final Set<String> known = new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED));
+  private final Set<String> known =
+      new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED, ExactCopy.ENABLED));
 
   /** The prefixes of plugins that are not installed, whose settings cannot be checked. */
   private final List<String> unknownPrefixes = new ArrayList<>();
@@ -177,6 +179,10 @@ final class SettingsStep {
   }
 
   private void warnOfInexactValues() {
+    ExactCopy.warning(dryRun.settings).ifPresent(text -> dryRun.add(SETTINGS, WARNING, "", text));
+    if (!dryRun.setting(ExactCopy.ENABLED).matches("(?i)|true|false")) {
+      dryRun.fault(SETTINGS, ExactCopy.ENABLED, ExactCopy.ENABLED + " must be true or false");
+    }
     ConnectorSettings.exactValues(written)
         .forEach((setting, value) -> {
           if (!dryRun.settings.containsKey(setting)) {

@@ -1,30 +1,19 @@
 package io.milena.connect.dryrun;
 
+import io.milena.connect.copy.DetachedSource;
+import io.milena.connect.copy.source.ZeroDates;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
-import org.apache.kafka.common.metrics.PluginMetrics;
-import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
-import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.connect.connector.Connector;
-import org.apache.kafka.connect.errors.ConnectException;
-import org.apache.kafka.connect.source.SourceConnectorContext;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.apache.kafka.connect.source.SourceTask;
-import org.apache.kafka.connect.source.SourceTaskContext;
-import org.apache.kafka.connect.storage.OffsetStorageReader;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a source task from the beginning until it has returned a few records, without committing
  * anything.
  */
-final class SourceSamples
-    implements SourceTaskContext, SourceConnectorContext, OffsetStorageReader {
+final class SourceSamples {
 
   /** The setting that specifies whether a dry run may read from the source. */
   static final String ALLOWED = "milena.sample";
@@ -35,14 +24,16 @@ final class SourceSamples
 
   private final PipelineDryRun dryRun;
   private final Map<String, String> settings;
-  private final PluginMetrics metrics =
-      new PluginMetricsImpl(new org.apache.kafka.common.metrics.Metrics(), Map.of());
 
   SourceSamples(PipelineDryRun dryRun) {
     this.dryRun = dryRun;
-    settings = new HashMap<>(dryRun.settings);
+    settings =
+        dryRun.isDebeziumSource()
+            ? DetachedSource.withoutSideEffects(ZeroDates.settingsFor(dryRun.settings))
+            : new HashMap<>(dryRun.settings);
     if (dryRun.isDebeziumSource()) {
-      disableDebeziumSideEffects();
+      settings.put("max.batch.size", "16");
+      settings.put("max.queue.size", "64");
     }
   }
 
@@ -61,54 +52,21 @@ final class SourceSamples
                 .matches("(FileStream|Mongo)SourceConnector");
   }
 
-  /**
-   * Configures a snapshot that uses no locks, history, slot or signals, because the real connector
-   * may be running.
-   */
-  private void disableDebeziumSideEffects() {
-    String unique = "dry_run_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
-    settings.keySet().removeIf(setting -> setting.matches("(heartbeat|signal|notification)\\..*"));
-    settings.put("snapshot.mode", "initial_only");
-    settings.put("snapshot.locking.mode", "none");
-    settings.put("schema.history.internal", "io.debezium.relational.history.MemorySchemaHistory");
-    settings.put("include.schema.changes", "false");
-    settings.put("slot.name", unique);
-    settings.put("slot.drop.on.stop", "true");
-    settings.put("publication.autocreate.mode", "disabled");
-    settings.put("custom.metric.tags", "trial=" + unique);
-    settings.put("errors.max.retries", "0");
-    settings.put("max.batch.size", "16");
-    settings.put("max.queue.size", "64");
-  }
-
   List<SourceRecord> read(int count) throws InterruptedException {
-    Connector connector = dryRun.connector();
-    connector.initialize(this);
-    try {
-      connector.start(settings);
-      List<Map<String, String>> tasks = connector.taskConfigs(1);
-      if (tasks.isEmpty()) {
-        return List.of();
-      }
-      SourceTask task = (SourceTask) dryRun.worker.plugins().newTask(connector.taskClass());
-      task.initialize(this);
-      try {
-        task.start(tasks.getFirst());
-        return poll(task, count);
-      } finally {
-        Utils.closeQuietly(task::stop, "the task of a dry run");
-      }
-    } finally {
-      connector.stop();
+    try (DetachedSource source = new DetachedSource(dryRun.connector(), settings)) {
+      return source.start()
+          ? poll(source, count).stream().map(ZeroDates.of(dryRun.settings)).toList()
+          : List.of();
     }
   }
 
-  private static List<SourceRecord> poll(SourceTask task, int count) throws InterruptedException {
+  private static List<SourceRecord> poll(DetachedSource task, int count)
+      throws InterruptedException {
     List<SourceRecord> records = new ArrayList<>();
     long deadlineNanos = System.nanoTime() + FIRST_RECORD_WAIT.toNanos();
     while (records.size() < count && System.nanoTime() - deadlineNanos < 0) {
       List<SourceRecord> more = task.poll();
-      if (more == null || more.isEmpty()) {
+      if (more.isEmpty()) {
         Thread.sleep(POLL_PAUSE);
       } else {
         records.addAll(more);
@@ -116,39 +74,5 @@ final class SourceSamples
       }
     }
     return records.stream().limit(count).toList();
-  }
-
-  @Override
-  public Map<String, String> configs() {
-    return settings;
-  }
-
-  @Override
-  public OffsetStorageReader offsetStorageReader() {
-    return this;
-  }
-
-  @Override
-  public <T> @Nullable Map<String, Object> offset(Map<String, T> partition) {
-    return null;
-  }
-
-  @Override
-  public <T> Map<Map<String, T>, Map<String, Object>> offsets(
-      Collection<Map<String, T>> partitions) {
-    return new HashMap<>();
-  }
-
-  @Override
-  public PluginMetrics pluginMetrics() {
-    return metrics;
-  }
-
-  @Override
-  public void requestTaskReconfiguration() {}
-
-  @Override
-  public void raiseError(Exception failure) {
-    throw new ConnectException(failure);
   }
 }

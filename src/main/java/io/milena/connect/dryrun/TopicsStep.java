@@ -107,7 +107,7 @@ final class TopicsStep {
           .forEach(topic ->
               needs.add(
                   RequiredAcl.named(
-                      "", ResourceType.TOPIC, topic, AclOperation.CREATE, AclOperation.WRITE)));
+                      "", ResourceType.TOPIC, topic, RequiredAcl.onRows(dryRun.settings))));
     }
     return needs;
   }

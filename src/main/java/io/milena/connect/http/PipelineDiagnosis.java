@@ -1,35 +1,40 @@
 package io.milena.connect.http;
 
-import io.milena.broker.monitor.ClusterSnapshot;
 import io.milena.broker.monitor.Finding;
 import io.milena.common.Durations;
 import io.milena.connect.pipeline.WorkerGroup;
-import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.connect.pipeline.message.Overview;
 import io.milena.connect.pipeline.message.WorkerReport;
+import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
 import io.milena.http.port.HttpServices;
 import io.milena.metadata.image.MetadataImage;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** Reports the pipelines that are not delivering records. This class is not thread-safe. */
+/** Keeps a recent overview of every worker group, for findings and metrics. */
 public final class PipelineDiagnosis {
+
   private static final int GROUPS_MAX = 16;
   private static final long WAIT_MS = 1_000;
 
   private final WorkerCalls workers;
   private final KafkaApis apis;
-  private CompletableFuture<List<Finding>> pending = CompletableFuture.completedFuture(List.of());
-  private List<Finding> known = List.of();
-  private long requestedAtMs;
+  private final HttpNode node;
+  private CompletableFuture<?> pending = CompletableFuture.completedFuture(null);
+  private volatile Map<WorkerGroup, Overview> known = Map.of();
+  private long requestedNanos;
 
   public PipelineDiagnosis(HttpServices http) {
-    workers = new WorkerCalls(http.node(), http.records().tails(), http.producer());
+    workers = new WorkerCalls(http);
     apis = http.apis();
+    node = http.node();
+    requestedNanos = node.clock().monotonicNanos() - WorkerReport.INTERVAL.toNanos();
   }
 
   /** Returns the worker group that stores its state in a topic, if there is one. */
@@ -51,72 +56,45 @@ public final class PipelineDiagnosis {
    * Returns the findings, or the previous ones if the workers' reports cannot be read within a
    * second.
    */
-  public List<Finding> findings(ClusterSnapshot snapshot) {
-    if (pending.isDone()
-        && Math.abs(snapshot.atMs() - requestedAtMs) >= WorkerReport.INTERVAL.toMillis()) {
-      requestedAtMs = snapshot.atMs();
-      known = pending.join();
-      pending = read(snapshot.image());
-      return apis.clock()
-          .completeOnTimeout(pending.copy(), known, Durations.ofMillis(WAIT_MS))
-          .join();
-    }
-    return pending.getNow(known);
-  }
-
-  private CompletableFuture<List<Finding>> read(MetadataImage image) {
-    CompletableFuture<Stream<Finding>> all = CompletableFuture.completedFuture(Stream.empty());
-    for (WorkerGroup group :
-        image.topicsByName().keySet().stream()
-            .flatMap(topic -> ownerOf(topic, image).stream())
-            .distinct()
-            .limit(GROUPS_MAX)
-            .toList()) {
-      all =
-          all.thenCombine(
-              workers
-                  .overview(apis, group)
-                  .thenApply(overview ->
-                      overview.pipelines().stream().flatMap(each -> finding(group, each).stream()))
-                  // A partition that cannot be read has its own finding.
-                  .exceptionally(_ -> Stream.empty()),
-              Stream::concat);
-    }
-    return all.thenApply(Stream::toList);
+  public List<Finding> findings() {
+    node.clock()
+        .completeOnTimeout(refresh().thenApply(_ -> true), false, Durations.ofMillis(WAIT_MS))
+        .join();
+    return known.entrySet().stream()
+        .flatMap(each -> new PipelineFindings(each.getKey()).of(each.getValue()).stream())
+        .toList();
   }
 
   /**
-   * The error itself is omitted, because it can quote records and requires the permission to read
-   * the reports.
+   * Returns the overviews as of the previous call, without blocking, and begins to read them again.
    */
-  private static Optional<Finding> finding(WorkerGroup group, PipelineStatus pipeline) {
-    String cause =
-        switch (pipeline.state()) {
-          case RETRYING ->
-              "Its connector or a task has failed, and delivers no records until a retry succeeds.";
-          case FAILED -> "A task has failed twice on the same record, and is no longer restarted.";
-          case REJECTED -> "Its file has errors and was not applied.";
-          case RUNNING, PAUSED, STOPPED, WAITING -> "";
-        };
-    if (cause.isEmpty()) {
-      return Optional.empty();
+  public Map<WorkerGroup, Overview> overviews() {
+    var _ = refresh();
+    return known;
+  }
+
+  private synchronized CompletableFuture<?> refresh() {
+    long nowNanos = node.clock().monotonicNanos();
+    if (pending.isDone() && nowNanos - requestedNanos >= WorkerReport.INTERVAL.toNanos()) {
+      requestedNanos = nowNanos;
+      MetadataImage image = node.metadata().image();
+      Map<WorkerGroup, Overview> read = new ConcurrentHashMap<>();
+      pending =
+          CompletableFuture.allOf(
+                  image.topicsByName().keySet().stream()
+                      .flatMap(topic -> ownerOf(topic, image).stream())
+                      .distinct()
+                      .limit(GROUPS_MAX)
+                      .map(group ->
+                          workers
+                              .overview(apis, group)
+                              .thenAccept(overview -> read.put(group, overview))
+                              // A partition that cannot be read has its own finding.
+                              .exceptionally(_ -> null)
+                              .toCompletableFuture())
+                      .toArray(CompletableFuture[]::new))
+              .thenRun(() -> known = read);
     }
-    boolean isDefault = group.name().equals(WorkerGroup.DEFAULT);
-    String name = isDefault ? pipeline.name() : group.name() + "/" + pipeline.name();
-    boolean hasFailed = pipeline.state() == PipelineStatus.State.FAILED;
-    return Optional.of(
-        new Finding(
-            hasFailed ? Finding.Severity.CRITICAL : Finding.Severity.WARNING,
-            Finding.Subject.PIPELINE,
-            List.of(name),
-            "Pipeline %s %s %s"
-                .formatted(
-                    name,
-                    hasFailed ? "has" : "is",
-                    pipeline.state().name().toLowerCase(Locale.ROOT)),
-            cause,
-            "To see the error, open the pipeline or run `bin/milena connect status %s%s`."
-                .formatted(pipeline.name(), isDefault ? "" : " --group " + group.name()),
-            null));
+    return pending;
   }
 }

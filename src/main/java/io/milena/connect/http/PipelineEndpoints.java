@@ -39,7 +39,7 @@ public final class PipelineEndpoints {
   private final Bodies bodies;
 
   public PipelineEndpoints(HttpServices http) {
-    this.workers = new WorkerCalls(http.node(), http.records().tails(), http.producer());
+    this.workers = new WorkerCalls(http);
     this.bodies = http.bodies();
   }
 

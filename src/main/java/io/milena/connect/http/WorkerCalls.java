@@ -16,15 +16,22 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.KafkaApis;
 import io.milena.http.PartitionOffsets;
+import io.milena.http.port.HttpServices;
 import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.records.Tails;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -43,16 +50,21 @@ final class WorkerCalls {
   private static final Duration POLL_PAUSE = Duration.ofMillis(200);
   private static final int WAITING_MAX = 16;
 
+  /** The prefix of the key of a connector's status, which is null once the connector is removed. */
+  private static final String CONNECTOR_STATUS = "status-connector-";
+
   private final HttpNode node;
   private final Tails tails;
   private final RecordProducer producer;
+  private final KafkaApis ownApis;
   private final SharedBudget waiting =
       new SharedBudget(WAITING_MAX, "requests that wait for Connect workers");
 
-  WorkerCalls(HttpNode node, Tails tails, RecordProducer producer) {
-    this.node = node;
-    this.tails = tails;
-    this.producer = producer;
+  WorkerCalls(HttpServices http) {
+    node = http.node();
+    tails = http.records().tails();
+    producer = http.producer();
+    ownApis = http.apis();
   }
 
   private static WorkerGroup group(Exchange exchange) {
@@ -81,7 +93,52 @@ final class WorkerCalls {
                 reports.partition(),
                 offsets.getOrDefault(reports, Long.MAX_VALUE),
                 record -> Messages.read(Utils.toNullableArray(record.value()), WorkerReport.class)))
-        .thenApply(tail -> Overview.of(tail.found()));
+        .thenApply(tail -> Overview.of(tail.found()))
+        .thenCompose(overview ->
+            overview.workers().isEmpty()
+                ? withoutWorkers(group)
+                : CompletableFuture.completedFuture(overview));
+  }
+
+  /**
+   * Finds a group's pipelines in Connect's status topic, because reports expire. The node reads it
+   * with its own permissions: it returns only the names, which the reports would have shown.
+   */
+  private CompletionStage<Overview> withoutWorkers(WorkerGroup group) {
+    MetadataImage image = node.metadata().image();
+    TopicImage topic = image.topic(group.statusTopic());
+    Set<String> names = new ConcurrentSkipListSet<>();
+    CompletionStage<?> all = CompletableFuture.completedFuture(null);
+    if (topic != null && PipelineDiagnosis.ownerOf(topic.name(), image).isPresent()) {
+      for (int partition : IntStream.range(0, topic.partitions().size()).toArray()) {
+        all = all.thenCompose(_ -> readNames(topic, partition, 0, names));
+      }
+    }
+    return all.thenApply(_ -> Overview.withoutWorkers(group, names));
+  }
+
+  private CompletionStage<Boolean> readNames(
+      TopicImage topic, int partition, long from, Set<String> names) {
+    return tails
+        .read(
+            ownApis,
+            topic,
+            partition,
+            from,
+            record ->
+                Optional.ofNullable(record.key())
+                    .map(Utils::utf8)
+                    .filter(key -> key.startsWith(CONNECTOR_STATUS))
+                    .map(key ->
+                        Map.entry(key.substring(CONNECTOR_STATUS.length()), record.hasValue())))
+        .thenCompose(tail -> {
+          for (Map.Entry<String, Boolean> status : tail.found()) {
+            var _ = status.getValue() ? names.add(status.getKey()) : names.remove(status.getKey());
+          }
+          return tail.next() > from
+              ? readNames(topic, partition, tail.next(), names)
+              : CompletableFuture.completedFuture(true);
+        });
   }
 
   /**

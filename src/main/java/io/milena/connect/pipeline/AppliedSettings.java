@@ -28,7 +28,17 @@ public final class AppliedSettings {
    */
   public static final String UNCOPIED_TABLES = "milena.uncopied.tables";
 
+  /** The replication slot that a PostgreSQL source has created; empty if it existed before. */
+  public static final String CREATED_SLOT = "milena.created.slot";
+
+  /** The publication that a PostgreSQL source has created; empty if it existed before. */
+  public static final String CREATED_PUBLICATION = "milena.created.publication";
+
   private static final String CHECKSUM = "milena.checksum";
+
+  /** The settings in which the worker records a connector's history. No file has them. */
+  private static final Set<String> HISTORY =
+      Set.of(UNCOPIED_TABLES, CREATED_SLOT, CREATED_PUBLICATION, ExactCopy.REQUESTS);
 
   private AppliedSettings() {}
 
@@ -40,7 +50,18 @@ public final class AppliedSettings {
 
   /** Removes the settings of this class. */
   static void removeFrom(Map<String, String> settings) {
-    settings.keySet().removeAll(Set.of(DIRECTORY, CHECKSUM, UNCOPIED_TABLES));
+    settings.keySet().removeAll(Set.of(DIRECTORY, CHECKSUM));
+    settings.keySet().removeAll(HISTORY);
+  }
+
+  /** Passes a connector's history on to the configuration that replaces it. */
+  public static void keepHistory(Map<String, String> running, Map<String, String> wanted) {
+    HISTORY.stream()
+        .filter(running::containsKey)
+        .forEach(setting -> wanted.put(setting, running.get(setting)));
+    if (!DebeziumSettings.copiesRowsOnce(wanted)) {
+      wanted.remove(UNCOPIED_TABLES);
+    }
   }
 
   /** Records that a configuration differs from the file that it came from. */
@@ -69,7 +90,7 @@ public final class AppliedSettings {
         .sorted()
         .filter(setting ->
             !setting.equals(CHECKSUM)
-                && !setting.equals(UNCOPIED_TABLES)
+                && !HISTORY.contains(setting)
                 && !Objects.equals(running.get(setting), wanted.get(setting)))
         .map(setting ->
             secrets.isSecret(setting, running.get(setting))
@@ -86,7 +107,7 @@ public final class AppliedSettings {
   private static String checksum(Map<String, String> settings) {
     Map<String, String> sorted = new TreeMap<>(settings);
     sorted.remove(CHECKSUM);
-    sorted.remove(UNCOPIED_TABLES);
+    sorted.keySet().removeAll(HISTORY);
     return crc(sorted.toString());
   }
 

@@ -35,7 +35,17 @@ public final class Causes {
               "This sink needs records with keys and schemas: configure the source to write them,"
                   + " and keep schemas.enable = true on both sides"),
           new Remedy(
-              "no longer available on the server|Could not find first log file",
+              "which is not a valid date",
+              "Correct such dates and run 'bin/milena connect reset NAME', or set"
+                  + " time.precision.mode = structured to copy them as they are"),
+          new Remedy(
+              "(?i)Failed to properly convert data value .* of type _?(numeric|decimal)",
+              "A NUMERIC that is NaN or infinite can be copied only with decimal.handling.mode ="
+                  + " string. Set that, or correct such values and run 'bin/milena connect reset"
+                  + " NAME'"),
+          new Remedy(
+              "no longer available on the server|Could not find first log file|can no longer (get"
+                  + " changes from|access) replication slot",
               "The database has purged the log that the connector needs next: run 'bin/milena"
                   + " connect reset' to copy everything again"),
           new Remedy(

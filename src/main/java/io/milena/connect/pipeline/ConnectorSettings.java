@@ -94,6 +94,7 @@ public final class ConnectorSettings {
     DebeziumSettings.database(specified)
         .ifPresent(
             database -> DebeziumSettings.addDefaults(all, database, pipeline, group, credentials));
+    ExactCopy.addDefaults(all, specified, running);
     exactValues(specified)
         .forEach((setting, value) -> {
           if (isNew || running.containsKey(setting)) {
@@ -179,7 +180,7 @@ public final class ConnectorSettings {
   }
 
   /** Returns the consumer group of a sink with the given settings. */
-  static String consumerGroup(Map<String, String> settings) {
+  public static String consumerGroup(Map<String, String> settings) {
     return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
   }
 }

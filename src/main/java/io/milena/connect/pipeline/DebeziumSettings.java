@@ -31,7 +31,7 @@ public final class DebeziumSettings {
   private DebeziumSettings() {}
 
   /** Returns the database of a Debezium source, as it is spelled in the connector's class name. */
-  static Optional<String> database(Map<String, String> settings) {
+  public static Optional<String> database(Map<String, String> settings) {
     Matcher debezium = DEBEZIUM.matcher(settings.getOrDefault(Pipeline.CONNECTOR, ""));
     return debezium.matches() ? Optional.of(debezium.group(1)) : Optional.empty();
   }
@@ -91,8 +91,8 @@ public final class DebeziumSettings {
     all.put("poll.interval.ms", "50");
     if (database.equals("Postgres")) {
       all.put("plugin.name", "pgoutput");
-      all.put("slot.name", slot(name));
-      all.put("publication.name", slot(name));
+      all.put("slot.name", defaultSlot(group, pipeline.name()));
+      all.put("publication.name", defaultSlot(group, pipeline.name()));
       // A publication for all tables would require a superuser.
       all.put("publication.autocreate.mode", "filtered");
       addReselection(all, pipeline.settings());
@@ -142,7 +142,8 @@ public final class DebeziumSettings {
    * and underscores. Two pipelines that shared a slot would each miss the changes that the other
    * has read.
    */
-  private static String slot(String name) {
+  public static String defaultSlot(WorkerGroup group, String pipeline) {
+    String name = group.qualified(pipeline);
     String slot = POSTGRES_PREFIX + name;
     return slot.matches("[a-z0-9_]{1,63}")
         ? slot

@@ -62,6 +62,13 @@ public record RequiredAcl(String setting, ResourcePattern resource, List<AclOper
     return isSink ? ofSink(settings) : ofSource(group, settings);
   }
 
+  /** Returns what a source does with the topics of its records. An exact copy reads their keys. */
+  public static AclOperation[] onRows(Map<String, String> settings) {
+    return ExactCopy.copiesTables(settings)
+        ? new AclOperation[] {CREATE, READ, WRITE, DESCRIBE_CONFIGS}
+        : new AclOperation[] {CREATE, WRITE};
+  }
+
   private static List<RequiredAcl> ofSink(Map<String, String> settings) {
     List<RequiredAcl> needs = new ArrayList<>();
     Pipeline.items(settings, "topics")
@@ -94,8 +101,12 @@ public record RequiredAcl(String setting, ResourcePattern resource, List<AclOper
           .forEach(topic -> needs.add(named(setting, TOPIC, topic, CREATE, WRITE)));
     }
     for (String prefix : Pipeline.items(settings, "topic.prefix")) {
-      needs.add(prefixed("topic.prefix", TOPIC, prefix + ".", CREATE, WRITE));
-      if (settings.containsKey("heartbeat.interval.ms")) {
+      needs.add(prefixed("topic.prefix", TOPIC, prefix + ".", onRows(settings)));
+      if (ExactCopy.copiesTables(settings)) {
+        needs.add(named("topic.prefix", TOPIC, ExactCopy.heartbeatTopic(settings), CREATE, WRITE));
+      }
+      if (settings.containsKey("heartbeat.interval.ms")
+          && !ExactCopy.HEARTBEATS.equals(settings.get("topic.heartbeat.prefix"))) {
         needs.add(
             named("heartbeat.interval.ms", TOPIC, "__debezium-heartbeat." + prefix, CREATE, WRITE));
       }

@@ -60,6 +60,11 @@ public record WorkerGroup(String name) {
         "offset.storage.topic",
         name + "-offsets",
         "status.storage.topic",
-        name + "-status");
+        statusTopic());
+  }
+
+  /** Returns the topic in which Connect stores the status of connectors and tasks. */
+  public String statusTopic() {
+    return name + "-status";
   }
 }

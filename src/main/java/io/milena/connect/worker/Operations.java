@@ -6,29 +6,30 @@ import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.AppliedSettings;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.DebeziumSettings;
+import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.PipelineFile;
 import io.milena.connect.pipeline.Secrets;
 import io.milena.connect.pipeline.WorkerDirectory;
-import io.milena.connect.pipeline.cdc.PostgresRules;
+import io.milena.connect.pipeline.cdc.PostgresObjects;
 import io.milena.connect.pipeline.message.Verdict;
 import io.milena.connect.pipeline.message.Verdict.Change;
 import io.milena.connect.pipeline.message.WorkerRequest;
 import io.milena.connect.pipeline.message.WorkerResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.connect.runtime.Herder;
-import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
 import org.apache.kafka.connect.runtime.rest.errors.ConnectRestException;
+import org.apache.kafka.connect.runtime.standalone.StandaloneConfig;
 import org.apache.kafka.connect.util.LoggingContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,11 +42,13 @@ final class Operations {
   private final DryRunContext worker;
   private final Herder herder;
   private final LocalRestClient rest;
+  private final Connectors connectors;
 
   Operations(DryRunContext worker, LocalRestClient rest) {
     this.worker = worker;
     this.herder = worker.herder();
     this.rest = rest;
+    connectors = new Connectors(herder, rest);
   }
 
   WorkerResponse handle(WorkerRequest request) throws InterruptedException {
@@ -59,15 +62,25 @@ final class Operations {
           return WorkerResponse.success(verdicts);
         }
         case DESCRIBE -> {
-          return new WorkerResponse(200, "", List.of(), List.of(stored(name).describe()));
+          return new WorkerResponse(
+              200, "", List.of(), List.of(stored(name).describe()), List.of());
         }
         case EDIT, EDIT_DRY_RUN -> {
           return WorkerResponse.success(List.of(edit(request)));
         }
+        case VERIFY, REPAIR -> {
+          boolean repairs = request.action() == WorkerRequest.Action.REPAIR;
+          return new WorkerResponse(
+              200,
+              "",
+              List.of(),
+              List.of(),
+              new Verification(worker, connectors, repairs).of(existing(name)));
+        }
         case RESTART -> rest.call("POST", existing(name), "/restart?includeTasks=true", null);
         case PAUSE -> herder.pauseConnector(existing(name));
         case RESUME -> herder.resumeConnector(existing(name));
-        case RESET -> reset(existing(name));
+        case RESET -> connectors.reset(existing(name));
         case REMOVE -> {
           return WorkerResponse.success(List.of(remove(existing(name))));
         }
@@ -141,13 +154,15 @@ final class Operations {
               .formatted(pipeline.declaredName()));
     }
     Map<String, String> wanted = worker.connectorSettings(pipeline, running);
-    addUncopied(wanted, Pipeline.items(running, AppliedSettings.UNCOPIED_TABLES));
+    AppliedSettings.keepHistory(running, wanted);
     if (isEdit && !home.isEmpty() && !running.equals(wanted)) {
       AppliedSettings.markEdited(wanted);
     }
     boolean isSame = running.equals(wanted) && pipeline.errors().isEmpty();
     DryRun.Result result = isSame && !isDryRun ? DryRun.Result.NONE : dryRun.of(pipeline, running);
     addUncopied(wanted, result.uncopiedTables());
+    ExactCopy.request(wanted, result.tablesToCopy(), Uuid.randomUuid().toString());
+    recordCreated(running, wanted, result.toCreate());
     Change change = running.isEmpty() ? Change.CREATED : Change.CHANGED;
     if (isSame) {
       change = Change.UNCHANGED;
@@ -157,7 +172,7 @@ final class Operations {
     } else if (!isDryRun) {
       try {
         createSchemaHistory(wanted);
-        rest.call("PUT", pipeline.name(), "/config", wanted);
+        connectors.configure(pipeline.name(), wanted);
       } catch (ConnectRestException e) {
         return rejected(pipeline, String.valueOf(e.getMessage()).replace('\n', ' '));
       }
@@ -168,8 +183,13 @@ final class Operations {
         pipeline.file().fileName(),
         change,
         change == Change.CHANGED
-            ? AppliedSettings.differences(
-                running, wanted, new StoredPipeline(worker, running).secrets())
+            ? Stream.concat(
+                    AppliedSettings.differences(
+                        running, wanted, new StoredPipeline(worker, running).secrets())
+                        .stream(),
+                    result.tablesToCopy().stream()
+                        .map("the existing rows of %s are copied"::formatted))
+                .toList()
             : List.of(),
         change == Change.CHANGED
             ? Stream.concat(result.findings().stream(), leftovers(running, wanted).stream())
@@ -224,8 +244,24 @@ final class Operations {
     }
   }
 
+  /**
+   * A standalone worker forgets its connectors, so only the default names can show what is its own.
+   */
+  private void recordCreated(
+      Map<String, String> running, Map<String, String> wanted, PostgresObjects toCreate) {
+    if (DebeziumSettings.isPostgresSource(wanted)) {
+      boolean mayHaveRun = running.isEmpty() && worker.settings() instanceof StandaloneConfig;
+      toCreate
+          .or(PostgresObjects.ownedBy(mayHaveRun ? wanted : running, worker.group()))
+          .recordIn(wanted);
+    }
+  }
+
   private static List<Finding> leftovers(Map<String, String> before, Map<String, String> after) {
-    return PostgresRules.leftovers(before, after).stream()
+    return PostgresObjects.usedBy(before)
+        .without(PostgresObjects.usedBy(after))
+        .leftovers(before)
+        .stream()
         .map(text -> new Finding(Finding.Step.CONNECTION, Finding.Severity.WARNING, 0, text))
         .toList();
   }
@@ -253,8 +289,8 @@ final class Operations {
       if (isFrom(name, directory) && files.stream().noneMatch(file -> file.name().equals(name))) {
         verdicts.add(
             isDryRun
-                ? removal(name)
-                : delete(name, "Removed, because its file was deleted; its offsets are kept"));
+                ? new Removal(worker, connectors, rest, name).preview()
+                : delete(name, "Removed, because its file was deleted"));
       }
     }
     return verdicts;
@@ -273,45 +309,27 @@ final class Operations {
           "the worker watches %s and would recreate %s: delete its file from that directory"
               .formatted(followed, name));
     }
-    return delete(name, "Removed on request; its offsets are kept");
+    return delete(name, "Removed on request");
   }
 
   private Verdict delete(String name, String message) throws InterruptedException {
-    Verdict verdict = removal(name);
-    rest.call("DELETE", name, "", null);
-    log(name, message);
+    Verdict verdict = new Removal(worker, connectors, rest, name).run();
+    log(
+        name,
+        message
+            + "; "
+            + (verdict.differences().isEmpty()
+                ? "its offsets are kept"
+                : String.join("; ", verdict.differences())));
     try (LoggingContext _ = WorkerLogs.of(name)) {
       verdict.findings().forEach(finding -> LOG.warn("{}", finding.text()));
     }
     return verdict;
   }
 
-  private Verdict removal(String name) {
-    return Verdict.removed(name, leftovers(running(name), Map.of()));
-  }
-
-  private void reset(String name) throws InterruptedException {
-    String before = herder.connectorStatus(name).connector().state();
-    rest.call("PUT", name, "/stop", null);
-    try {
-      rest.call("DELETE", name, "/offsets", null);
-      Map<String, String> settings = new HashMap<>(running(name));
-      if (settings.remove(AppliedSettings.UNCOPIED_TABLES) != null) {
-        rest.call("PUT", name, "/config", settings);
-      }
-    } finally {
-      if (before.equals("PAUSED")) {
-        herder.pauseConnector(name);
-      } else if (!before.equals("STOPPED")) {
-        herder.resumeConnector(name);
-      }
-    }
-  }
-
   /** Returns a connector's settings; empty if the connector does not exist. */
   Map<String, String> running(String name) {
-    ConnectorInfo connector = herder.connectorInfo(name);
-    return connector == null ? Map.of() : connector.config();
+    return connectors.running(name);
   }
 
   private String existing(String name) {

@@ -1,8 +1,10 @@
 package io.milena.connect.worker;
 
+import io.milena.connect.copy.source.SourceGauge;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.AppliedSettings;
 import io.milena.connect.pipeline.ConnectorSettings;
+import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.KnownConnector;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.message.PipelineStatus;
@@ -44,9 +46,15 @@ final class Supervisor {
   private final Herder herder;
   private final TaskErrorAppender taskErrors;
   private final SkippedRecords skipped;
+  private final PipelineProbes probes;
   private final Map<Origin, TaskMonitor> watches = new HashMap<>();
 
-  Supervisor(DryRunContext worker, TaskErrorAppender taskErrors, SkippedRecords skipped) {
+  Supervisor(
+      DryRunContext worker,
+      TaskErrorAppender taskErrors,
+      SkippedRecords skipped,
+      PipelineProbes probes) {
+    this.probes = probes;
     this.skipped = skipped;
     this.worker = worker;
     this.herder = worker.herder();
@@ -74,9 +82,7 @@ final class Supervisor {
     Map<String, PipelineStatus> all = new TreeMap<>();
     connectors.forEach((name, connector) -> all.put(name, status(connector, letters)));
     rejected.forEach((name, fault) -> {
-      PipelineStatus status =
-          all.getOrDefault(
-              name, new PipelineStatus(name, "", "", List.of(), "", 0, Map.of(), "", List.of()));
+      PipelineStatus status = all.getOrDefault(name, PipelineStatus.named(name));
       Part file =
           new Part(
               "file",
@@ -104,7 +110,11 @@ final class Supervisor {
           .ifPresent(status -> parts.add(part(new Origin(name, task.task()), status)));
     }
     List<String> topics =
-        herder.connectorActiveTopics(name).topics().stream().sorted().limit(TOPICS_MAX).toList();
+        herder.connectorActiveTopics(name).topics().stream()
+            .filter(topic -> !topic.startsWith(ExactCopy.HEARTBEATS))
+            .sorted()
+            .limit(TOPICS_MAX)
+            .toList();
     long deadLetters = letters.getOrDefault(deadLetterTopic(connector), 0L);
     return new PipelineStatus(
         name,
@@ -117,7 +127,8 @@ final class Supervisor {
         withLoss(
             connector,
             note(connector, topics.isEmpty() && deadLetters == 0 && skipped.of(name).isEmpty())),
-        parts);
+        parts,
+        probes.of(connector));
   }
 
   /** Prefixes a note with a warning if skipped records are not in a dead-letter topic. */
@@ -145,7 +156,7 @@ final class Supervisor {
     return String.join("; ", notes);
   }
 
-  private static String note(ConnectorInfo connector, boolean hasSeenNothing) {
+  private String note(ConnectorInfo connector, boolean hasSeenNothing) {
     Map<String, String> settings = connector.config();
     if (!AppliedSettings.isAsApplied(settings)) {
       return "created or changed through the REST API or the console: 'bin/milena connect apply"
@@ -154,6 +165,10 @@ final class Supervisor {
     String uncopied = settings.get(AppliedSettings.UNCOPIED_TABLES);
     if (uncopied != null) {
       return AppliedSettings.uncopiedNote(connector.name(), uncopied);
+    }
+    String activity = probes.gauge(connector.name()).map(SourceGauge::activity).orElse("");
+    if (!activity.isEmpty()) {
+      return activity;
     }
     return hasSeenNothing && connector.type() == ConnectorType.SINK
         ? "no records received from %s yet"
@@ -169,7 +184,7 @@ final class Supervisor {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     return watches
         .computeIfAbsent(origin, _ -> new TaskMonitor(herder, taskErrors, origin, nowMs))
-        .poll(status, nowMs);
+        .poll(status, probes.gauge(origin.pipeline()), nowMs);
   }
 
   private static String deadLetterTopic(ConnectorInfo connector) {

@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.connect.copy.source.SourceGauge;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.RestartBackoff;
@@ -9,6 +10,7 @@ import io.milena.connect.worker.WorkerLogs.Origin;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -81,8 +83,8 @@ final class TaskMonitor {
   }
 
   /** Returns the current status, and restarts the connector or task if a retry is due. */
-  Part poll(AbstractStatus<?> status, long nowMs) {
-    long total = measure(nowMs);
+  Part poll(AbstractStatus<?> status, Optional<SourceGauge> gauge, long nowMs) {
+    long total = measure(gauge, nowMs);
     Part plain = plain(origin, status);
     State state = plain.state();
     String cause = "";
@@ -213,10 +215,13 @@ final class TaskMonitor {
     }
   }
 
-  private long measure(long nowMs) {
+  private long measure(Optional<SourceGauge> gauge, long nowMs) {
+    // Connect's own count includes heartbeats.
     long total =
-        metric("source-task-metrics", "source-record-write-total")
-            + metric("sink-task-metrics", "sink-record-send-total");
+        gauge.isPresent() && origin.task() != Origin.CONNECTOR
+            ? gauge.get().records()
+            : metric("source-task-metrics", "source-record-write-total")
+                + metric("sink-task-metrics", "sink-record-send-total");
     if (total > records) {
       taskErrors.clear(origin);
     }

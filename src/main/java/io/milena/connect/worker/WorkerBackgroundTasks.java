@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.connect.copy.source.SourceGauge;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.KnownConnector;
 import io.milena.connect.pipeline.WorkerDirectory;
@@ -41,6 +42,7 @@ final class WorkerBackgroundTasks {
   private final WorkerTopics topics;
   private final Operations operations;
   private final Supervisor supervisor;
+  private final PipelineProbes probes;
   private final SkippedRecords skipped;
   private final Optional<PipelineDirectoryWatcher> directory;
   private final Semaphore requests = new Semaphore(REQUESTS_MAX);
@@ -51,13 +53,15 @@ final class WorkerBackgroundTasks {
       WorkerTopics topics,
       Operations operations,
       TaskErrorAppender taskErrors,
-      SkippedRecords skipped) {
+      SkippedRecords skipped,
+      Map<String, SourceGauge> gauges) {
     this.skipped = skipped;
+    probes = new PipelineProbes(worker, gauges);
     worker.herder().connectMetrics().metrics().addReporter(skipped);
     this.worker = worker;
     this.topics = topics;
     this.operations = operations;
-    supervisor = new Supervisor(worker, taskErrors, skipped);
+    supervisor = new Supervisor(worker, taskErrors, skipped, probes);
     String followed = worker.settings().originalsStrings().get(WorkerDirectory.PIPELINES);
     directory =
         followed == null
@@ -73,6 +77,8 @@ final class WorkerBackgroundTasks {
   List<PipelineStatus> begin() throws InterruptedException {
     Runtime.getRuntime().addShutdownHook(new Thread(this::leave, "milena-worker-shutdown"));
     repeat("reports", WorkerReport.INTERVAL, this::report);
+    repeat("topic-probes", PipelineProbes.INTERVAL, probes::probeTopics);
+    repeat("slot-probes", PipelineProbes.INTERVAL.multipliedBy(2), probes::probeSlots);
     repeat(
         "requests",
         Duration.ZERO,

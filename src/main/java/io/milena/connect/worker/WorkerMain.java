@@ -7,6 +7,7 @@ import io.milena.common.files.PidFile;
 import io.milena.common.files.PropertiesFile;
 import io.milena.common.files.TemporaryDirectory;
 import io.milena.connect.converters.ClusterRegistry;
+import io.milena.connect.copy.source.SourceGauge;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.WorkerDirectory;
@@ -20,12 +21,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.connect.cli.ConnectDistributed;
-import org.apache.kafka.connect.cli.ConnectStandalone;
 import org.apache.kafka.connect.runtime.Connect;
 import org.apache.kafka.connect.runtime.WorkerConfig;
 import org.apache.kafka.connect.runtime.distributed.DistributedConfig;
@@ -95,8 +95,8 @@ public final class WorkerMain {
     WorkerTopics topics = new WorkerTopics(group, admin, client);
     rejectMixedModes(topics.join(), given);
 
-    Connect<?> connect =
-        (isStandalone ? new ConnectStandalone() : new ConnectDistributed()).startConnect(given);
+    Map<String, SourceGauge> gauges = new ConcurrentHashMap<>();
+    Connect<?> connect = new WorkerStartup(given, client, gauges).start();
     // Connect's own hook stops the REST server. If Jetty's hook destroyed the server meanwhile,
     // Connect would wait for it forever, and never stop its tasks or commit their offsets.
     Runtime.getRuntime().removeShutdownHook(ShutdownThread.getInstance());
@@ -123,7 +123,8 @@ public final class WorkerMain {
                 topics,
                 new Operations(worker, new LocalRestClient(settings, address)),
                 taskErrors,
-                new SkippedRecords(worker.id(), directory.skippedRecords()))
+                new SkippedRecords(worker.id(), directory.skippedRecords()),
+                gauges)
             .begin();
     LOG.info("Worker {} of group {} is ready", worker.id(), group.name());
     String banner = banner(directory, address, pipelines);

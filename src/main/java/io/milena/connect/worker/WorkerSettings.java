@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.connect.copy.DetectingConverter;
 import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.WorkerDirectory;
@@ -14,15 +15,12 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
-import org.apache.kafka.connect.json.JsonConverter;
 
 /**
  * Builds a worker's configuration: the given settings, applied over defaults that work on any
  * cluster.
  */
 final class WorkerSettings {
-
-  private static final String JSON = JsonConverter.class.getName();
 
   private WorkerSettings() {}
 
@@ -37,7 +35,7 @@ final class WorkerSettings {
     all.put("plugin.discovery", PluginDiscovery.mode(Pipeline.items(given, "plugin.path")));
     all.put("offset.flush.interval.ms", "5000");
     for (String converter : List.of("key.converter", "value.converter")) {
-      all.put(converter, JSON);
+      all.put(converter, DetectingConverter.class.getName());
       all.put(converter + ".replace.null.with.default", "false");
     }
     addGroup(all, group(given));

@@ -3,6 +3,7 @@ package io.milena.connect.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.connect.pipeline.message.PipelineHealth;
 import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.node.TestNode;
 import java.nio.file.Path;
@@ -27,7 +28,17 @@ class DeadLettersTest {
         producer.send(new ProducerRecord<>("a-errors", new byte[1])).get();
       }
       PipelineStatus status =
-          new PipelineStatus("a", "sink", "", List.of(), "a-errors", 1, Map.of(), "", List.of());
+          new PipelineStatus(
+              "a",
+              "sink",
+              "",
+              List.of(),
+              "a-errors",
+              1,
+              Map.of(),
+              "",
+              List.of(),
+              PipelineHealth.UNKNOWN);
       try (DeadLetters first = new DeadLetters(workers, status);
           DeadLetters second = new DeadLetters(workers, status)) {
         first.remove(_ -> true, _ -> true);
@@ -54,7 +65,16 @@ class DeadLettersTest {
           new DeadLetters(
               CommandLine.populateCommand(new Workers(), "--bootstrap", node.bootstrap()),
               new PipelineStatus(
-                  "a", "sink", "", List.of(), "a-errors", 2, Map.of(), "", List.of()))) {
+                  "a",
+                  "sink",
+                  "",
+                  List.of(),
+                  "a-errors",
+                  2,
+                  Map.of(),
+                  "",
+                  List.of(),
+                  PipelineHealth.UNKNOWN))) {
         Predicate<DeadLetterRecord> outdated = letters.outdated(_ -> true);
         List<Boolean> verdicts = new ArrayList<>();
         letters.forEach(letter -> verdicts.add(outdated.test(letter)));

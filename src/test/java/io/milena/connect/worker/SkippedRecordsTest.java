@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.connect.pipeline.message.Overview;
+import io.milena.connect.pipeline.message.PipelineHealth;
 import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.connect.search.SearchSinkTask;
@@ -135,7 +136,18 @@ class SkippedRecordsTest {
         false,
         false,
         List.of(),
-        List.of(new PipelineStatus("p", "source", "C", List.of(), "", 0, skipped, "", List.of())));
+        List.of(
+            new PipelineStatus(
+                "p",
+                "source",
+                "C",
+                List.of(),
+                "",
+                0,
+                skipped,
+                "",
+                List.of(),
+                PipelineHealth.UNKNOWN)));
   }
 
   private void runTask(

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -75,41 +74,6 @@ public final class PostgresRules {
       rules.checkGeneratedColumns();
     }
     return List.copyOf(rules.problems);
-  }
-
-  /**
-   * Describes the replication slot and the publication that a source leaves in its database.
-   *
-   * @param before the settings of the connector
-   * @param after its new settings; empty if it is removed
-   */
-  public static Optional<String> leftovers(Map<String, String> before, Map<String, String> after) {
-    if (!DebeziumSettings.isPostgresSource(before)
-        || "initial_only".equals(before.get("snapshot.mode"))) {
-      return Optional.empty();
-    }
-    // The defaults are Debezium's, for connectors that were created through the REST API.
-    String slot = before.getOrDefault("slot.name", "debezium");
-    String publication = before.getOrDefault("publication.name", "dbz_publication");
-    List<String> statements = new ArrayList<>();
-    if (!slot.equals(after.get("slot.name"))
-        && !Boolean.parseBoolean(before.get("slot.drop.on.stop"))) {
-      statements.add(
-          "the replication slot %1$s, for which the server retains its log until the disk is full: SELECT pg_drop_replication_slot('%1$s');"
-              .formatted(slot));
-    }
-    if (!publication.equals(after.get("publication.name"))
-        && "pgoutput".equals(before.get("plugin.name"))) {
-      statements.add("the publication %1$s: DROP PUBLICATION %1$s;".formatted(publication));
-    }
-    return statements.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "unless you still need them, drop what remains in the PostgreSQL database %s on %s: %s"
-                .formatted(
-                    before.get("database.dbname"),
-                    before.get("database.hostname"),
-                    String.join(" and ", statements)));
   }
 
   private void checkPublication(Map<String, String> running) {

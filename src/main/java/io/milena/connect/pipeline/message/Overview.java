@@ -6,6 +6,7 @@ import io.milena.common.Ranges;
 import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.PipelineStatus.Part;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,8 +22,18 @@ import org.apache.kafka.common.TopicPartition;
  * The status of a worker group, assembled from the workers' reports.
  *
  * @param workers the latest report of each live worker, the most recent last
+ * @param unattended the pipelines of a group that has no live worker
  */
-public record Overview(List<WorkerReport> workers) {
+public record Overview(List<WorkerReport> workers, List<PipelineStatus> unattended) {
+
+  /** Returns the overview of a group whose pipelines wait for a worker to be started. */
+  public static Overview withoutWorkers(WorkerGroup group, Collection<String> pipelines) {
+    Part waiting =
+        new Part("connector", "", PipelineStatus.State.WAITING, 0, 0, group.noWorkerMessage());
+    return new Overview(
+        List.of(),
+        pipelines.stream().map(name -> PipelineStatus.named(name).with(List.of(waiting))).toList());
+  }
 
   /**
    * Builds an overview from the reports of the last {@link WorkerReport#LIFETIME}, in offset order.
@@ -30,7 +41,8 @@ public record Overview(List<WorkerReport> workers) {
   public static Overview of(List<WorkerReport> reports) {
     SequencedMap<String, WorkerReport> last = new LinkedHashMap<>();
     reports.forEach(report -> last.putLast(report.worker(), report));
-    return new Overview(last.values().stream().filter(report -> !report.leaving()).toList());
+    return new Overview(
+        last.values().stream().filter(report -> !report.leaving()).toList(), List.of());
   }
 
   /** Reads the recent reports. The consumer is reassigned to the reports topic. */
@@ -81,6 +93,9 @@ public record Overview(List<WorkerReport> workers) {
    * worker that runs it.
    */
   public List<PipelineStatus> pipelines() {
+    if (workers.isEmpty()) {
+      return unattended;
+    }
     Map<String, PipelineStatus> newest = new TreeMap<>();
     Map<String, Map<String, Part>> parts = new HashMap<>();
     for (WorkerReport report : workers) {

@@ -20,6 +20,7 @@ import java.util.TreeMap;
  *     letters, by the worker that skipped them; absent in the reports of older workers
  * @param note additional information; may be empty
  * @param parts the connector and its tasks
+ * @param health absent in the reports of older workers
  */
 public record PipelineStatus(
     String name,
@@ -30,7 +31,14 @@ public record PipelineStatus(
     long deadLetters,
     @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Long> skippedByWorker,
     String note,
-    List<Part> parts) {
+    List<Part> parts,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) PipelineHealth health) {
+
+  /** Returns the status of a pipeline of which only the name is known. */
+  public static PipelineStatus named(String name) {
+    return new PipelineStatus(
+        name, "", "", List.of(), "", 0, Map.of(), "", List.of(), PipelineHealth.UNKNOWN);
+  }
 
   /** The states, from best to worst. A pipeline has the state of its worst part. */
   public enum State {
@@ -95,7 +103,16 @@ public record PipelineStatus(
   /** Returns a copy with the given parts. */
   public PipelineStatus with(List<Part> others) {
     return new PipelineStatus(
-        name, type, connector, topics, deadLetterTopic, deadLetters, skippedByWorker, note, others);
+        name,
+        type,
+        connector,
+        topics,
+        deadLetterTopic,
+        deadLetters,
+        skippedByWorker,
+        note,
+        others,
+        health);
   }
 
   /** Returns this status with the larger of its own and an earlier report's skipped counts. */
@@ -103,6 +120,15 @@ public record PipelineStatus(
     Map<String, Long> merged = new TreeMap<>(skippedByWorker);
     earlier.skippedByWorker.forEach((worker, count) -> merged.merge(worker, count, Math::max));
     return new PipelineStatus(
-        name, type, connector, topics, deadLetterTopic, deadLetters, merged, note, parts);
+        name,
+        type,
+        connector,
+        topics,
+        deadLetterTopic,
+        deadLetters,
+        merged,
+        note,
+        parts,
+        health.mergedWith(earlier.health));
   }
 }

@@ -38,9 +38,14 @@ public record Verdict(
    */
   public record Stage(String name, String topic, String key, String value) {}
 
-  /** Returns the verdict for a removed connector, with warnings about what it leaves behind. */
-  public static Verdict removed(String name, List<Finding> warnings) {
-    return new Verdict(name, name, Change.REMOVED, List.of(), warnings, List.of());
+  /**
+   * Returns the verdict for a removed connector.
+   *
+   * @param dropped a line for each thing that is removed with it
+   * @param warnings what it leaves behind
+   */
+  public static Verdict removed(String name, List<String> dropped, List<Finding> warnings) {
+    return new Verdict(name, name, Change.REMOVED, dropped, warnings, List.of());
   }
 
   /** Returns all errors on one line, each with its file name and line number. */

@@ -38,7 +38,15 @@ public record WorkerRequest(String id, Action action, String subject, List<Pipel
      * Applies one file that may have hidden secrets. The subject is the revision that was edited.
      */
     EDIT,
-    EDIT_DRY_RUN
+    EDIT_DRY_RUN,
+    /** Returns {@link Comparison}s. */
+    VERIFY,
+    REPAIR;
+
+    /** Returns the time to wait for the response. A comparison reads whole tables. */
+    public Duration timeout() {
+      return this == VERIFY || this == REPAIR ? Duration.ofDays(1) : TIMEOUT;
+    }
   }
 
   /** Returns the response if the record with this key and value is the response to this request. */

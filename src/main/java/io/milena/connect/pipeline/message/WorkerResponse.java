@@ -12,20 +12,22 @@ import java.util.List;
  * @param errorMessage the error message, or empty on success
  * @param settings the result of {@link WorkerRequest.Action#DESCRIBE}; absent in the responses of
  *     older workers
+ * @param comparisons the result of {@link WorkerRequest.Action#VERIFY} and of a repair
  */
 public record WorkerResponse(
     int status,
     String errorMessage,
     List<Verdict> pipelines,
-    @JsonSetter(nulls = Nulls.AS_EMPTY) List<PipelineSettings> settings) {
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<PipelineSettings> settings,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<Comparison> comparisons) {
 
   /** Returns a successful response. */
   public static WorkerResponse success(List<Verdict> pipelines) {
-    return new WorkerResponse(200, "", pipelines, List.of());
+    return new WorkerResponse(200, "", pipelines, List.of(), List.of());
   }
 
   /** Returns an error response. */
   public static WorkerResponse error(int status, String errorMessage) {
-    return new WorkerResponse(status, errorMessage, List.of(), List.of());
+    return new WorkerResponse(status, errorMessage, List.of(), List.of(), List.of());
   }
 }

@@ -15,6 +15,7 @@ import io.milena.connect.pipeline.cdc.PostgresTable.Columns;
 import io.milena.connect.pipeline.cdc.PostgresTable.Identity;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -178,20 +179,23 @@ class PostgresRulesTest {
         .isEmpty();
   }
 
+  private static Optional<String> leftovers(Map<String, String> before, Map<String, String> after) {
+    return PostgresObjects.usedBy(before).without(PostgresObjects.usedBy(after)).leftovers(before);
+  }
+
   @Test
   void theSlotAndThePublicationAreNamedWhenTheyAreAbandoned() {
-    assertThat(PostgresRules.leftovers(settings(""), Map.of()))
+    assertThat(leftovers(settings(""), Map.of()))
         .get()
         .asString()
         .contains("pg_drop_replication_slot('milena_a')", "DROP PUBLICATION milena_a");
-    assertThat(PostgresRules.leftovers(settings(""), settings("slot.name=other")))
+    assertThat(leftovers(settings(""), settings("slot.name=other")))
         .get()
         .asString()
         .contains("milena_a")
         .doesNotContain("PUBLICATION");
-    assertThat(PostgresRules.leftovers(settings(""), settings("a=b"))).isEmpty();
-    assertThat(PostgresRules.leftovers(Map.of(Pipeline.CONNECTOR, "MySqlConnector"), Map.of()))
-        .isEmpty();
+    assertThat(leftovers(settings(""), settings("a=b"))).isEmpty();
+    assertThat(leftovers(Map.of(Pipeline.CONNECTOR, "MySqlConnector"), Map.of())).isEmpty();
   }
 
   @ParameterizedTest

@@ -22,7 +22,9 @@ class OverviewTest {
         false,
         false,
         List.of(),
-        List.of(new PipelineStatus("p", "sink", "C", List.of(), "", 0, Map.of(), "", parts)));
+        List.of(
+            new PipelineStatus(
+                "p", "sink", "C", List.of(), "", 0, Map.of(), "", parts, PipelineHealth.UNKNOWN)));
   }
 
   @Test

@@ -1,0 +1,368 @@
+package io.milena.connect.copy.source;
+
+import static java.util.Objects.requireNonNull;
+
+import io.milena.connect.copy.ChangeEvent;
+import io.milena.connect.copy.WorkerRuntime;
+import io.milena.connect.pipeline.DebeziumSettings;
+import io.milena.connect.pipeline.ExactCopy;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns the records of a Debezium source for PostgreSQL, MySQL or MariaDB into records that leave
+ * its topics equal to its tables.
+ *
+ * <p>An offset is stored only after the {@link Step}s that its change requires, so a task that
+ * restarts repeats the steps that it had not finished.
+ */
+public final class TableCapture implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TableCapture.class);
+
+  /** The longest wait for PostgreSQL's first record, which shows that new tables are published. */
+  private static final Duration PUBLICATION_WAIT = Duration.ofSeconds(30);
+
+  private final WorkerRuntime worker;
+  private final Map<String, String> settings;
+  private final TableTopics topics;
+  private final SourceOutput output;
+  private final OffsetStorageReader offsets;
+  private final SourceGauge gauge;
+  private final String heartbeatTopic;
+  private final boolean deletes;
+  private final UnaryOperator<SourceRecord> dates;
+  private final IncompleteRows incomplete;
+  private final Deque<SourceRecord> changes = new ArrayDeque<>();
+  private final Deque<Step> steps = new ArrayDeque<>();
+  private final Map<String, Schema> schemas = new HashMap<>();
+  private final Map<String, Set<String>> columns = new HashMap<>();
+  private final Map<String, String> requests = new TreeMap<>();
+  private final long startNanos = System.nanoTime();
+
+  /** The end offsets of the topics when the running snapshot began; null if none is running. */
+  private @Nullable Map<TopicPartition, Long> beforeSnapshot;
+
+  TableCapture(
+      WorkerRuntime worker,
+      Map<String, String> settings,
+      TableTopics topics,
+      SourceOutput output,
+      OffsetStorageReader offsets,
+      SourceGauge gauge) {
+    this.worker = worker;
+    this.settings = settings;
+    this.topics = topics;
+    this.output = output;
+    this.offsets = offsets;
+    this.gauge = gauge;
+    heartbeatTopic = ExactCopy.heartbeatTopic(settings);
+    deletes = ExactCopy.writesTombstones(settings);
+    dates = ZeroDates.of(settings);
+    incomplete = new IncompleteRows(settings);
+  }
+
+  /** Returns the source partition whose offset has the ID of a table's last finished request. */
+  public static Map<String, String> requestPartition(String table) {
+    return Map.of("milena", "request", "table", table);
+  }
+
+  static boolean isOwn(@Nullable Map<String, ?> partition) {
+    return partition != null && partition.containsKey("milena");
+  }
+
+  /** Prepares for the start of Debezium's task. */
+  void start() {
+    ExactCopy.requests(settings)
+        .forEach((table, id) -> {
+          if (topics.isCaptured(table)
+              && !Map.of("id", id).equals(offsets.offset(requestPartition(table)))) {
+            requests.put(table, id);
+          }
+        });
+    if (ExactCopy.hasCompleteSnapshot(settings)
+        && offsets.offset(Map.of("server", settings.get("topic.prefix"))) == null) {
+      PostgresSlot.dropBeforeSnapshot(worker, settings);
+      beginSnapshot();
+    }
+  }
+
+  /** Returns whether all accepted records have been returned. */
+  boolean isWaiting() {
+    return changes.isEmpty() && steps.isEmpty();
+  }
+
+  boolean isInSnapshot() {
+    return beforeSnapshot != null;
+  }
+
+  /** Takes the next records of Debezium's task. */
+  void accept(List<SourceRecord> records) {
+    changes.addAll(records);
+    if (isInSnapshot() || records.stream().anyMatch(TableCapture::isOfSnapshot)) {
+      return;
+    }
+    boolean arePublished =
+        !records.isEmpty()
+            || !DebeziumSettings.isPostgresSource(settings)
+            || System.nanoTime() - startNanos > PUBLICATION_WAIT.toNanos();
+    if (!requests.isEmpty() && arePublished) {
+      copy(Set.copyOf(requests.keySet()));
+      finishRequests();
+    }
+    Set<String> unresolved = incomplete.takeOverdue(records.isEmpty(), System.nanoTime());
+    if (!unresolved.isEmpty()) {
+      copy(unresolved);
+    }
+  }
+
+  /** Returns the next records to write. */
+  List<SourceRecord> next() throws InterruptedException {
+    while (!steps.isEmpty()) {
+      List<SourceRecord> records = steps.getFirst().next();
+      if (records != null) {
+        return records;
+      }
+      steps.removeFirst().close();
+    }
+    gauge.activity(isInSnapshot() ? "copying the existing rows" : "");
+    List<SourceRecord> batch = new ArrayList<>();
+    while (steps.isEmpty() && !changes.isEmpty()) {
+      process(changes.removeFirst(), batch);
+    }
+    return batch;
+  }
+
+  /** Adds a record to the batch, or adds the steps that must come before the next one. */
+  private void process(SourceRecord record, List<SourceRecord> batch) {
+    ChangeEvent event = ChangeEvent.of(record.value());
+    if (isOfSnapshot(record) && !isInSnapshot() && ExactCopy.hasCompleteSnapshot(settings)) {
+      beginSnapshot();
+    }
+    if (isInSnapshot()) {
+      processInSnapshot(record, event, batch);
+    } else if (heartbeatTopic.equals(record.topic())) {
+      batch.add(carrying(record));
+    } else if (event != null && event.operation().equals("t") && deletes) {
+      truncate(record, event.table());
+    } else if (event != null && addSteps(event)) {
+      changes.addFirst(record);
+    } else if (event == null || !incomplete.withholds(record.key(), event, System.nanoTime())) {
+      batch.add(dates.apply(record));
+    }
+  }
+
+  private static boolean isOfSnapshot(SourceRecord record) {
+    return record.sourceOffset() != null
+        && String.valueOf(record.sourceOffset().get("snapshot")).matches("INITIAL|true");
+  }
+
+  private void beginSnapshot() {
+    output.flush();
+    beforeSnapshot = topics.ends(Set.of());
+    columns.clear();
+    schemas.clear();
+  }
+
+  /** The rows are written without an offset, so that an unfinished sweep repeats the snapshot. */
+  private void processInSnapshot(
+      SourceRecord record, @Nullable ChangeEvent event, List<SourceRecord> batch) {
+    boolean isRow = event != null && event.operation().equals("r");
+    if (event != null && isRow) {
+      rememberColumns(event).ifPresent(batch::add);
+      batch.add(withoutOffset(dates.apply(record), record.sourcePartition()));
+    } else if (isOfSnapshot(record) || isSchemaOfSnapshot(record)) {
+      if (!heartbeatTopic.equals(record.topic())) {
+        batch.add(withoutOffset(record, record.sourcePartition()));
+      }
+      return;
+    } else {
+      changes.addFirst(record);
+    }
+    if (event == null || !isRow || event.source("snapshot").equals("last")) {
+      Map<TopicPartition, Long> since = requireNonNull(beforeSnapshot);
+      beforeSnapshot = null;
+      sweep(Set.of(), () -> since);
+      finishRequests();
+      if (isRow) {
+        steps.add(Step.writing(List.of(carrying(record))));
+      }
+    }
+  }
+
+  /** MySQL's last schema change before the rows can have the offset of a finished snapshot. */
+  private static boolean isSchemaOfSnapshot(SourceRecord record) {
+    return record.value() instanceof Struct value
+        && value.schema().field("ddl") != null
+        && !"false".equals(value.getStruct("source").get("snapshot"));
+  }
+
+  /** The event has no key, so a compacted topic would reject it. */
+  private void truncate(SourceRecord record, String table) {
+    LOG.info("{} was truncated", table);
+    gauge.activity("deleting the rows of " + table + ", which was truncated");
+    incomplete.forget(table);
+    sweep(Set.of(table), () -> topics.ends(Set.of(table)));
+    steps.add(Step.writing(List.of(carrying(record))));
+  }
+
+  /**
+   * Adds the steps that an event with new columns requires, and returns whether there are any. The
+   * database fills a new column of the existing rows without logging a change for each.
+   */
+  private boolean addSteps(ChangeEvent event) {
+    Struct row = event.row();
+    if (row == null || row.schema().equals(schemas.get(event.table()))) {
+      return false;
+    }
+    Set<String> before = columns.computeIfAbsent(event.table(), this::storedColumns);
+    List<Field> added =
+        row.schema().fields().stream().filter(field -> !before.contains(field.name())).toList();
+    boolean mayBeRenamed = row.schema().fields().size() - added.size() < before.size();
+    if (!before.isEmpty()
+        && ExactCopy.hasCompleteSnapshot(settings)
+        && added.stream()
+            .map(Field::schema)
+            .anyMatch(type ->
+                mayBeRenamed
+                    || !type.isOptional()
+                    || type.defaultValue() != null
+                    || ZeroDates.isStructured(type))) {
+      copy(Set.of(event.table()));
+    }
+    rememberColumns(event).ifPresent(record -> steps.add(Step.writing(List.of(record))));
+    return !steps.isEmpty();
+  }
+
+  /** Returns the record that stores the names of an event's columns, unless they are stored. */
+  private Optional<SourceRecord> rememberColumns(ChangeEvent event) {
+    Schema schema = requireNonNull(event.row()).schema();
+    if (schema.equals(schemas.put(event.table(), schema))) {
+      return Optional.empty();
+    }
+    Set<String> names =
+        schema.fields().stream().map(Field::name).collect(Collectors.toCollection(TreeSet::new));
+    return names.equals(columns.put(event.table(), names))
+        ? Optional.empty()
+        : Optional.of(
+            Verbatim.carrying(
+                columnsPartition(event.table()),
+                Map.of("names", String.join("\n", names)),
+                heartbeatTopic));
+  }
+
+  private Set<String> storedColumns(String table) {
+    Map<String, Object> stored = offsets.offset(columnsPartition(table));
+    return stored == null
+        ? Set.of()
+        : String.valueOf(stored.get("names")).lines().collect(Collectors.toSet());
+  }
+
+  private static Map<String, String> columnsPartition(String table) {
+    return Map.of("milena", "columns", "table", table);
+  }
+
+  /**
+   * Writes the current rows of tables again. The changes that follow are at most as recent as those
+   * rows at first, but each row's last change is among them or in the copy.
+   */
+  private void copy(Set<String> tables) {
+    LOG.info("Copying the rows of {}", tables);
+    gauge.activity("copying the existing rows of " + String.join(", ", new TreeSet<>(tables)));
+    Map<TopicPartition, Long> since = new HashMap<>();
+    steps.add(
+        Step.later(() -> {
+          output.flush();
+          since.putAll(topics.ends(tables));
+          return rowsOf(new TableSnapshot(worker, settings, tables));
+        }));
+    if (!settings.containsKey("snapshot.select.statement.overrides")) {
+      sweep(tables, () -> since);
+    }
+  }
+
+  private static Step rowsOf(TableSnapshot snapshot) {
+    return new Step() {
+      @Override
+      public @Nullable List<SourceRecord> next() throws InterruptedException {
+        List<SourceRecord> rows = snapshot.next();
+        return rows == null
+            ? null
+            : rows.stream().map(row -> withoutOffset(row, Verbatim.NO_PARTITION)).toList();
+      }
+
+      @Override
+      public void close() {
+        snapshot.close();
+      }
+    };
+  }
+
+  private void sweep(Set<String> tables, Supplier<Map<TopicPartition, Long>> since) {
+    if (deletes) {
+      steps.add(
+          Step.later(() -> {
+            output.flush();
+            return new Sweep(worker, settings, topics, tables, since.get());
+          }));
+    }
+  }
+
+  private void finishRequests() {
+    steps.add(
+        Step.writing(
+            requests.entrySet().stream()
+                .map(request ->
+                    Verbatim.carrying(
+                        requestPartition(request.getKey()),
+                        Map.of("id", request.getValue()),
+                        heartbeatTopic))
+                .toList()));
+    requests.clear();
+  }
+
+  private SourceRecord carrying(SourceRecord record) {
+    return Verbatim.carrying(record.sourcePartition(), record.sourceOffset(), heartbeatTopic);
+  }
+
+  private static SourceRecord withoutOffset(SourceRecord record, Map<String, ?> partition) {
+    return new SourceRecord(
+        partition,
+        null,
+        record.topic(),
+        record.kafkaPartition(),
+        record.keySchema(),
+        record.key(),
+        record.valueSchema(),
+        record.value(),
+        record.timestamp(),
+        record.headers());
+  }
+
+  @Override
+  public void close() {
+    steps.forEach(step -> Utils.closeQuietly(step, "a step of a source"));
+  }
+}
