@@ -1,6 +1,5 @@
 package io.milena.schema.payload;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -50,7 +49,7 @@ record ProtobufCodec(
     }
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
-        TypeRegistry.newBuilder().add(file.getMessageTypes()).add(UnknownAny.TYPE).build(),
+        UnknownAny.typesOf(file),
         schema.text().contains("connect.name") ? ProtobufParameters.of(schema) : Map.of(),
         false,
         false);
@@ -174,13 +173,7 @@ record ProtobufCodec(
     JsonFormat.Printer printer =
         hasDeclaredNames ? JsonFormat.printer().preservingProtoFieldNames() : JsonFormat.printer();
     try {
-      return new UnknownAny(types)
-          .print(
-              printer
-                  .usingTypeRegistry(types)
-                  .alwaysPrintFieldsWithNoPresence()
-                  .omittingInsignificantWhitespace(),
-              DynamicMessage.parseFrom(type, payload));
+      return new UnknownAny(types).print(printer, DynamicMessage.parseFrom(type, payload));
     } catch (InvalidProtocolBufferException | RuntimeException wrong) {
       // For example, a timestamp after the year 9999, or a message that only shares its name with a
       // well-known type.
@@ -195,13 +188,22 @@ record ProtobufCodec(
 
   private byte[] parse(String json) {
     try {
-      JsonNode value = JsonCodec.tree(json);
-      new ProtobufCheck(types, json.length()).json(type, value);
+      String checked = new ProtobufCheck(types, json.length()).json(type, json, !isReadable);
       DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
-      JsonFormat.parser().usingTypeRegistry(types).merge(json, message);
+      JsonFormat.parser().usingTypeRegistry(types).merge(checked, message);
       return message.build().toByteArray();
     } catch (InvalidProtocolBufferException | UninitializedMessageException wrong) {
       throw new InvalidPayloadException(String.valueOf(wrong.getMessage()));
+    }
+  }
+
+  /** The JSON omits the fields that the schema lacks. */
+  @Override
+  public boolean hasSameValue(byte[] one, byte[] other) {
+    try {
+      return DynamicMessage.parseFrom(type, one).equals(DynamicMessage.parseFrom(type, other));
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new InvalidPayloadException(String.valueOf(malformed.getMessage()));
     }
   }
 
