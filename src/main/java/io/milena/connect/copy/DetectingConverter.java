@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.milena.connect.converters.AvroConverter;
+import io.milena.connect.converters.ExactJsonConverter;
 import io.milena.connect.converters.JsonSchemaConverter;
 import io.milena.connect.converters.ProtobufConverter;
 import io.milena.schema.payload.Envelope;
@@ -25,7 +26,6 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.errors.DataException;
-import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.storage.Converter;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +39,8 @@ public final class DetectingConverter implements Converter {
   private static final JsonFactory JSON = new JsonFactory();
   private static final org.apache.kafka.common.header.Header[] NO_HEADERS = {};
 
-  private final Converter configured = new JsonConverter();
-  private final Converter plain = new JsonConverter();
+  private final Converter configured = new ExactJsonConverter();
+  private final Converter plain = new ExactJsonConverter();
 
   /** The converter that succeeded last is first. They are created for the first such record. */
   private final Deque<Converter> ofRegistry = new ArrayDeque<>();
@@ -58,7 +58,7 @@ public final class DetectingConverter implements Converter {
     this.isKey = isKey;
     settings = new HashMap<>(given);
     Map<String, Object> json = new HashMap<>(given);
-    json.putIfAbsent("replace.null.with.default", "false");
+
     configured.configure(json, isKey);
     json.put(SCHEMAS, "false");
     plain.configure(json, isKey);
@@ -67,7 +67,7 @@ public final class DetectingConverter implements Converter {
   @Override
   public byte @Nullable [] fromConnectData(
       String topic, @Nullable Schema schema, @Nullable Object value) {
-    return value == null ? null : configured.fromConnectData(topic, schema, value);
+    return configured.fromConnectData(topic, schema, value);
   }
 
   @Override

@@ -30,6 +30,7 @@ import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.DataException;
+import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
 import org.apache.kafka.connect.sink.SinkRecord;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -186,6 +187,7 @@ final class RecordsStep {
           side,
           converter -> {
             if (converter instanceof DetectingConverter
+                || converter instanceof JsonConverter
                 || converter.getClass().getName().startsWith("org.apache.kafka.")) {
               return converter.fromConnectData(topic, schema, data);
             }

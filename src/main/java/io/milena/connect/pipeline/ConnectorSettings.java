@@ -103,6 +103,7 @@ public final class ConnectorSettings {
         });
     all.putAll(specified);
     qualifyConverters(all);
+    substituteExactPlugins(all, running);
     all.put("name", pipeline.name());
     if (KnownConnector.ofClass(specified.getOrDefault(Pipeline.CONNECTOR, ""))
         .equals(KnownConnector.named("iceberg"))) {
@@ -135,7 +136,7 @@ public final class ConnectorSettings {
 
   static boolean isJson(Map<String, String> settings, String converter) {
     return KnownConnector.simpleName(settings.getOrDefault(converter, ""))
-        .matches("Json(Converter)?");
+        .matches("(Exact)?Json(Converter)?");
   }
 
   /**
@@ -177,6 +178,31 @@ public final class ConnectorSettings {
                   "^(Avro|Protobuf|JsonSchema)(Converter)?$",
                   "io.milena.connect.converters.$1Converter"));
     }
+  }
+
+  /**
+   * Replaces Kafka's JsonConverter and Flatten, which alter some values, with plugins that have the
+   * same settings.
+   *
+   * @param running the current configuration, which keeps the plugins that it has
+   */
+  public static void substituteExactPlugins(
+      Map<String, String> settings, Map<String, String> running) {
+    settings.replaceAll((setting, plugin) -> {
+      if (plugin.equals(running.get(setting))) {
+        return plugin;
+      }
+      if (setting.matches("(key|value)\\.converter")) {
+        return plugin.replaceFirst(
+            "^(org\\.apache\\.kafka\\.connect\\.json\\.)?Json(Converter)?$",
+            "io.milena.connect.converters.ExactJsonConverter");
+      }
+      return setting.matches("transforms\\.[^.]+\\.type")
+          ? plugin.replaceFirst(
+              "^(org\\.apache\\.kafka\\.connect\\.transforms\\.)?Flatten(?=\\$(Key|Value)$)",
+              "io.milena.connect.transforms.ExactFlatten")
+          : plugin;
+    });
   }
 
   /** Returns the consumer group of a sink with the given settings. */

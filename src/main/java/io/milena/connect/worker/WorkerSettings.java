@@ -43,6 +43,7 @@ final class WorkerSettings {
     addClients(all, given);
     all.putAll(given);
     ConnectorSettings.qualifyConverters(all);
+    ConnectorSettings.substituteExactPlugins(all, Map.of());
     all.merge("config.providers", "env,file,worker", WorkerSettings::union);
     all.merge("rest.extension.classes", RestGuard.class.getName(), WorkerSettings::union);
     if (isStandalone(given)) {

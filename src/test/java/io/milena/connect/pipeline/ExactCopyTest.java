@@ -2,7 +2,9 @@ package io.milena.connect.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.connect.converters.ExactJsonConverter;
 import io.milena.connect.pipeline.cdc.PostgresObjects;
+import io.milena.connect.transforms.ExactFlatten;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +45,20 @@ class ExactCopyTest {
         .isTrue();
     assertThat(ExactCopy.warning(settings(example, "milena.exact.copy = false", earlier)))
         .isEmpty();
+  }
+
+  @Test
+  void pluginsThatAlterValuesAreReplacedUnlessThePipelineAlreadyRunsWithThem() {
+    String flatten = "org.apache.kafka.connect.transforms.Flatten$Value";
+    String more = "value.converter = JsonConverter\ntransforms = f\ntransforms.f.type = " + flatten;
+    Map<String, String> fresh = settings("jdbc", more, Map.of());
+    assertThat(fresh)
+        .containsEntry("value.converter", ExactJsonConverter.class.getName())
+        .containsEntry("transforms.f.type", ExactFlatten.Value.class.getName());
+    assertThat(settings("jdbc", more, fresh)).isEqualTo(fresh);
+    Map<String, String> earlier =
+        Map.of("value.converter", "JsonConverter", "transforms.f.type", flatten);
+    assertThat(settings("jdbc", more, earlier)).containsAllEntriesOf(earlier);
   }
 
   @Test
