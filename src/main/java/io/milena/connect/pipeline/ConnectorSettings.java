@@ -94,6 +94,7 @@ public final class ConnectorSettings {
     DebeziumSettings.database(specified)
         .ifPresent(
             database -> DebeziumSettings.addDefaults(all, database, pipeline, group, credentials));
+    ExactCopy.addDefaults(all, specified, running);
     exactValues(specified)
         .forEach((setting, value) -> {
           if (isNew || running.containsKey(setting)) {
@@ -102,6 +103,7 @@ public final class ConnectorSettings {
         });
     all.putAll(specified);
     qualifyConverters(all);
+    substituteExactPlugins(all, running);
     all.put("name", pipeline.name());
     if (KnownConnector.ofClass(specified.getOrDefault(Pipeline.CONNECTOR, ""))
         .equals(KnownConnector.named("iceberg"))) {
@@ -134,7 +136,7 @@ public final class ConnectorSettings {
 
   static boolean isJson(Map<String, String> settings, String converter) {
     return KnownConnector.simpleName(settings.getOrDefault(converter, ""))
-        .matches("Json(Converter)?");
+        .matches("(Exact)?Json(Converter)?");
   }
 
   /**
@@ -178,8 +180,33 @@ public final class ConnectorSettings {
     }
   }
 
+  /**
+   * Replaces Kafka's JsonConverter and Flatten, which alter some values, with plugins that have the
+   * same settings.
+   *
+   * @param running the current configuration, which keeps the plugins that it has
+   */
+  public static void substituteExactPlugins(
+      Map<String, String> settings, Map<String, String> running) {
+    settings.replaceAll((setting, plugin) -> {
+      if (plugin.equals(running.get(setting))) {
+        return plugin;
+      }
+      if (setting.matches("(key|value)\\.converter")) {
+        return plugin.replaceFirst(
+            "^(org\\.apache\\.kafka\\.connect\\.json\\.)?Json(Converter)?$",
+            "io.milena.connect.converters.ExactJsonConverter");
+      }
+      return setting.matches("transforms\\.[^.]+\\.type")
+          ? plugin.replaceFirst(
+              "^(org\\.apache\\.kafka\\.connect\\.transforms\\.)?Flatten(?=\\$(Key|Value)$)",
+              "io.milena.connect.transforms.ExactFlatten")
+          : plugin;
+    });
+  }
+
   /** Returns the consumer group of a sink with the given settings. */
-  static String consumerGroup(Map<String, String> settings) {
+  public static String consumerGroup(Map<String, String> settings) {
     return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
   }
 }
