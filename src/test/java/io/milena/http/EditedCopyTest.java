@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.node.TestNode;
+import io.milena.schema.SchemaContent;
+import io.milena.schema.SchemaGuid;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -107,7 +109,15 @@ class EditedCopyTest {
     String edited = "{\"note\":\"b\",\"refund\":-0.0}";
     String byId = "00%08x0202".formatted(id);
     for (String framing :
-        List.of(byId, "01" + schema.path("guid").asText().replace("-", "") + "0202")) {
+        List.of(
+            byId,
+            "01"
+                + SchemaGuid.of(
+                        new SchemaContent(
+                            "PROTOBUF", schema.path("schema").asText(), List.of(), null, null))
+                    .toString()
+                    .replace("-", "")
+                + "0202")) {
       assertThat(edit("events", id, framing + payload.formatted("61"), "", edited))
           .isEqualTo(framing + payload.formatted("62"));
     }

@@ -12,7 +12,7 @@ import io.milena.schema.SchemaReference;
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.client.RegistryClient;
 import io.milena.schema.payload.Codec;
-import io.milena.schema.payload.ConnectRows;
+import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.store.SchemaChoice;
 import java.io.IOException;
@@ -180,7 +180,7 @@ public final class SchemaOptions {
 
   private static byte[] encode(int id, Codec codec, byte[] json, String part) {
     try {
-      return ConnectRows.write(id, codec, ByteBuffer.wrap(json));
+      return Envelope.write(id, codec, ByteBuffer.wrap(json));
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(
           "the %s does not match schema %d: %s".formatted(part, id, wrong.getMessage()));

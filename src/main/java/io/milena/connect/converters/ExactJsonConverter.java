@@ -1,5 +1,7 @@
 package io.milena.connect.converters;
 
+import static java.util.Objects.requireNonNull;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.milena.schema.data.DataType;
@@ -88,27 +90,33 @@ public final class ExactJsonConverter extends JsonConverter {
       return super.toConnectData(topic, bytes);
     }
     return RegistryConverter.guarded(() -> {
-      JsonNode json;
-      try {
-        json = JsonReader.parse(bytes);
-      } catch (InvalidPayloadException malformed) {
-        throw new DataException(
-            "Converting byte[] to Kafka Connect data failed: " + malformed.getMessage());
+      Typed data =
+          hasSchemas && givenSchema == null
+              ? envelopes.read(bytes)
+              : envelopes.read(
+                  hasSchemas ? requireNonNull(givenSchema) : JsonNodeFactory.instance.nullNode(),
+                  parse(bytes));
+      if (data != null) {
+        return convert(data);
       }
-      if (!hasSchemas || givenSchema != null) {
-        return read(
-            hasSchemas && givenSchema != null ? givenSchema : JsonNodeFactory.instance.nullNode(),
-            json);
-      }
-      // Kafka's converter explains what else it is.
-      return ConnectJson.isEnvelope(json)
-          ? read(json.path("schema"), json.path("payload"))
-          : super.toConnectData(topic, bytes);
+      // Kafka's converter gives the usual explanations, but must not supply a value.
+      var _ = super.toConnectData(topic, bytes);
+      var _ = parse(bytes);
+      throw new DataException(
+          "The record is not an object with only the fields schema and payload");
     });
   }
 
-  private SchemaAndValue read(JsonNode schema, JsonNode payload) {
-    Typed data = envelopes.read(schema, payload);
+  private static JsonNode parse(byte[] bytes) {
+    try {
+      return JsonReader.parse(bytes);
+    } catch (InvalidPayloadException malformed) {
+      throw new DataException(
+          "Converting byte[] to Kafka Connect data failed: " + malformed.getMessage());
+    }
+  }
+
+  private SchemaAndValue convert(Typed data) {
     ToConnect reader = readers.get(data.type());
     if (reader == null) {
       reader = new ToConnect(data.type(), null, Dialect.PLAIN, ignoresUndeclared);

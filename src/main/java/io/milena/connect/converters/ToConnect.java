@@ -34,7 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.data.ConnectSchema;
 import org.apache.kafka.connect.data.Date;
@@ -92,14 +92,20 @@ final class ToConnect {
         : new SchemaAndValue(root.schema, root.apply(value));
   }
 
+  /** Returns a list that transforms may modify. */
+  private static List<?> converted(List<?> list, UnaryOperator<@Nullable Object> conversion) {
+    List<@Nullable Object> copy = new ArrayList<>(list);
+    copy.replaceAll(conversion);
+    return copy;
+  }
+
   /** A number is a long or a double, as sinks expect, unless only a decimal can hold it. */
   private static @Nullable Object schemaless(@Nullable Object value) {
     return switch (value) {
       case BigDecimal number
           when number.scale() != 0 && Numbers.reproduces(number.doubleValue(), number) ->
           number.doubleValue();
-      case List<?> list ->
-          list.stream().map(ToConnect::schemaless).collect(Collectors.toCollection(ArrayList::new));
+      case List<?> list -> converted(list, ToConnect::schemaless);
       case Map<?, ?> map -> {
         Map<Object, @Nullable Object> copy = new LinkedHashMap<>();
         map.forEach((key, item) -> copy.put(key, schemaless(item)));
@@ -126,14 +132,10 @@ final class ToConnect {
                   annotate.apply(SchemaBuilder.struct().name(dialect.unionName())),
                   () -> branches(union));
           case ArrayOf(DataType element) -> {
-            Mapping items = mapping(element, 0);
+            Mapping items = withDefault(mapping(element, 0), element);
             yield new Mapping(
                 annotate.apply(SchemaBuilder.array(items.schema)).build(),
-                list ->
-                    ((List<?>) list)
-                        .stream()
-                            .map(items::apply)
-                            .collect(Collectors.toCollection(ArrayList::new)));
+                list -> converted((List<?>) list, items::apply));
           }
           case MapOf map -> map(map, annotate);
           default ->

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.schema.payload.ConnectType;
+import io.milena.schema.data.LogicalTypes;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,9 +71,8 @@ final class NumberMappings {
 
   /** Returns null for a field whose values the two general templates keep exact. */
   private static @Nullable ObjectNode mappingOf(Schema schema, boolean isFromDebezium) {
-    ConnectType type = ConnectType.named(schema.name());
-    if (type != ConnectType.DECIMAL) {
-      return type == ConnectType.VARIABLE_DECIMAL ? longDecimal() : null;
+    if (!LogicalTypes.DECIMAL.equals(schema.name())) {
+      return LogicalTypes.VARIABLE_DECIMAL.equals(schema.name()) ? longDecimal() : null;
     }
     boolean isInteger = "0".equals(schema.parameters().get("scale"));
     String precision = schema.parameters().getOrDefault("connect.decimal.precision", "");

@@ -47,10 +47,7 @@ public final class RecordDecoder {
           .map(known -> {
             Codec codec = store.get().codecs().of(registry, known.content());
             return new DataDecoder.Schema(
-                known.id(),
-                known.content().type(),
-                isReadable ? codec.readable() : codec,
-                isReadable);
+                known.id(), known.content().type(), isReadable ? codec.readable() : codec);
           });
     });
   }

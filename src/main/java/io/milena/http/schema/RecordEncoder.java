@@ -8,7 +8,6 @@ import io.milena.http.HttpNode;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaVersion;
 import io.milena.schema.payload.Codec;
-import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.EditedCopy;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
@@ -198,9 +197,7 @@ public final class RecordEncoder {
           throw new InvalidPayloadException(
               "it would have two schema IDs: remove the header " + Envelope.header(isKey));
         }
-        return input.isReadable()
-            ? ConnectRows.write(schema.id(), codec.readable(), json)
-            : Envelope.write(schema.id(), codec, json);
+        return Envelope.write(schema.id(), input.isReadable() ? codec.readable() : codec, json);
       }
       Envelope envelope =
           Envelope.of(original, headers, isKey)

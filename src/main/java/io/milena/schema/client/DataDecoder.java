@@ -2,8 +2,8 @@ package io.milena.schema.client;
 
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.InputException;
+import io.milena.schema.mapping.ConnectJson;
 import io.milena.schema.payload.Codec;
-import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;
@@ -32,11 +32,10 @@ public record DataDecoder(Schemas schemas) {
    * A schema with the codec that produces the text.
    *
    * @param type AVRO, PROTOBUF or JSON
-   * @param isReadable whether the text is meant for people, which requires a readable codec
    */
-  public record Schema(int id, String type, Codec codec, boolean isReadable) {
+  public record Schema(int id, String type, Codec codec) {
     public static Schema of(LoadedSchema resolved) {
-      return new Schema(resolved.id(), resolved.type(), resolved.codec(), true);
+      return new Schema(resolved.id(), resolved.type(), resolved.codec());
     }
   }
 
@@ -81,9 +80,9 @@ public record DataDecoder(Schemas schemas) {
         if (schema != null) {
           Envelope.Payload payload = envelope.open(schema.codec());
           return new Decoded(
-              schema.isReadable() ? ConnectRows.read(payload) : payload.json(),
+              payload.json(),
               DataFormat.SCHEMA,
-              new Schema(schema.id(), schema.type(), payload.codec(), schema.isReadable()),
+              new Schema(schema.id(), schema.type(), payload.codec()),
               null,
               null);
         }
@@ -93,7 +92,7 @@ public record DataDecoder(Schemas schemas) {
     }
     if (chosen == DataFormat.AUTO || chosen == DataFormat.CONNECT) {
       try {
-        String row = ConnectRows.unwrap(bytes);
+        String row = ConnectJson.readable(bytes);
         if (row != null) {
           return new Decoded(row, DataFormat.CONNECT, null, null, null);
         }

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,7 @@ public final class LogicalTypes {
           new Row(Semantic.BITS, "io.debezium.data.Bits", "", ""),
           new Row(Semantic.INTERVAL, "", "duration", ""));
 
+  private static final Pattern DIGITS = Pattern.compile("-?\\d{1,9}");
   private static final int UUID_BYTES = 16;
   private static final int INTERVAL_BYTES = 12;
 
@@ -102,27 +104,27 @@ public final class LogicalTypes {
 
   /** Returns a decimal with the digits that a schema states, or null if it is not valid. */
   public static @Nullable Logical decimal(@Nullable Object precision, Object scale, Shape shape) {
-    if (!scale.toString().matches("-?\\d{1,9}")) {
+    if (!DIGITS.matcher(scale.toString()).matches()) {
       return null;
     }
     String digits = String.valueOf(precision);
     Decimal decimal =
         new Decimal(
-            digits.matches("\\d{1,9}") ? Integer.parseInt(digits) : 0,
+            DIGITS.matcher(digits).matches() ? Math.max(0, Integer.parseInt(digits)) : 0,
             Integer.valueOf(scale.toString()));
     return canStore(shape, decimal) ? decimal : null;
   }
 
   private static @Nullable Logical find(
       Function<Row, String> column, @Nullable String name, Shape shape) {
-    if (name == null || name.isEmpty()) {
-      return null;
+    if (name != null && !name.isEmpty()) {
+      for (Row row : TABLE) {
+        if (column.apply(row).equals(name)) {
+          return canStore(shape, row.type) ? row.type : null;
+        }
+      }
     }
-    return TABLE.stream()
-        .filter(row -> column.apply(row).equals(name) && canStore(shape, row.type))
-        .map(Row::type)
-        .findFirst()
-        .orElse(null);
+    return null;
   }
 
   private static boolean canStore(Shape shape, Logical type) {
@@ -132,16 +134,19 @@ public final class LogicalTypes {
               .map(field ->
                   field.type().shape() instanceof Primitive part ? field.name() + " " + part : "?")
               .collect(Collectors.joining(","));
-      return layout.matches(
-          switch (type) {
-            case Decimal _ -> "scale INT32,value BYTES|value BYTES,precision U?INT32,scale INT32";
-            case Temporal(Kind kind, _) when kind == Kind.DATE ->
-                "year INT32,month INT32,day INT32";
-            case Temporal(Kind kind, _) when kind == Kind.TIME ->
-                "hours INT32,minutes INT32,seconds INT32,nanos INT32";
-            case Temporal(Kind kind, _) when kind != Kind.DURATION -> "seconds INT64,nanos INT32";
-            default -> "(?!)";
-          });
+      return switch (type) {
+        case Decimal _ ->
+            layout.equals("scale INT32,value BYTES")
+                || layout.replace("UINT", "INT").equals("value BYTES,precision INT32,scale INT32");
+        case Temporal(Kind kind, _) ->
+            switch (kind) {
+              case DATE -> layout.equals("year INT32,month INT32,day INT32");
+              case TIME -> layout.equals("hours INT32,minutes INT32,seconds INT32,nanos INT32");
+              case INSTANT, LOCAL -> layout.equals("seconds INT64,nanos INT32");
+              case DURATION -> false;
+            };
+        case Semantic _ -> false;
+      };
     }
     return switch (type) {
       case Temporal _ -> shape instanceof Primitive primitive && primitive.isInteger();

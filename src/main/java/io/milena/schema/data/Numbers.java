@@ -3,6 +3,7 @@ package io.milena.schema.data;
 import io.milena.common.notation.Excerpts;
 import io.milena.schema.data.Shape.Primitive;
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.type.ExactJson;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;
@@ -60,6 +61,14 @@ public final class Numbers {
               : decimal(number);
       default -> throw new IllegalArgumentException(shape + " is not numeric");
     };
+  }
+
+  /** Parses a number of moderate size. */
+  static BigDecimal parse(String text) {
+    if (ExactJson.isBoundedNumber(text)) {
+      return new BigDecimal(text);
+    }
+    throw new InvalidPayloadException(Excerpts.of(text) + " is not a number");
   }
 
   /** Like {@link #convert}, but returns an {@link InvalidValue} instead of throwing. */

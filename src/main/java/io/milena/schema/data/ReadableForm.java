@@ -3,10 +3,11 @@ package io.milena.schema.data;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.util.RawValue;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.milena.common.notation.Excerpts;
 import io.milena.schema.data.Logical.Semantic;
 import io.milena.schema.data.Shape.Primitive;
+import io.milena.schema.data.Shape.Struct;
 import io.milena.schema.data.Temporal.Kind;
 import io.milena.schema.payload.InvalidPayloadException;
 import java.math.BigDecimal;
@@ -25,6 +26,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * numbers, and dates and times are in ISO 8601.
  */
 public final class ReadableForm {
-  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
   private static final Pattern HOURS =
       Pattern.compile("(-?)(\\d{2,13}):([0-5]\\d):([0-5]\\d(?:\\.\\d{1,9})?)");
   private static final List<String> INTERVAL_PARTS = List.of("months", "days", "milliseconds");
@@ -61,26 +63,46 @@ public final class ReadableForm {
 
   private ReadableForm() {}
 
-  /** Returns the form of a valid value, or null if it is shown as it is stored. */
-  public static @Nullable JsonNode of(Object value, DataType type) {
+  /** Returns whether the readable form of a type can differ from its stored one. */
+  public static boolean differs(DataType type) {
+    // Debezium also puts placeholders in its UUID columns.
+    boolean isText =
+        type.logical() == Semantic.ZONED_TIMESTAMP
+            || (type.logical() == Semantic.UUID && type.annotations().name() != null);
+    return type.logical() != null && !isText;
+  }
+
+  /** Returns the JSON of a valid value, or null if it is shown as it is stored. */
+  public static @Nullable String of(Object value, DataType type) {
     return switch (type.logical()) {
-      case Decimal _ -> NODES.rawValueNode(new RawValue(((BigDecimal) value).toPlainString()));
+      case Decimal _ -> ((BigDecimal) value).toPlainString();
+      case Temporal(Kind kind, _)
+          when kind == Kind.TIME
+              && !isTimeOfDay((Duration) value)
+              && type.annotations().name() == null
+              && type.toStored(value) instanceof Number count ->
+          count.toString();
       case Temporal temporal ->
-          NODES.textNode(
-              infinity(value, type) instanceof String infinity
+          '"'
+              + (infinity(value, type) instanceof String infinity
                   ? infinity
-                  : format(value, temporal.kind()));
-      case Semantic.UUID, Semantic.ZONED_TIMESTAMP -> NODES.textNode((String) value);
+                  : format(value, temporal.kind()))
+              + '"';
+      case Semantic.UUID, Semantic.ZONED_TIMESTAMP -> TextNode.valueOf((String) value).toString();
       case Semantic.BITS ->
           bits((ByteBuffer) value, type.annotations().parameters().getOrDefault("length", ""));
       case Semantic.INTERVAL -> {
         ByteBuffer bytes = ((ByteBuffer) value).duplicate().order(ByteOrder.LITTLE_ENDIAN);
-        ObjectNode parts = NODES.objectNode();
+        ObjectNode parts = JsonNodeFactory.instance.objectNode();
         INTERVAL_PARTS.forEach(part -> parts.put(part, Integer.toUnsignedLong(bytes.getInt())));
-        yield parts;
+        yield parts.toString();
       }
       case null -> null;
     };
+  }
+
+  private static boolean isTimeOfDay(Duration time) {
+    return !time.isNegative() && time.toDays() == 0;
   }
 
   /** Returns {@code infinity} or {@code -infinity} if a value is Debezium's encoding of it. */
@@ -124,7 +146,7 @@ public final class ReadableForm {
     };
   }
 
-  private static @Nullable JsonNode bits(ByteBuffer bytes, String length) {
+  private static @Nullable String bits(ByteBuffer bytes, String length) {
     BitSet bits = BitSet.valueOf(bytes);
     if (bits.length() > BITS_MAX || !length.matches("\\d{1,10}")) {
       return null;
@@ -137,25 +159,68 @@ public final class ReadableForm {
         i--) {
       text.append(bits.get(i) ? '1' : '0');
     }
-    return NODES.textNode(text.toString());
+    return "\"" + text + "\"";
   }
 
   /**
-   * Reverses {@link #of}. Returns null if the JSON is not in this form, as a stored value is not.
+   * Reverses {@link #of}. A time may also be its count.
    *
+   * @param takesQuotedDecimals whether a string is the digits of a decimal, rather than its bytes
+   * @return the value, or null if the JSON is to be read as a stored value
    * @throws InvalidPayloadException if it is not valid, or the type would have to round it
    */
-  public static @Nullable Object parse(JsonNode json, DataType type) {
-    String text = json.isTextual() ? json.asText() : null;
+  public static @Nullable Object parse(JsonNode json, DataType type, boolean takesQuotedDecimals) {
+    if (json.isObject() && type.shape() instanceof Struct) {
+      return null;
+    }
+    String text = json.isTextual() ? json.asText() : "";
+    try {
+      Object value =
+          switch (type.logical()) {
+            case Decimal decimal when json.isNumber() -> decimal.fitted(json.decimalValue());
+            case Decimal decimal when takesQuotedDecimals || type.shape() instanceof Struct ->
+                decimal.fitted(Numbers.parse(text));
+            case Temporal _
+                when type.shape() instanceof Primitive
+                    && (json.isNumber() || text.matches("-?\\d+")) ->
+                InvalidValue.check(type.fromStored(Numbers.parse(json.asText())));
+            case Temporal temporal -> time(text, temporal, type);
+            case Semantic.UUID -> Semantic.requireUuid(text);
+            case Semantic.BITS -> text.matches("[01]+") ? bytes(text) : null;
+            case Semantic.INTERVAL -> interval(json);
+            case null, default -> null;
+          };
+      if (value != null) {
+        var _ = type.toStored(value);
+      }
+      return value;
+    } catch (InvalidPayloadException | DateTimeException | ArithmeticException _) {
+      throw new InvalidPayloadException(
+          "%s expected, not %s".formatted(expected(type), Excerpts.of(json.toString())));
+    }
+  }
+
+  private static String expected(DataType type) {
     return switch (type.logical()) {
-      case Decimal decimal when json.isNumber() -> decimal.fitted(json.decimalValue());
-      case Temporal temporal when text != null && !text.matches("-?\\d+") ->
-          time(text, temporal, type);
-      case Logical logical when logical == Semantic.UUID -> Semantic.requireUuid(json.asText());
-      case Logical logical when logical == Semantic.BITS && text != null && text.matches("[01]+") ->
-          bytes(text);
-      case Logical logical when logical == Semantic.INTERVAL -> interval(json);
-      case null, default -> null;
+      case Decimal(int precision, Integer scale) when scale != null ->
+          precision == 0
+              ? "a decimal number with at most %d digits after the point".formatted(scale)
+              : "a decimal number with at most %d digits before the point and %d after it"
+                  .formatted(precision - scale, scale);
+      case Decimal _ -> "a decimal number";
+      case Temporal(Kind kind, ChronoUnit unit) ->
+          "%s (in whole %s)"
+              .formatted(
+                  switch (kind) {
+                    case DATE -> "a date such as \"2026-01-31\"";
+                    case TIME -> "a time such as \"12:00:00\"";
+                    case INSTANT -> "a time with a zone such as \"2026-01-31T12:00:00Z\"";
+                    case LOCAL -> "a time without a zone such as \"2026-01-31T12:00:00\"";
+                    case DURATION -> "a duration such as \"PT1M30S\"";
+                  },
+                  unit.toString().toLowerCase(Locale.ROOT));
+      case Semantic.INTERVAL -> "an object with the unsigned integers " + INTERVAL_PARTS;
+      case null, default -> "a UUID";
     };
   }
 
@@ -167,25 +232,16 @@ public final class ReadableForm {
     }
     String iso = text.replace(' ', 'T');
     Matcher hours = HOURS.matcher(text);
-    try {
-      return switch (temporal.kind()) {
-        case DATE -> LocalDate.parse(text);
-        case INSTANT -> OffsetDateTime.parse(iso).toInstant();
-        case LOCAL -> LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
-        case DURATION -> Duration.parse(text);
-        case TIME ->
-            hours.matches()
-                ? Duration.parse(hours.replaceFirst("$1PT$2H$3M$4S"))
-                : Duration.ofNanos(LocalTime.parse(text).toNanoOfDay());
-      };
-    } catch (DateTimeException _) {
-      throw new InvalidPayloadException(
-          "'%s' is not %s, such as \"%s\""
-              .formatted(
-                  Excerpts.of(text),
-                  temporal,
-                  format(temporal.fromStored(0, Primitive.INT64), temporal.kind())));
-    }
+    return switch (temporal.kind()) {
+      case DATE -> LocalDate.parse(text);
+      case INSTANT -> OffsetDateTime.parse(iso).toInstant();
+      case LOCAL -> LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
+      case DURATION -> Duration.parse(text);
+      case TIME ->
+          hours.matches()
+              ? Duration.parse(hours.replaceFirst("$1PT$2H$3M$4S"))
+              : Duration.ofNanos(LocalTime.parse(text).toNanoOfDay());
+    };
   }
 
   private static ByteBuffer bytes(String digits) {
@@ -202,8 +258,7 @@ public final class ReadableForm {
         ByteBuffer.allocate(INTERVAL_PARTS.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
     for (String part : INTERVAL_PARTS) {
       if (json.size() != INTERVAL_PARTS.size() || !json.path(part).isNumber()) {
-        throw new InvalidPayloadException(
-            "a duration is an object with the unsigned integers " + INTERVAL_PARTS);
+        throw new InvalidPayloadException("the duration has no " + part);
       }
       bytes.putInt(Numbers.convert(json.path(part).numberValue(), Primitive.UINT32).intValue());
     }

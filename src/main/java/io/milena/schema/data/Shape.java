@@ -76,12 +76,14 @@ public sealed interface Shape {
    */
   abstract sealed class Composite implements Shape {
     private final Map<String, Integer> indexes = new HashMap<>();
+    private final Map<String, Integer> aliases = new HashMap<>();
     private List<Field> fields = List.of();
 
     /** Sets the fields, once and before the shape is shared between threads. */
     public final void define(List<Field> all) {
       fields = List.copyOf(all);
       for (Field field : fields) {
+        field.aliases().forEach(alias -> aliases.putIfAbsent(alias, indexes.size()));
         if (indexes.put(field.name(), indexes.size()) != null) {
           throw new InvalidPayloadException("two fields are named '" + field.name() + "'");
         }
@@ -95,6 +97,11 @@ public sealed interface Shape {
     /** Returns the position of a field, or -1. */
     public final int indexOf(String name) {
       return indexes.getOrDefault(name, -1);
+    }
+
+    /** Like {@link #indexOf}, but also finds a field by one of its aliases. */
+    public final int indexOfAlias(String name) {
+      return indexes.getOrDefault(name, aliases.getOrDefault(name, -1));
     }
   }
 

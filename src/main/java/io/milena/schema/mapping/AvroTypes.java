@@ -22,6 +22,7 @@ import io.milena.schema.data.Shape.Union;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.apache.avro.Schema;
 import org.apache.avro.util.internal.Accessor;
@@ -40,13 +41,20 @@ final class AvroTypes {
 
   private final Map<String, DataType> records = new HashMap<>();
 
-  private AvroTypes() {}
+  private final BiConsumer<Schema, DataType> listener;
 
-  static DataType of(Schema schema) {
-    return new AvroTypes().type(schema);
+  /**
+   * @param listener is told the type of each part other than a union
+   */
+  AvroTypes(BiConsumer<Schema, DataType> listener) {
+    this.listener = listener;
   }
 
-  private DataType type(Schema schema) {
+  static DataType of(Schema schema) {
+    return new AvroTypes((_, _) -> {}).type(schema);
+  }
+
+  DataType type(Schema schema) {
     return switch (schema.getType()) {
       case UNION -> union(schema).withOptional(schema.isNullable());
       case RECORD -> record(schema);
@@ -136,7 +144,7 @@ final class AvroTypes {
     return DataType.of(union);
   }
 
-  private static DataType annotated(Shape shape, Schema schema) {
+  private DataType annotated(Shape shape, Schema schema) {
     Annotations annotations =
         Annotations.of(
             property(schema, "connect.name"),
@@ -147,7 +155,9 @@ final class AvroTypes {
             property(schema, "connect.parameters"));
     DataType type = DataType.of(shape, annotations);
     Logical own = logical(shape, schema, annotations);
-    return own == null ? type : type.withLogical(own);
+    DataType complete = own == null ? type : type.withLogical(own);
+    listener.accept(schema, complete);
+    return complete;
   }
 
   /** Reads the properties themselves, because Avro ignores a decimal without a valid precision. */

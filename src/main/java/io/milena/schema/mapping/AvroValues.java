@@ -58,7 +58,8 @@ record AvroValues(Schema schema, DataType type) implements ValueCodec {
     }
   }
 
-  private record Reader(BinaryDecoder in, Budget budget) {
+  /** Decodes the parts of one payload. */
+  record Reader(BinaryDecoder in, Budget budget) {
     @Nullable Object read(Schema schema, DataType type) throws IOException {
       budget.spend(Budget.VALUE);
       if (schema.isUnion()) {
@@ -165,7 +166,7 @@ record AvroValues(Schema schema, DataType type) implements ValueCodec {
     return bytes.toByteArray();
   }
 
-  private static void write(Schema schema, DataType type, @Nullable Object value, Encoder out)
+  static void write(Schema schema, DataType type, @Nullable Object value, Encoder out)
       throws IOException {
     if (schema.isUnion()) {
       int position = value instanceof Choice choice ? choice.index() : 0;

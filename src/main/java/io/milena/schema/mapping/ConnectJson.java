@@ -13,6 +13,7 @@ import io.milena.schema.data.Shape.Struct;
 import io.milena.schema.data.Typed;
 import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.cache.LRUCache;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * payload}. An instance remembers the latest schemas, and is not thread-safe.
  */
 public final class ConnectJson {
-  private static final JsonReader READER = new JsonReader(false, (_, _) -> -1);
+
   private static final Pattern START = Pattern.compile("\\s*\\{\\s*\"(schema|payload)\"");
   private static final int START_BYTES = 32;
   private static final Pattern SCHEMA_TYPE =
@@ -34,9 +35,14 @@ public final class ConnectJson {
 
   private final LRUCache<JsonNode, DataType> types = new LRUCache<>(CACHED_MAX);
 
+  /** The text before the payload of the last envelope. Comparing it is much faster than parsing. */
+  private byte[] lastStart = Utils.utf8("{\"schema\":null,\"payload\":");
+
+  private DataType lastType = DataType.ANY;
+
   /** Returns the parsed envelope, or null if the data is anything else, which is quickly seen. */
   public static @Nullable JsonNode envelope(ByteBuffer data) {
-    if (!START.matcher(Utils.utf8(data, Math.min(data.remaining(), START_BYTES))).lookingAt()) {
+    if (!mayBeEnvelope(data)) {
       return null;
     }
     JsonNode root;
@@ -48,8 +54,12 @@ public final class ConnectJson {
     return isEnvelope(root) ? root : null;
   }
 
+  private static boolean mayBeEnvelope(ByteBuffer data) {
+    return START.matcher(Utils.utf8(data, Math.min(data.remaining(), START_BYTES))).lookingAt();
+  }
+
   /** Returns whether JSON has only a payload and a schema, which may be null. */
-  public static boolean isEnvelope(JsonNode root) {
+  private static boolean isEnvelope(JsonNode root) {
     JsonNode schema = root.path("schema");
     return root.size() == 2
         && root.has("payload")
@@ -60,11 +70,34 @@ public final class ConnectJson {
    * Returns the payload of an {@link #envelope} with its type, or null if the data is anything
    * else. Any part of the value may be an {@link InvalidValue}.
    *
-   * @throws InvalidPayloadException if the schema has two fields with one name
+   * @throws InvalidPayloadException if it begins like an envelope, but is malformed or exceeds the
+   *     limits
    */
   public @Nullable Typed read(byte[] data) {
-    JsonNode root = envelope(ByteBuffer.wrap(data));
-    return root == null ? null : read(root.path("schema"), root.path("payload"));
+    if (startsWithLastSchema(data) && data[data.length - 1] == '}') {
+      try {
+        return read(
+            lastType,
+            JsonReader.parse(Arrays.copyOfRange(data, lastStart.length, data.length - 1)));
+      } catch (InvalidPayloadException _) {
+        // Further fields may follow the payload.
+      }
+    }
+    JsonNode root = mayBeEnvelope(ByteBuffer.wrap(data)) ? JsonReader.parse(data) : null;
+    if (root == null || !isEnvelope(root)) {
+      return null;
+    }
+    Typed typed = read(root.path("schema"), root.path("payload"));
+    if (!typed.type().equals(lastType)) {
+      lastType = typed.type();
+      lastStart = Utils.utf8("{\"schema\":" + root.path("schema") + ",\"payload\":");
+    }
+    return typed;
+  }
+
+  private boolean startsWithLastSchema(byte[] data) {
+    return data.length > lastStart.length
+        && Arrays.equals(data, 0, lastStart.length, lastStart, 0, lastStart.length);
   }
 
   /** Like {@link #read(byte[])}, for the two parts of an envelope. */
@@ -74,7 +107,24 @@ public final class ConnectJson {
       type = type(schema);
       types.put(schema, type);
     }
-    return new Typed(type, READER.read(payload, type.optional()));
+    return read(type, payload);
+  }
+
+  private static Typed read(DataType type, JsonNode payload) {
+    return new Typed(type, JsonReader.PLAIN.read(payload, type.optional()));
+  }
+
+  /**
+   * Returns the payload of an {@link #envelope} as {@link ReadableJson}, or null if the data is
+   * anything else.
+   *
+   * @throws InvalidPayloadException if the result is too large
+   */
+  public static @Nullable String readable(ByteBuffer data) {
+    JsonNode root = envelope(data);
+    return root == null
+        ? null
+        : ReadableJson.show(root.path("payload").toString(), type(root.path("schema")));
   }
 
   /** Returns the type that the {@code schema} of an envelope describes. */
@@ -108,7 +158,7 @@ public final class ConnectJson {
         DataType.of(shape, annotations)
             .withOptional(shape == Primitive.ANY || schema.path("optional").asBoolean());
     return schema.has("default")
-        ? type.withDefault(READER.read(schema.path("default"), type))
+        ? type.withDefault(JsonReader.PLAIN.read(schema.path("default"), type))
         : type;
   }
 }

@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 public final class JsonReader {
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
+  /** The reader for types without unions. */
+  static final JsonReader PLAIN = new JsonReader(false, (_, _) -> -1);
+
   private final boolean hasRawBytes;
   private final ToIntBiFunction<Union, JsonNode> branches;
 

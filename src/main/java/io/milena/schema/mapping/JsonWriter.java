@@ -64,7 +64,8 @@ public final class JsonWriter {
   }
 
   /**
-   * Returns JSON for people, in which logical types have their {@link ReadableForm}.
+   * Returns JSON for people, in which logical types have their {@link ReadableForm}, and a map
+   * without string keys is a list of pairs.
    *
    * @throws InvalidPayloadException for an {@link InvalidValue}
    */
@@ -102,8 +103,8 @@ public final class JsonWriter {
   private void write(@Nullable Object value, DataType type) throws IOException {
     if (InvalidValue.check(value) == null || value == null) {
       out.writeNull();
-    } else if (isReadable && ReadableForm.of(value, type) instanceof JsonNode form) {
-      out.writeRawValue(form.toString());
+    } else if (isReadable && ReadableForm.of(value, type) instanceof String form) {
+      out.writeRawValue(form);
     } else {
       writeStored(type.toStored(value), type.shape());
     }
@@ -176,7 +177,7 @@ public final class JsonWriter {
   }
 
   private void map(Map<?, ?> map, MapOf type) throws IOException {
-    if (type.hasStringKeys()) {
+    if (type.hasStringKeys() || (isReadable && type.key().shape() == Primitive.STRING)) {
       out.writeStartObject();
       for (Map.Entry<?, ?> entry : map.entrySet()) {
         member(String.valueOf(InvalidValue.check(entry.getKey())), entry.getValue(), type.value());
@@ -197,7 +198,14 @@ public final class JsonWriter {
                           && field.type().defaultValue() == null))
               .toList();
       for (Map.Entry<?, ?> entry : map.entrySet()) {
-        row(Arrays.asList(entry.getKey(), entry.getValue()), fields);
+        if (isReadable) {
+          out.writeStartArray();
+          write(entry.getKey(), type.key());
+          write(entry.getValue(), type.value());
+          out.writeEndArray();
+        } else {
+          row(Arrays.asList(entry.getKey(), entry.getValue()), fields);
+        }
       }
       out.writeEndArray();
     }

@@ -95,7 +95,7 @@ final class ProtobufTypes {
         field.getName(),
         type(field, meta(field)),
         field.getNumber(),
-        Set.of(),
+        field.getJsonName().equals(field.getName()) ? Set.of() : Set.of(field.getJsonName()),
         oneof == null ? null : oneof.getName(),
         true);
   }

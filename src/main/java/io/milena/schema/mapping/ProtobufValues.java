@@ -117,7 +117,7 @@ record ProtobufValues(
 
   private @Nullable Object field(Message from, FieldDescriptor field, DataType type) {
     if (!field.isRepeated()) {
-      return from.hasField(field) || !field.hasPresence()
+      return !field.hasPresence() || from.hasField(field)
           ? read(from.getField(field), type)
           : type.defaultValue();
     }

@@ -1,18 +1,22 @@
 package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.node.JsonNodeType;
+import io.milena.schema.data.DataType;
+import io.milena.schema.mapping.AvroLogicalTypes;
 import java.io.Writer;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Payloads in Avro's binary encoding.
  *
  * @param isReadable whether the JSON is that of {@link #readable()} or Avro's JSON encoding
  */
-record AvroCodec(Schema schema, boolean isReadable) implements Codec {
+record AvroCodec(Schema schema, AvroLogicalTypes logicalTypes, boolean isReadable)
+    implements Codec {
 
   @Override
   public String name() {
@@ -22,28 +26,36 @@ record AvroCodec(Schema schema, boolean isReadable) implements Codec {
   @Override
   public String toJson(byte[] payload) {
     BoundedText json = new BoundedText();
-    AvroToJson.convert(schema, payload, json, isReadable);
+    AvroToJson.convert(this, payload, json);
     return json.toString();
   }
 
   @Override
   public byte[] fromJson(String json) {
-    return JsonToAvro.convert(
-        schema, JsonPayload.tree(json), new Budget(json.length()), isReadable);
+    return JsonToAvro.convert(this, JsonPayload.tree(json), new Budget(json.length()));
   }
 
   @Override
   public void validate(byte[] payload) {
-    AvroToJson.convert(schema, payload, Writer.nullWriter(), false);
+    AvroToJson.convert(standard(), payload, Writer.nullWriter());
   }
 
   @Override
   public Codec readable() {
-    return new AvroCodec(schema, true);
+    return new AvroCodec(schema, logicalTypes, true);
+  }
+
+  AvroCodec standard() {
+    return new AvroCodec(schema, logicalTypes, false);
+  }
+
+  /** Returns the type of a part of the schema if this codec shows it in its readable form. */
+  @Nullable DataType logicalType(Schema part) {
+    return isReadable ? logicalTypes.of(part) : null;
   }
 
   /** Checks whether the JSON type of a readable value identifies its branch of a union. */
-  static boolean isUnambiguous(Schema union) {
+  boolean isUnambiguous(Schema union) {
     List<Schema> branches =
         union.getTypes().stream().filter(each -> each.getType() != Schema.Type.NULL).toList();
     Set<JsonNodeType> seen = EnumSet.noneOf(JsonNodeType.class);
@@ -51,8 +63,8 @@ record AvroCodec(Schema schema, boolean isReadable) implements Codec {
         || branches.stream().flatMap(each -> jsonTypes(each).stream()).allMatch(seen::add);
   }
 
-  private static List<JsonNodeType> jsonTypes(Schema schema) {
-    if (AvroLogicalType.of(schema) != null) {
+  private List<JsonNodeType> jsonTypes(Schema schema) {
+    if (logicalTypes.of(schema) != null) {
       return List.of(JsonNodeType.NUMBER, JsonNodeType.STRING, JsonNodeType.OBJECT);
     }
     return switch (schema.getType()) {

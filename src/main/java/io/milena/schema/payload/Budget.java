@@ -1,6 +1,7 @@
 package io.milena.schema.payload;
 
 import io.milena.common.budget.RecordLimits;
+import java.math.BigDecimal;
 
 /**
  * Limits the cost of reading or writing one key or value. The cost is roughly the decoded size in
@@ -14,6 +15,8 @@ public final class Budget {
   private static final long BASE = 256 * 1024;
   private static final long PER_BYTE = 1024;
   private static final long MAX = Math.min(32 * 1024 * 1024, 2L * RecordLimits.TEXT_BYTES_MAX);
+
+  private static final long SQUARED_BITS_PER_COST = 32 * 1024;
 
   /** The minimum cost of a value. */
   public static final int VALUE = 8;
@@ -36,6 +39,14 @@ public final class Budget {
     left -= cost;
     if (left < 0) {
       throw new InvalidPayloadException("the payload is too large when decoded");
+    }
+  }
+
+  /** Accounts for printing a decimal, which takes more than linear time. Other values are free. */
+  public void spendToPrint(Object value) {
+    if (value instanceof BigDecimal number) {
+      long bits = number.unscaledValue().bitLength();
+      spend(bits * bits / SQUARED_BITS_PER_COST);
     }
   }
 

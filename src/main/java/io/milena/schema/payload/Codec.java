@@ -1,6 +1,9 @@
 package io.milena.schema.payload;
 
 import io.milena.common.Clock;
+import io.milena.schema.data.ReadableForm;
+import io.milena.schema.mapping.AvroLogicalTypes;
+import io.milena.schema.mapping.ReadableJson;
 import io.milena.schema.type.AvroSchema;
 import io.milena.schema.type.InvalidSchemaException;
 import io.milena.schema.type.JsonSchema;
@@ -24,8 +27,11 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   static Codec of(ParsedSchema schema, Clock clock) {
     try {
       return switch (schema) {
-        case AvroSchema avro -> new AvroCodec(avro.schema(), false);
-        case JsonSchema json -> new JsonCodec(json.root(), new JsonValidator(json), clock);
+        case AvroSchema avro ->
+            new AvroCodec(avro.schema(), AvroLogicalTypes.in(avro.schema()), false);
+        case JsonSchema json ->
+            new JsonCodec(
+                json.root(), new JsonValidator(json), clock, ReadableJson.typeOf(json), false);
         case ProtobufSchema protobuf -> ProtobufCodec.of(protobuf);
       };
     } catch (InvalidSchemaException wrong) {
@@ -51,13 +57,11 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
   byte[] fromJson(String json);
 
   /**
-   * Returns the codec whose JSON is meant for people. For Avro, logical types are numbers, dates,
-   * times and UUIDs, and a union has no wrapper unless its value would be ambiguous without one.
-   * For Protobuf, the common decimal, date and time messages are converted.
+   * Returns the codec whose JSON is meant for people. Logical types have their {@link
+   * ReadableForm}, and an Avro union has no wrapper unless its value would be ambiguous without
+   * one. A number that a floating-point field would round is rejected.
    */
-  default Codec readable() {
-    return this;
-  }
+  Codec readable();
 
   /**
    * Returns the codec whose JSON has the field names of the schema. Protobuf's mapping converts

@@ -2,6 +2,8 @@ package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.common.Clock;
+import io.milena.schema.data.DataType;
+import io.milena.schema.mapping.ReadableJson;
 import io.milena.schema.type.JsonValidator;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -13,8 +15,12 @@ import java.util.concurrent.TimeUnit;
 /**
  * The codec for a JSON Schema. Payloads are converted to JSON without being validated against the
  * schema.
+ *
+ * @param type locates the logical types for readable JSON
  */
-record JsonCodec(JsonNode schema, JsonValidator validator, Clock clock) implements Codec {
+record JsonCodec(
+    JsonNode schema, JsonValidator validator, Clock clock, DataType type, boolean isReadable)
+    implements Codec {
 
   /** The validation timeout. Nested alternatives take exponential time. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
@@ -40,13 +46,20 @@ record JsonCodec(JsonNode schema, JsonValidator validator, Clock clock) implemen
     String json = text(ByteBuffer.wrap(payload));
     var _ = JsonPayload.tree(json);
     // In JSON, line breaks occur only between tokens.
-    return json.replace('\n', ' ').replace('\r', ' ').strip();
+    String line = json.replace('\n', ' ').replace('\r', ' ').strip();
+    return isReadable ? ReadableJson.show(line, type) : line;
   }
 
   @Override
   public byte[] fromJson(String json) {
-    check(json);
-    return json.getBytes(StandardCharsets.UTF_8);
+    String stored = isReadable ? ReadableJson.parse(json, type) : json;
+    check(stored);
+    return stored.getBytes(StandardCharsets.UTF_8);
+  }
+
+  @Override
+  public Codec readable() {
+    return new JsonCodec(schema, validator, clock, type, true);
   }
 
   @Override

@@ -1,9 +1,15 @@
 package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.common.notation.Excerpts;
+import io.milena.schema.data.DataType;
+import io.milena.schema.data.Numbers;
+import io.milena.schema.data.ReadableForm;
+import io.milena.schema.mapping.AvroLogicalTypes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +18,7 @@ import org.apache.avro.Schema;
 import org.apache.avro.io.BinaryEncoder;
 import org.apache.avro.io.EncoderFactory;
 import org.apache.avro.util.internal.Accessor;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,28 +33,34 @@ final class JsonToAvro {
   private final BinaryEncoder out = EncoderFactory.get().directBinaryEncoder(bytes, null);
   private final Budget budget;
 
-  private final boolean isReadable;
+  private final AvroCodec codec;
 
-  private JsonToAvro(Budget budget, boolean isReadable) {
+  private JsonToAvro(Budget budget, AvroCodec codec) {
     this.budget = budget;
-    this.isReadable = isReadable;
+    this.codec = codec;
   }
 
-  static byte[] convert(Schema schema, JsonNode value, Budget budget, boolean isReadable) {
-    // Confluent's serializers write top-level bytes without their length.
-    boolean isBare = schema.getType() == Schema.Type.BYTES;
-    if (isBare
-        && isReadable
-        && AvroLogicalType.of(schema) instanceof AvroLogicalType.Decimal decimal) {
-      try {
-        return decimal.unscaled(value);
-      } catch (IllegalArgumentException expected) {
-        throw typeMismatch(value, "$", String.valueOf(expected.getMessage()));
-      }
+  static byte[] convert(AvroCodec codec, JsonNode value, Budget budget) {
+    Schema schema = codec.schema();
+    if (schema.getType() != Schema.Type.BYTES) {
+      return new JsonToAvro(budget, codec).whole(schema, value, "$");
     }
-    return isBare && fits(schema, value)
-        ? value.asText().getBytes(StandardCharsets.ISO_8859_1)
-        : new JsonToAvro(budget, isReadable && !isBare).whole(schema, value, "$");
+    // Confluent's serializers write top-level bytes without their length.
+    if (codec.logicalType(schema) instanceof DataType type
+        && logical(value, type, "$") instanceof Object parsed) {
+      return Utils.toArray((ByteBuffer) type.toStored(parsed));
+    } else if (!isBytes(value)) {
+      throw typeMismatch(value, "$", schema.getFullName());
+    }
+    return value.asText().getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  private static @Nullable Object logical(JsonNode value, DataType type, String path) {
+    try {
+      return ReadableForm.parse(value, type, true);
+    } catch (InvalidPayloadException invalid) {
+      throw new InvalidPayloadException(path + ": " + invalid.getMessage());
+    }
   }
 
   private byte[] whole(Schema schema, JsonNode value, String path) {
@@ -89,16 +102,12 @@ final class JsonToAvro {
   private void write(Schema schema, JsonNode value, String path) throws IOException {
     budget.spend(
         (long) Budget.VALUE + path.length() + (value.isTextual() ? value.asText().length() : 0));
-    AvroLogicalType logical = logicalType(schema);
-    if (logical != null) {
-      try {
-        int before = bytes.size();
-        logical.write(schema, value, out);
-        budget.spend((long) bytes.size() - before);
-        return;
-      } catch (IllegalArgumentException expected) {
-        throw typeMismatch(value, path, String.valueOf(expected.getMessage()));
-      }
+    if (codec.logicalType(schema) instanceof DataType type
+        && logical(value, type, path) instanceof Object parsed) {
+      int before = bytes.size();
+      AvroLogicalTypes.write(schema, type, parsed, out);
+      budget.spend((long) bytes.size() - before);
+      return;
     }
     if (!fits(schema, value)) {
       throw typeMismatch(value, path, schema.getFullName());
@@ -107,8 +116,8 @@ final class JsonToAvro {
       case NULL -> out.writeNull();
       case BOOLEAN -> out.writeBoolean(value.asBoolean());
       case INT, LONG -> out.writeLong(value.asLong());
-      case FLOAT -> out.writeFloat(Float.parseFloat(value.asText()));
-      case DOUBLE -> out.writeDouble(Double.parseDouble(value.asText()));
+      case FLOAT -> out.writeFloat(floating(Float.valueOf(value.asText()), value, path));
+      case DOUBLE -> out.writeDouble(floating(Double.valueOf(value.asText()), value, path));
       case STRING -> out.writeString(value.asText());
       case BYTES -> out.writeBytes(value.asText().getBytes(StandardCharsets.ISO_8859_1));
       case FIXED -> out.writeFixed(value.asText().getBytes(StandardCharsets.ISO_8859_1));
@@ -118,8 +127,15 @@ final class JsonToAvro {
     }
   }
 
-  private @Nullable AvroLogicalType logicalType(Schema schema) {
-    return isReadable ? AvroLogicalType.of(schema) : null;
+  /** Avro specifies the nearest value, but readable JSON is written exactly or not at all. */
+  private <N extends Number> N floating(N nearest, JsonNode value, String path) {
+    if (codec.isReadable()
+        && value.isNumber()
+        && !Numbers.reproduces(nearest, value.numberValue())) {
+      throw new InvalidPayloadException(
+          "%s: %s would be rounded to %s".formatted(path, Excerpts.of(value.asText()), nearest));
+    }
+    return nearest;
   }
 
   private void nested(Schema schema, JsonNode value, String path) throws IOException {
@@ -168,9 +184,9 @@ final class JsonToAvro {
             "%s.%s is missing, and has no default".formatted(path, each.name()));
       }
       String field = path + "." + each.name();
-      if (isReadable && !value.has(each.name())) {
+      if (codec.isReadable() && !value.has(each.name())) {
         // A schema's defaults are always in Avro's encoding.
-        out.writeFixed(new JsonToAvro(budget, false).whole(each.schema(), given, field));
+        out.writeFixed(new JsonToAvro(budget, codec.standard()).whole(each.schema(), given, field));
       } else {
         write(each.schema(), given, field);
       }
@@ -187,11 +203,11 @@ final class JsonToAvro {
     InvalidPayloadException failure = null;
     budget.spend(branches.size());
     // Where readable JSON has no wrapper, {"map": 1} is first of all a map with that key.
-    boolean mayBeUnwrapped = named == null || (isReadable && AvroCodec.isUnambiguous(schema));
+    boolean mayBeUnwrapped = named == null || (codec.isReadable() && codec.isUnambiguous(schema));
     for (int i = 0; mayBeUnwrapped && i < branches.size() && !budget.isSpent(); i++) {
       try {
-        if (logicalType(branches.get(i)) != null || fits(branches.get(i), value)) {
-          byte[] written = new JsonToAvro(budget, isReadable).whole(branches.get(i), value, path);
+        if (codec.logicalType(branches.get(i)) != null || fits(branches.get(i), value)) {
+          byte[] written = new JsonToAvro(budget, codec).whole(branches.get(i), value, path);
           out.writeIndex(i);
           out.writeFixed(written);
           return;

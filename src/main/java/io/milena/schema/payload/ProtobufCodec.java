@@ -10,8 +10,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.UninitializedMessageException;
 import com.google.protobuf.util.JsonFormat;
+import io.milena.schema.data.DataType;
+import io.milena.schema.mapping.ReadableJson;
 import io.milena.schema.type.InvalidSchemaException;
-import io.milena.schema.type.ProtobufParameters;
 import io.milena.schema.type.ProtobufSchema;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,20 +29,26 @@ import org.jspecify.annotations.Nullable;
  * The codec for a Protobuf message type.
  *
  * @param types the types that an {@code Any} can hold: the messages of the file and of its imports
- * @param parameters the {@link ProtobufParameters} of the fields
- * @param isReadable whether the JSON is that of {@link ReadableProtobuf}
+ * @param messages the types of the messages by full name, if any has a logical type
+ * @param isFromConnect whether the fields are columns, whose names readable JSON leaves unchanged
+ * @param isReadable whether the JSON is that of {@link #readable()}
  * @param hasDeclaredNames whether the JSON has the names of the fields instead of their JSON names
  */
 record ProtobufCodec(
     Descriptor type,
     TypeRegistry types,
-    Map<String, Map<String, String>> parameters,
+    Map<String, DataType> messages,
+    boolean isFromConnect,
     boolean isReadable,
     boolean hasDeclaredNames)
     implements Codec {
 
   /** Protobuf does not parse messages that are nested more deeply. */
   private static final int PATH_DEPTH_MAX = 100;
+
+  /** The names that Debezium and the converter give to the messages of a pipeline. */
+  private static final Pattern GENERATED_MESSAGE =
+      Pattern.compile("Key|Value|Envelope|ConnectDefault\\d+");
 
   static ProtobufCodec of(ProtobufSchema schema) throws InvalidSchemaException {
     FileDescriptor file = schema.descriptor();
@@ -50,7 +58,8 @@ record ProtobufCodec(
     return new ProtobufCodec(
         file.getMessageTypes().getFirst(),
         UnknownAny.typesOf(file),
-        schema.text().contains("connect.name") ? ProtobufParameters.of(schema) : Map.of(),
+        ReadableJson.typesOf(schema, file),
+        schema.text().contains("connect.name"),
         false,
         false);
   }
@@ -67,7 +76,8 @@ record ProtobufCodec(
         .map(types::find)
         .filter(each -> each != null && each.getFile().equals(file))
         .findFirst()
-        .map(each -> new ProtobufCodec(each, types, parameters, isReadable, hasDeclaredNames))
+        .map(each ->
+            new ProtobufCodec(each, types, messages, isFromConnect, isReadable, hasDeclaredNames))
         .orElseThrow(() ->
             new InvalidPayloadException(
                 "the schema has no message %s; its messages are %s"
@@ -89,7 +99,8 @@ record ProtobufCodec(
         choices = chosen.getNestedTypes();
       }
       in.position(in.position() + indexes.getTotalBytesRead());
-      return new ProtobufCodec(chosen, types, parameters, isReadable, hasDeclaredNames);
+      return new ProtobufCodec(
+          chosen, types, messages, isFromConnect, isReadable, hasDeclaredNames);
     } catch (IOException | IndexOutOfBoundsException _) {
       throw new InvalidPayloadException(
           "the message indexes do not match any message of the schema");
@@ -120,13 +131,12 @@ record ProtobufCodec(
 
   @Override
   public Codec readable() {
-    return new ProtobufCodec(
-        type, types, parameters, ReadableProtobuf.appliesTo(types), hasDeclaredNames);
+    return new ProtobufCodec(type, types, messages, isFromConnect, true, hasDeclaredNames);
   }
 
   @Override
   public Codec withDeclaredNames() {
-    return new ProtobufCodec(type, types, parameters, isReadable, true);
+    return new ProtobufCodec(type, types, messages, isFromConnect, isReadable, true);
   }
 
   @Override
@@ -165,13 +175,17 @@ record ProtobufCodec(
 
   @Override
   public String toJson(byte[] payload) {
-    return isReadable ? ReadableProtobuf.toReadable(type, print(payload)) : print(payload);
+    return ReadableJson.show(print(payload), readableType());
   }
 
   private String print(byte[] payload) {
     validate(payload);
     JsonFormat.Printer printer =
-        hasDeclaredNames ? JsonFormat.printer().preservingProtoFieldNames() : JsonFormat.printer();
+        hasDeclaredNames
+                || (isReadable
+                    && (isFromConnect || GENERATED_MESSAGE.matcher(type.getName()).matches()))
+            ? JsonFormat.printer().preservingProtoFieldNames()
+            : JsonFormat.printer();
     try {
       return new UnknownAny(types).print(printer, DynamicMessage.parseFrom(type, payload));
     } catch (InvalidProtocolBufferException | RuntimeException wrong) {
@@ -183,7 +197,11 @@ record ProtobufCodec(
 
   @Override
   public byte[] fromJson(String json) {
-    return parse(isReadable ? ReadableProtobuf.fromReadable(type, json) : json);
+    return parse(ReadableJson.parse(json, readableType()));
+  }
+
+  private DataType readableType() {
+    return isReadable ? messages.getOrDefault(name(), DataType.ANY) : DataType.ANY;
   }
 
   private byte[] parse(String json) {

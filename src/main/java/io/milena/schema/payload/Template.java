@@ -1,10 +1,18 @@
 package io.milena.schema.payload;
 
+import static java.util.Objects.requireNonNull;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.milena.schema.data.DataType;
+import io.milena.schema.data.Decimal;
+import io.milena.schema.data.Logical.Semantic;
+import io.milena.schema.data.ReadableForm;
+import io.milena.schema.data.Temporal;
+import io.milena.schema.mapping.AvroLogicalTypes;
 import java.util.List;
 import java.util.UUID;
 import org.apache.avro.Schema;
@@ -35,7 +43,7 @@ public final class Template {
     Template template = new Template();
     JsonNode value =
         switch (codec) {
-          case AvroCodec avro -> template.avro(avro.schema(), 0);
+          case AvroCodec avro -> template.avro(avro.logicalTypes(), avro.schema(), 0);
           case JsonCodec json -> template.json(json.schema(), json.schema(), 0);
           case ProtobufCodec protobuf -> template.message(protobuf.type(), 0);
         };
@@ -54,29 +62,33 @@ public final class Template {
     return depth > DEPTH_MAX || ++values > VALUES_MAX;
   }
 
-  private JsonNode avro(Schema schema, int depth) {
+  private JsonNode avro(AvroLogicalTypes logical, Schema schema, int depth) {
     if (isFull(depth)) {
       return NODES.nullNode();
     }
-    return switch (AvroLogicalType.of(schema)) {
-      case AvroLogicalType.Temporal temporal -> NODES.textNode(temporal.format(0));
-      case AvroLogicalType.Uuid _ -> NODES.textNode(new UUID(0, 0).toString());
-      case AvroLogicalType.Interval _ ->
+    DataType type = logical.of(schema);
+    return switch (type == null ? null : type.logical()) {
+      case Temporal _ ->
+          JsonPayload.tree(
+              String.valueOf(ReadableForm.of(requireNonNull(type).fromStored(0), type)));
+      case Semantic.UUID -> NODES.textNode(new UUID(0, 0).toString());
+      case Semantic.INTERVAL ->
           NODES.objectNode().put("months", 0).put("days", 0).put("milliseconds", 0);
-      case AvroLogicalType _ -> NODES.numberNode(0);
-      case null ->
+      case Decimal _ -> NODES.numberNode(0);
+      case null, default ->
           switch (schema.getType()) {
             case RECORD -> {
               ObjectNode object = NODES.objectNode();
               schema.getFields().stream()
                   .takeWhile(_ -> values < VALUES_MAX)
-                  .forEach(field -> object.set(field.name(), avro(field.schema(), depth + 1)));
+                  .forEach(
+                      field -> object.set(field.name(), avro(logical, field.schema(), depth + 1)));
               yield object;
             }
             case UNION ->
                 schema.isNullable() || schema.getTypes().isEmpty()
                     ? NODES.nullNode()
-                    : avro(schema.getTypes().getFirst(), depth);
+                    : avro(logical, schema.getTypes().getFirst(), depth);
             case ARRAY -> NODES.arrayNode();
             case MAP -> NODES.objectNode();
             case ENUM -> NODES.textNode(schema.getEnumSymbols().stream().findFirst().orElse(""));

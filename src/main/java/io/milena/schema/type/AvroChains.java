@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  */
 final class AvroChains {
   private static final int TYPES_MAX = 5_000;
-  private static final int STEPS_MAX = 2_000_000;
+  private static final int STEPS_MAX = 1_000_000;
 
   /** The names that each type uses. They have no namespaces, which can only add to the estimate. */
   private final Map<String, List<String>> uses = new HashMap<>();

@@ -15,6 +15,7 @@ import io.milena.common.budget.RecordLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 
 /**
  * Parses untrusted JSON. Numbers keep their full precision, and input that would be expensive to
@@ -29,9 +30,10 @@ public final class ExactJson {
   public static final int DATA_SCALE_MAX = 20_000;
 
   /** PostgreSQL's NUMERIC has up to 147,455 digits. */
-  private static final int DATA_DIGITS_MAX = 150_000;
+  public static final int DATA_DIGITS_MAX = 150_000;
 
   private static final int EXPANSION_MAX = 1_000_000;
+  private static final long STRIPPING_MAX = 500_000_000;
 
   private static final int DEPTH_MAX = 500;
 
@@ -91,19 +93,43 @@ public final class ExactJson {
     /** The digits that the exponents of large numbers may still add. */
     private long expansionLeft = EXPANSION_MAX;
 
+    /** The remaining work for stripping trailing zeros, each of which divides the whole number. */
+    private long strippingLeft = STRIPPING_MAX;
+
     DataParser(JsonParser parser) {
       super(parser);
     }
 
+    private void countTrailingZeros() throws IOException {
+      if (getTextLength() > StreamReadConstraints.DEFAULT_MAX_NUM_LEN) {
+        String digits = getText().split("[eE]", -1)[0].replace(".", "");
+        int end = digits.length();
+        while (end > 0 && digits.charAt(end - 1) == '0') {
+          end--;
+        }
+        strippingLeft -= (long) (digits.length() - end) * digits.length();
+        if (strippingLeft < 0) {
+          throw new StreamConstraintsException("its numbers end in too many zeros");
+        }
+      }
+    }
+
+    @Override
+    public BigInteger getBigIntegerValue() throws IOException {
+      countTrailingZeros();
+      return super.getBigIntegerValue();
+    }
+
     @Override
     public NumberTypeFP getNumberTypeFP() throws IOException {
+      countTrailingZeros();
       boolean isNegative = getTextCharacters()[getTextOffset()] == '-';
       int length = getTextLength();
       BigDecimal number = getDecimalValue();
       long scale = Math.abs((long) number.scale());
       expansionLeft -= scale > EXPONENT_MAX ? Math.max(0, scale - length) : 0;
       if (scale > DATA_SCALE_MAX || expansionLeft < 0) {
-        throw outOfRange();
+        throw new StreamConstraintsException("a number has too large an exponent");
       }
       return isNegative && number.signum() == 0 ? NumberTypeFP.DOUBLE64 : NumberTypeFP.BIG_DECIMAL;
     }

@@ -14,8 +14,8 @@ import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.transforms.PlainJson;
 import io.milena.node.TestNode;
 import io.milena.schema.client.LoadedSchema;
+import io.milena.schema.mapping.ConnectJson;
 import io.milena.schema.payload.Codec;
-import io.milena.schema.payload.ConnectRows;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.Template;
 import java.io.IOException;
@@ -164,7 +164,7 @@ class RegistryConvertersTest {
         """;
     JsonConverter embedding = new JsonConverter();
     embedding.configure(Map.of(), false);
-    assertThat(ConnectRows.unwrap(ByteBuffer.wrap(embedding.fromConnectData("t", schema, row))))
+    assertThat(ConnectJson.readable(ByteBuffer.wrap(embedding.fromConnectData("t", schema, row))))
         .isEqualTo(expected);
 
     String topic = "logical-" + type + String.valueOf(settings).hashCode();
@@ -176,12 +176,12 @@ class RegistryConvertersTest {
                 false)
             .orElseThrow();
     Codec codec = client(type).of(envelope).codec().readable();
-    assertThat(ConnectRows.read(envelope.open(codec))).isEqualTo(expected);
+    assertThat(envelope.open(codec).json()).isEqualTo(expected);
     SchemaAndValue copy =
         converter.toConnectData(
-            topic, ConnectRows.write(envelope.id(), codec, UTF_8.encode(expected)));
+            topic, Envelope.write(envelope.id(), codec, UTF_8.encode(expected)));
     assertThat(new PlainJson().readable(copy.schema(), copy.value())).isEqualTo(expected);
-    assertThat(ConnectRows.write(envelope.id(), codec, UTF_8.encode(Template.of(codec))))
+    assertThat(Envelope.write(envelope.id(), codec, UTF_8.encode(Template.of(codec))))
         .as("the template is valid")
         .isNotEmpty();
   }
@@ -403,6 +403,121 @@ class RegistryConvertersTest {
 
   private static Struct envelope(Schema row) {
     return new Struct(SchemaBuilder.struct().name("t.Envelope").field("after", row).build());
+  }
+
+  @Test
+  void protobufFieldsKeepTheirNumbersWhenAColumnIsDropped() {
+    List<byte[]> records = new ArrayList<>();
+    for (String columns : List.of("abc", "ac", "a", "ad", "ad")) {
+      SchemaBuilder row = SchemaBuilder.struct().name("t.Value").optional();
+      columns
+          .chars()
+          .forEach(name -> row.field(Character.toString(name), Schema.OPTIONAL_STRING_SCHEMA));
+      Struct after = new Struct(row.build());
+      row.fields().forEach(field -> after.put(field.name(), field.name()));
+      Struct change = envelope(after.schema()).put("after", after);
+      records.add(converter("PROTOBUF", "").fromConnectData("dropped", change.schema(), change));
+      assertThat(
+              converter("PROTOBUF", "auto.register.schemas=false")
+                  .fromConnectData("dropped", change.schema(), change))
+          .isEqualTo(records.getLast());
+    }
+    assertThat(latest("dropped-value")).contains("reserved 2, 3;", "string d = 4;");
+    assertThat(records.get(4)).as("a restart registers no new version").isEqualTo(records.get(3));
+    assertThat(json(converter("PROTOBUF", LATEST).toConnectData("dropped", records.getFirst())))
+        .isEqualTo(quoted("{'after':{'a':'a','d':null}}"));
+  }
+
+  @Test
+  void protobufValuesThatConnectsTypesLackAreExactOrFail() {
+    register(
+        "PROTOBUF",
+        "precise-value",
+        "syntax='proto3'; import 'google/protobuf/timestamp.proto'; message M { uint64 n=1;"
+            + " google.protobuf.Timestamp at=2; }",
+        "");
+    byte[] bytes =
+        produce(
+            "PROTOBUF",
+            "precise",
+            "{'n':'18446744073709551615','at':'1970-01-01T00:00:01.000002Z'}");
+    assertThatThrownBy(() -> converter("PROTOBUF", "").toConnectData("precise", bytes))
+        .isInstanceOf(DataException.class)
+        .hasMessageContainingAll("'at'", "time.precision");
+    SchemaAndValue read =
+        converter("PROTOBUF", "time.precision=micros").toConnectData("precise", bytes);
+    assertThat(json(read)).isEqualTo(quoted("{'n':18446744073709551615,'at':1000002}"));
+    assertThat(read.schema().field("at").schema().name())
+        .isEqualTo("io.debezium.time.MicroTimestamp");
+    assertThat(
+            converter("PROTOBUF", LATEST).fromConnectData("precise", read.schema(), read.value()))
+        .isEqualTo(bytes);
+
+    Struct noList =
+        new Struct(
+            SchemaBuilder.struct()
+                .field("tags", SchemaBuilder.array(Schema.STRING_SCHEMA).optional().build())
+                .build());
+    assertThatThrownBy(() -> roundTrip("PROTOBUF", "", "lists", noList))
+        .hasMessageContainingAll("'tags'", "empty.for.null.collections");
+    assertThat(roundTrip("PROTOBUF", "empty.for.null.collections=true", "lists", noList))
+        .isEqualTo("{\"tags\":[]}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "{'extra':1} | ignore.undeclared.fields",
+        "{'n':18446744073709551617} | is not between",
+        "{'x':12345678901234567.89} | would be rounded"
+      })
+  void aJsonValueThatConnectWouldAlterFails(String value, String reason) {
+    register(
+        "JSON", "open-value", "{'properties':{'n':{'type':'integer'},'x':{'type':'number'}}}", "");
+    byte[] bytes = produce("JSON", "open", value);
+    assertThatThrownBy(() -> converter("JSON", "").toConnectData("open", bytes))
+        .isInstanceOf(DataException.class)
+        .hasMessageContaining(reason);
+  }
+
+  @Test
+  void undeclaredJsonPropertiesAreWrittenAndAreDroppedOnlyOnRequest() {
+    register(
+        "JSON",
+        "extra-value",
+        "{'properties':{'n':{'type':'integer'},'m':{'type':['null','string']}}}",
+        "");
+    byte[] bytes =
+        converter("JSON", LATEST)
+            .fromConnectData("extra", null, Map.of("n", 1, "more", List.of(true)));
+    assertThat(new String(bytes, UTF_8)).endsWith(quoted("{'n':1,'more':[true]}"));
+    assertThat(
+            json(converter("JSON", "ignore.undeclared.fields=true").toConnectData("extra", bytes)))
+        .isEqualTo(quoted("{'n':1,'m':null}"));
+  }
+
+  @Test
+  void aSinkResolvesOldAvroRecordsWithTheLatestSchema() {
+    String record =
+        "{'type':'record','name':'R','fields':[%s,{'name':'e','type':{'type':'enum','name':'E',%s}}]}";
+    register(
+        "AVRO",
+        "evolved-value",
+        record.formatted(
+            "{'name':'old','type':'int'},{'name':'gone','type':'int'}", "'symbols':['A','B']"),
+        "");
+    byte[] bytes = produce("AVRO", "evolved", "{'old':1,'gone':2,'e':'B'}");
+    register(
+        "AVRO",
+        "evolved-value",
+        record.formatted(
+            "{'name':'now','aliases':['old'],'type':['string','long']},{'name':'added','type':'string','default':'x'}",
+            "'symbols':['A'],'default':'A'"),
+        "");
+    assertThat(json(converter("AVRO", LATEST).toConnectData("evolved", bytes)))
+        .isEqualTo(quoted("{'now':{'string':null,'long':1},'added':'x','e':'A'}"));
   }
 
   @Test

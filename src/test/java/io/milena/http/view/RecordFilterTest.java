@@ -170,8 +170,7 @@ class RecordFilterTest {
     String order =
         "{'lineItems':[{'unitPrice':5}],'byName':{'unit_price':{'unitPrice':5}},'vat':5}";
     byte[] value = Envelope.write(1, codec.message("Order"), order.replace('\'', '"'));
-    var decoder =
-        new DataDecoder(_ -> Optional.of(new DataDecoder.Schema(1, "PROTOBUF", codec, true)));
+    var decoder = new DataDecoder(_ -> Optional.of(new DataDecoder.Schema(1, "PROTOBUF", codec)));
     DecodedRecord record =
         new Decoding(DataFormat.AUTO, DataFormat.AUTO, decoder)
             .show(

@@ -133,6 +133,15 @@ class CodecTest {
   }
 
   @Test
+  void jsonNumbersAreAsLargeAsADatabasesButCheapToComputeWith() {
+    String largest = "9".repeat(131_072) + "." + "9".repeat(16_383);
+    assertThat(JsonPayload.tree(largest).decimalValue().toPlainString()).isEqualTo(largest);
+    rejected(() -> JsonPayload.tree("1" + "0".repeat(100_000) + ".0"), "too many zeros");
+    rejected(() -> JsonPayload.tree("1" + "0".repeat(100_000)), "too many zeros");
+    rejected(() -> JsonPayload.tree("[" + "1e20000,".repeat(100) + "0]"), "exponent");
+  }
+
+  @Test
   void readableProtobufHasDecimalsDatesAndTimes() throws Exception {
     Codec codec =
         codec(
@@ -154,7 +163,8 @@ class CodecTest {
     assertThat(codec.toJson(payload)).contains("{\"value\":\"EAs=\",\"precision\":4,\"scale\":2}");
     assertThat(read(codec.readable(), Envelope.write(1, codec.readable(), json))).isEqualTo(json);
     rejected(
-        () -> codec.readable().fromJson("{\"net_prices\":{\"a\":\"x\"}}"), "not a valid confluent");
+        () -> codec.readable().fromJson("{\"net_prices\":{\"a\":\"x\"}}"),
+        "a decimal number expected");
   }
 
   @Test

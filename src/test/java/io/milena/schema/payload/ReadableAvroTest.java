@@ -125,6 +125,8 @@ class ReadableAvroTest {
           long:local-timestamp-micros | "2026-01-31T12:00:00Z"      | without a zone
           string:uuid                 | "1-2-3-4-5"                 | a UUID
           'float'                     | 1e50                        | float expected
+          'float'                     | 16777217                    | would be rounded
+          'double'                    | 12345678901234567.89        | would be rounded
           """)
   void aValueThatTheTypeCannotHoldExactlyIsRejected(String type, String written, String message)
       throws Exception {

@@ -1,20 +1,21 @@
-package io.milena.schema.payload;
+package io.milena.schema.mapping;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.schema.payload.InvalidPayloadException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ConnectRowsTest {
+class ReadableJsonTest {
   private static final String DECIMAL =
       "{'type':'bytes','name':'org.apache.kafka.connect.data.Decimal','parameters':{'scale':'%d'}}";
   private static final String DATE = "{'type':'int32','name':'io.debezium.time.Date'}";
 
   private static String unwrap(String json) {
-    return ConnectRows.unwrap(UTF_8.encode(json.replace('\'', '"')));
+    return ConnectJson.readable(UTF_8.encode(json.replace('\'', '"')));
   }
 
   private static String row(String schema, String payload) {
