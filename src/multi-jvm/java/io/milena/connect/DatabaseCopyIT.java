@@ -298,6 +298,49 @@ class DatabaseCopyIT {
   }
 
   @Test
+  void changeEventsInARenamedTopicConvergeAndAWiderKeyDeletesNoRow() throws Exception {
+    Copy copy = new Copy("events", Database.POSTGRES);
+    copy.sql("CREATE TABLE $ (id serial PRIMARY KEY, n int); INSERT INTO $ (n) VALUES (1), (2)");
+    copy.apply(
+        copy.source().replaceAll("(?m)^transforms.*", "")
+            + """
+            topic.creation.default.partitions = 3
+            transforms = route
+            transforms.route.type = org.apache.kafka.connect.transforms.RegexRouter
+            transforms.route.regex = (.*)
+            transforms.route.replacement = $1.all
+            """,
+        copy.sink().replace(copy.topic(), copy.topic() + ".all"));
+    copy.awaitEqual("*");
+    copy.sql("TRUNCATE $; INSERT INTO $ (n) SELECT generate_series(1, 20)");
+    copy.awaitEqual("*");
+
+    // The new snapshot writes each row under other bytes, and most to another partition.
+    copy.sql("ALTER TABLE $ ALTER id TYPE bigint");
+    chain.milena(0, "connect reset " + copy.name);
+    copy.sql("INSERT INTO $ (n) VALUES (0)");
+    copy.awaitEqual("*");
+    assertThat(verify(0, copy.name)).containsExactly("EQUAL 21 0 0 0", "EQUAL 21 0 0 0");
+    copy.remove();
+  }
+
+  @Test
+  void aTruncationThatIsInterruptedByACrashIsCompleted() throws Exception {
+    Copy copy = new Copy("large", Database.POSTGRES);
+    copy.sql("CREATE TABLE $ (id int PRIMARY KEY); INSERT INTO $ SELECT generate_series(1, 60000)");
+    copy.apply();
+    copy.awaitEqual("count(*)");
+    assertThat(verify(0, copy.name)).containsExactly("EQUAL 60000 0 0 0", "EQUAL 60000 0 0 0");
+    copy.sql("TRUNCATE $; INSERT INTO $ VALUES (7)");
+    chain.await(
+        () -> !copy.sql("SELECT count(*) FROM $_copy").equals("60000"), "the deletion begins");
+    chain.killWorker(worker);
+    startWorker();
+    copy.awaitEqual("count(*), max(id)");
+    copy.remove();
+  }
+
+  @Test
   void aRemovalKeepsTheSlotAndThePublicationOfOthers() throws Exception {
     Copy copy = new Copy("foreign", Database.POSTGRES);
     copy.sql(
@@ -322,7 +365,7 @@ class DatabaseCopyIT {
     copy.sql(
         "CREATE TABLE $ (id numeric PRIMARY KEY, fx numeric, note text); INSERT INTO $ VALUES"
             + " (12345678901234567.89, 1e60 + 0.000740740740740741, 'a'), (12345678901234567.88,"
-            + " NULL, 'b')");
+            + " NULL, 'b'); ALTER TABLE $ REPLICA IDENTITY FULL");
     copy.apply();
     copy.awaitEqual("*");
     copy.sql("ALTER TABLE $ ADD COLUMN more numeric; INSERT INTO $ VALUES (1, 1, 'c', 1 / 3.0)");
@@ -355,6 +398,22 @@ class DatabaseCopyIT {
   }
 
   @Test
+  void aWidenedColumnOfMariaDbKeepsItsDefinition() throws Exception {
+    Copy copy = new Copy("kept", Database.MARIADB);
+    copy.sql(
+        "CREATE TABLE $ (id int PRIMARY KEY, s text); INSERT INTO $ VALUES (1, 'long'); CREATE"
+            + " TABLE $_copy (id int PRIMARY KEY, s varchar(2) COLLATE latin1_bin NOT NULL DEFAULT"
+            + " 'x,' COMMENT 'ours')");
+    copy.apply();
+    copy.awaitEqual("*");
+    assertThat(copy.sql("SHOW CREATE TABLE $_copy"))
+        .contains(
+            "`s` longtext CHARACTER SET latin1 COLLATE latin1_bin NOT NULL DEFAULT 'x,' COMMENT"
+                + " 'ours'");
+    copy.remove();
+  }
+
+  @Test
   void timesOfMariaDbAreExactAndAZeroDateStopsTheSource() throws Exception {
     Copy copy = new Copy("zero", Database.MARIADB);
     String row =
@@ -365,7 +424,8 @@ class DatabaseCopyIT {
             + " DEFAULT NOW(), at timestamp(3) NULL, t time(6)); "
             + row.formatted(1));
     copy.apply();
-    String columns = "id, d, fine, CAST(coarse AS datetime(6)), CAST(t AS time(6))";
+    String columns =
+        "id, d, fine, CAST(at AS datetime(6)), CAST(coarse AS datetime(6)), CAST(t AS time(6))";
     copy.awaitEqual(columns);
     copy.sql(row.formatted(2));
     copy.awaitEqual(columns);
@@ -406,6 +466,10 @@ class DatabaseCopyIT {
             transforms.mask.type = org.apache.kafka.connect.transforms.MaskField$Value
             transforms.mask.fields = secret
             transforms.mask.replacement = hidden
+            transforms.mask.predicate = tombstone
+            transforms.mask.negate = true
+            predicates = tombstone
+            predicates.tombstone.type = org.apache.kafka.connect.transforms.predicates.RecordIsTombstone
             transforms.key.type = org.apache.kafka.connect.transforms.ExtractField$Key
             transforms.key.field = id
             """,

@@ -11,14 +11,18 @@ import io.milena.connect.pipeline.message.PipelineHealth;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.runtime.ConnectorStatus;
 import org.apache.kafka.connect.runtime.TaskStatus;
 import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
@@ -44,6 +48,9 @@ final class PipelineProbes {
   private final Map<String, Long> sinkDelaysMs = new ConcurrentHashMap<>();
   private final Map<String, Long> retainedBytes = new ConcurrentHashMap<>();
   private final Map<String, List<String>> expiringTopics = new ConcurrentHashMap<>();
+
+  /** A consumer for each sink's settings. Only the thread that probes topics uses them. */
+  private final Map<Map<String, String>, KafkaConsumer<byte[], byte[]>> consumers = new HashMap<>();
 
   private interface Probe<T> {
     Optional<T> of(Map<String, String> settings)
@@ -85,7 +92,18 @@ final class PipelineProbes {
 
   void probeTopics() throws InterruptedException {
     gauges.keySet().retainAll(worker.herder().connectors());
-    probe(sinkDelaysMs, this::sinkDelayMs);
+    Set<Map<String, String>> unused = new HashSet<>(consumers.keySet());
+    probe(
+        sinkDelaysMs,
+        settings -> {
+          if (!runsConnector(settings)
+              || worker.herder().connectorInfo(settings.get("name")).type() != ConnectorType.SINK) {
+            return Optional.empty();
+          }
+          unused.remove(settings);
+          return Optional.of(sinkDelayMs(settings));
+        });
+    unused.forEach(settings -> Utils.closeQuietly(consumers.remove(settings), "a consumer"));
     probe(expiringTopics, this::expiringTopics);
   }
 
@@ -114,18 +132,14 @@ final class PipelineProbes {
     return status != null && status.workerId().equals(worker.id());
   }
 
-  private Optional<Long> sinkDelayMs(Map<String, String> settings) {
-    if (!runsConnector(settings)
-        || worker.herder().connectorInfo(settings.get("name")).type() != ConnectorType.SINK) {
-      return Optional.empty();
-    }
-    try (KafkaConsumer<byte[], byte[]> consumer = Backlog.consumer(worker.runtime(), settings)) {
-      return Optional.of(
-          Backlog.first(consumer, settings).stream()
-              .filter(record -> record.timestamp() >= 0)
-              .map(record -> System.currentTimeMillis() - record.timestamp())
-              .reduce(0L, Math::max));
-    }
+  private long sinkDelayMs(Map<String, String> settings) {
+    return Backlog.first(
+            consumers.computeIfAbsent(settings, _ -> Backlog.consumer(worker.runtime(), settings)),
+            settings)
+        .stream()
+        .filter(record -> record.timestamp() >= 0)
+        .map(record -> System.currentTimeMillis() - record.timestamp())
+        .reduce(0L, Math::max);
   }
 
   private Optional<List<String>> expiringTopics(Map<String, String> settings)

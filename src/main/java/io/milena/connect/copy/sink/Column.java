@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param precision the number of digits or characters; 0 if there is no limit
  * @param scale the number of digits after the point, also for the seconds of a time
  */
-public record Column(
-    String name, Kind kind, String typeName, int precision, int scale, boolean isNullable) {
+public record Column(String name, Kind kind, String typeName, int precision, int scale) {
 
   private static final int MICROS = 6;
   private static final int POSTGRES_DIGITS_MAX = 1_000;
@@ -61,8 +60,14 @@ public record Column(
     }
   }
 
-  /** Returns the type of a new column for the decimals of a field. */
-  static String typeForDecimals(Schema field, boolean isPostgres) {
+  /**
+   * Returns the type of a new column for a field, or null if Debezium's choice is right. For
+   * decimals, it would choose doubles, or at most 38 digits.
+   */
+  static @Nullable String ownType(Schema field, boolean isPostgres) {
+    if (!Exact.isDecimal(field)) {
+      return SinkRows.UTC_TEXT.name().equals(field.name()) ? "timestamp(6)" : null;
+    }
     int precision = Exact.declaredPrecision(field);
     int scale = Math.max(0, Exact.declaredScale(field));
     if (precision > 0

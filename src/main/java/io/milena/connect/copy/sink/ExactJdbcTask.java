@@ -39,6 +39,10 @@ public final class ExactJdbcTask extends SinkTask {
   private final SinkTask debezium;
   private final Map<String, Map<String, Column>> tables = new HashMap<>();
   private final List<SinkRecord> checked = new ArrayList<>();
+
+  /** The offset after the last record of each partition that Debezium was given. */
+  private final Map<TopicPartition, Long> given = new HashMap<>();
+
   private SinkDatabase database;
   private SinkRows rows = new SinkRows(Map.of());
   private boolean isExact;
@@ -67,7 +71,7 @@ public final class ExactJdbcTask extends SinkTask {
     evolves = "basic".equalsIgnoreCase(settings.get("schema.evolution"));
     database = new SinkDatabase(settings, database.plugin());
     rows = new SinkRows(settings);
-    debezium.start(settings);
+    debezium.start(isExact ? database.taskSettings() : settings);
   }
 
   @Override
@@ -99,6 +103,11 @@ public final class ExactJdbcTask extends SinkTask {
   }
 
   private void write() {
+    for (SinkRecord record : checked) {
+      given.put(
+          new TopicPartition(record.originalTopic(), record.originalKafkaPartition()),
+          record.originalKafkaOffset() + 1);
+    }
     debezium.put(List.copyOf(checked));
     checked.clear();
     // Debezium reports a failure only in the next call.
@@ -146,7 +155,7 @@ public final class ExactJdbcTask extends SinkTask {
     return List.copyOf(missing.values());
   }
 
-  /** Gives new decimal columns their types. Debezium would choose doubles, or at most 38 digits. */
+  /** Creates the columns for which {@link Column#ownType} has a type. Debezium adds the others. */
   private void addColumns(String table, SinkRecord record, List<Field> missing)
       throws SQLException {
     boolean isNew = columns(table).isEmpty();
@@ -159,10 +168,10 @@ public final class ExactJdbcTask extends SinkTask {
       }
     }
     for (Field field : missing) {
-      if (!Exact.isDecimal(field.schema())) {
+      String type = Column.ownType(field.schema(), database.isPostgres());
+      if (type == null) {
         continue;
       }
-      String type = Column.typeForDecimals(field.schema(), database.isPostgres());
       String definition = database.quoted(database.folded(field.name())) + " " + type;
       Column column = columns(table).get(database.folded(field.name()));
       if (columns(table).isEmpty()) {
@@ -178,7 +187,7 @@ public final class ExactJdbcTask extends SinkTask {
 
   /** Lets Debezium create a record's table. An update writes nothing to an empty table. */
   private void createWithoutRows(SinkRecord record) {
-    Map<String, String> settings = new HashMap<>(database.settings());
+    Map<String, String> settings = database.taskSettings();
     settings.put("insert.mode", "update");
     SinkTask creator = Utils.newInstance(debezium.getClass());
     creator.initialize(context);
@@ -255,9 +264,13 @@ public final class ExactJdbcTask extends SinkTask {
     if (!isExact) {
       return written;
     }
-    // Debezium's offsets omit the records that it was not given.
-    debezium.put(List.of());
-    return current;
+    // Once Debezium has written what it was given, the records that it was not given are done too.
+    Map<TopicPartition, OffsetAndMetadata> done = new HashMap<>(written);
+    done.replaceAll((partition, offset) ->
+        offset.offset() >= given.getOrDefault(partition, 0L)
+            ? current.getOrDefault(partition, offset)
+            : offset);
+    return done;
   }
 
   @Override
@@ -267,6 +280,7 @@ public final class ExactJdbcTask extends SinkTask {
 
   @Override
   public void close(Collection<TopicPartition> partitions) {
+    given.keySet().removeAll(partitions);
     debezium.close(partitions);
   }
 

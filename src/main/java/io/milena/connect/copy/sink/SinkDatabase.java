@@ -7,6 +7,7 @@ import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -35,6 +36,35 @@ public record SinkDatabase(Map<String, String> settings, ClassLoader plugin) {
 
   public boolean isPostgres() {
     return settings.getOrDefault("connection.url", "").startsWith("jdbc:postgresql:");
+  }
+
+  /**
+   * Returns whether the sink writes instants as text in UTC. The drivers for MySQL and MariaDB
+   * would write them in the worker's time zone, and the server would read them in its own.
+   */
+  boolean needsUtcText() {
+    return isKnown()
+        && !isPostgres()
+        && !settings.containsKey("use.time.zone")
+        && !settings.containsKey("database.time_zone")
+        && !settings
+            .getOrDefault("connection.url", "")
+            .matches("(?i).*(timezone|sessionVariables)=.*");
+  }
+
+  /** Returns the settings for Debezium's task. Without a strict mode, MySQL clamps values. */
+  Map<String, String> taskSettings() {
+    Map<String, String> all = new HashMap<>(settings);
+    if (needsUtcText()) {
+      // One of the drivers would decode a plus sign as a space.
+      all.computeIfPresent(
+          "connection.url",
+          (_, url) ->
+              url
+                  + (url.contains("?") ? "&" : "?")
+                  + "sessionVariables=time_zone='-00:00',sql_mode='STRICT_ALL_TABLES'");
+    }
+    return all;
   }
 
   /** Opens a connection whose time zone is UTC. */
@@ -102,8 +132,7 @@ public record SinkDatabase(Map<String, String> settings, ClassLoader plugin) {
                 Column.Kind.of(types.getColumnType(i), types.getColumnTypeName(i)),
                 types.getColumnTypeName(i),
                 types.getPrecision(i),
-                types.getScale(i),
-                types.isNullable(i) != ResultSetMetaData.columnNoNulls));
+                types.getScale(i)));
       }
     } catch (SQLException failure) {
       if (!NO_TABLE.contains(String.valueOf(failure.getSQLState()))) {
@@ -113,12 +142,27 @@ public record SinkDatabase(Map<String, String> settings, ClassLoader plugin) {
     return columns;
   }
 
-  /** Returns the statement that changes the type of a column. */
-  String alteration(String table, Column column, String type) {
-    return isPostgres()
-        ? "ALTER TABLE %s ALTER COLUMN %s TYPE %s".formatted(table, quoted(column.name()), type)
-        : "ALTER TABLE %s MODIFY %s %s %s"
-            .formatted(
-                table, quoted(column.name()), type, column.isNullable() ? "NULL" : "NOT NULL");
+  /** Returns the statement that changes the type of a column, and nothing else about it. */
+  String alteration(String table, Column column, String type) throws SQLException {
+    String name = quoted(column.name());
+    if (isPostgres()) {
+      return "ALTER TABLE %s ALTER COLUMN %s TYPE %s".formatted(table, name, type);
+    }
+    // MODIFY replaces the whole definition, including the default and the collation.
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("SHOW CREATE TABLE " + table)) {
+      Matcher definition =
+          Pattern.compile(
+                  "(?m)^  "
+                      + Pattern.quote(name)
+                      + " \\w+(?:\\([\\d,]+\\))?(?: unsigned)?(?: zerofill)?(.*?),?$")
+              .matcher(row.next() ? row.getString(2) : "");
+      if (!definition.find()) {
+        throw new SQLException(
+            "cannot read the definition of column %s: change its type to %s".formatted(name, type));
+      }
+      return "ALTER TABLE %s MODIFY %s %s%s".formatted(table, name, type, definition.group(1));
+    }
   }
 }

@@ -4,6 +4,10 @@ import io.milena.connect.copy.ChangeEvent;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.transforms.PlainJson;
 import java.math.BigDecimal;
+import java.time.DateTimeException;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -30,6 +34,9 @@ public final class SinkRows {
   /** The column for a key that has no fields. */
   static final String KEY_COLUMN = "record_key";
 
+  /** The type of an instant that is written as text in UTC. */
+  static final Schema UTC_TEXT = SchemaBuilder.string().name("UtcTimestamp").optional().build();
+
   private static final Schema JSON =
       SchemaBuilder.string().name("io.debezium.data.Json").optional().build();
   private static final Schema NUMBER =
@@ -46,6 +53,7 @@ public final class SinkRows {
   private static final int SCHEMAS_MAX = 1_000;
 
   private final Map<String, String> settings;
+  private final boolean needsUtcText;
   private final String keyMode;
   private final List<String> keyFields;
   private final PlainJson json = new PlainJson();
@@ -53,13 +61,14 @@ public final class SinkRows {
 
   public SinkRows(Map<String, String> settings) {
     this.settings = settings;
+    needsUtcText = new SinkDatabase(settings, getClass().getClassLoader()).needsUtcText();
     keyMode = settings.getOrDefault("primary.key.mode", "none").toLowerCase(Locale.ROOT);
     keyFields = Pipeline.items(settings, "primary.key.fields");
   }
 
   /**
-   * Returns a record whose key and value are structs. Every column but the key's is optional,
-   * because a source may add or drop a required one. Nested values become JSON.
+   * Returns a record whose key and value are structs. Every column is optional, because a source
+   * may add or drop a required one. Nested values become JSON.
    *
    * @param hasColumn whether the table has a column for a field
    * @throws DataException if the record is not a row
@@ -118,7 +127,7 @@ public final class SinkRows {
 
   private Struct key(SinkRecord record) {
     return switch (record.key()) {
-      case Struct struct -> struct;
+      case Struct struct -> row(struct, _ -> true);
       case Map<?, ?> fields -> inferred(fields, _ -> true);
       case null ->
           throw new DataException(
@@ -172,6 +181,9 @@ public final class SinkRows {
         name -> {
           Schema type = row.schema().field(name).schema();
           Object column = type.isOptional() ? row.getWithoutDefault(name) : row.get(name);
+          if (column instanceof String instant && isUtcText(type)) {
+            return utcText(instant);
+          }
           return column != null && isNested(type) ? json.readable(type, column) : column;
         });
   }
@@ -188,9 +200,8 @@ public final class SinkRows {
   /** Debezium would put a default into its DDL, unescaped for text and invalid for times. */
   private Schema optional(Field field) {
     Schema type = field.schema();
-    if (keyMode.equals("record_value")
-        && (keyFields.isEmpty() || keyFields.contains(field.name()))) {
-      return type;
+    if (isUtcText(type)) {
+      return UTC_TEXT;
     }
     boolean isArray = type.type() == Schema.Type.ARRAY;
     boolean isMap = type.type() == Schema.Type.MAP;
@@ -205,6 +216,20 @@ public final class SinkRows {
         type.type() == Schema.Type.STRUCT ? type.fields() : null,
         isMap ? type.keySchema() : null,
         isMap || isArray ? type.valueSchema() : null);
+  }
+
+  private boolean isUtcText(Schema type) {
+    return needsUtcText && "io.debezium.time.ZonedTimestamp".equals(type.name());
+  }
+
+  private static String utcText(String instant) {
+    try {
+      return DateTimeFormatter.ISO_LOCAL_DATE_TIME
+          .format(OffsetDateTime.parse(instant).atZoneSameInstant(ZoneOffset.UTC))
+          .replace('T', ' ');
+    } catch (DateTimeException failure) {
+      throw new DataException("The database cannot store the time " + instant, failure);
+    }
   }
 
   /** Debezium writes its own structs, maps of strings, and arrays of simple values. */

@@ -44,7 +44,7 @@ class ColumnTest {
       BigDecimal value,
       String postgres,
       String mySql) {
-    Column column = new Column("c", kind, type, precision, scale, true);
+    Column column = new Column("c", kind, type, precision, scale);
     assertThat(column.typeFor(decimal(fieldPrecision, fieldScale), value, true))
         .isEqualTo(postgres);
     assertThat(column.typeFor(decimal(fieldPrecision, fieldScale), value, false)).isEqualTo(mySql);
@@ -52,20 +52,20 @@ class ColumnTest {
 
   @Test
   void aValueForWhichTheDatabaseHasNoTypeIsRejected() {
-    Column floating = new Column("c", Column.Kind.DOUBLE, "double", 17, 0, true);
+    Column floating = new Column("c", Column.Kind.DOUBLE, "double", 17, 0);
     BigDecimal amount = new BigDecimal("12345678901234567.89");
     assertThat(floating.typeFor(decimal(0, 2), amount, true)).isEqualTo("numeric");
     assertThatThrownBy(() -> floating.typeFor(decimal(0, 2), amount, false))
         .hasMessageContaining("would round 12345678901234567.89");
     assertThatThrownBy(() ->
-            new Column("c", Column.Kind.DECIMAL, "decimal", 65, 30, true)
+            new Column("c", Column.Kind.DECIMAL, "decimal", 65, 30)
                 .typeFor(decimal(0, 31), new BigDecimal("1e-31"), false))
         .hasMessageContaining("no DECIMAL is wide enough");
   }
 
   @Test
   void timesAreNeverRounded() {
-    Column millis = new Column("c", Column.Kind.TIMESTAMP, "timestamp", 26, 3, true);
+    Column millis = new Column("c", Column.Kind.TIMESTAMP, "timestamp", 26, 3);
     Schema nanos = SchemaBuilder.int64().name("io.debezium.time.NanoTimestamp").build();
     assertThat(millis.typeFor(nanos, 1_001_000_000L, true)).isNull();
     assertThat(millis.typeFor(nanos, -1_000L, true)).isEqualTo("timestamp(6)");
@@ -77,7 +77,7 @@ class ColumnTest {
 
   @Test
   void textIsMeasuredInCharacters() {
-    Column two = new Column("c", Column.Kind.TEXT, "varchar", 2, 0, true);
+    Column two = new Column("c", Column.Kind.TEXT, "varchar", 2, 0);
     assertThat(two.typeFor(Schema.STRING_SCHEMA, "😀😀", true)).isNull();
     assertThat(two.typeFor(Schema.STRING_SCHEMA, "ab ", true)).isEqualTo("text");
   }
