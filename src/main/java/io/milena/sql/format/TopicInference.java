@@ -60,7 +60,10 @@ public final class TopicInference {
    */
   private static final int ENVELOPES_EXAMINED = 10;
 
-  /** The headers with which pipelines mark the rows of a captured table. */
+  /** The fields by which Debezium's change events are recognized. */
+static final List<String> EVENT_FIELDS = List.of("before", "after", "source", "op");
+
+/** The headers with which pipelines mark the rows of a captured table. */
   private static final Set<String> CAPTURE_HEADERS =
       Set.of("__milena.table", "__debezium.context.connectorName");
 
@@ -137,7 +140,7 @@ public final class TopicInference {
             shape(false), new Shape(Format.KAFKA, Primitive.STRING, List.of()));
     boolean isDebezium =
         key != null
-            && value.has("before", "after", "source", "op")
+            && value.has(EVENT_FIELDS.toArray(String[]::new))
             && !value.inside("after").fields().isEmpty();
     // Debezium's outbox router adds the same headers to events, but their keys are not structs.
     boolean isCaptured = isDebezium || (key != null && hasCaptureHeader() && hasFields(key));

@@ -1,5 +1,6 @@
 package io.milena.sql.kafka;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,13 +33,18 @@ public final class DeadLetters {
   /** The key and the value of a record that is too large are each truncated to this many bytes. */
   private static final int TRUNCATED_SIZE = 16 << 10;
 
-  private record Position(
+  /** Describing the topic for each record of a burst would take as long as writing the record. */
+private static final Duration ENSURE_INTERVAL = Duration.ofSeconds(1);
+
+private record Position(
       String topic, int partition, long offset, long timestamp, String reason) {}
 
   private final Cluster cluster;
   private final SequencedSet<Position> copied = new LinkedHashSet<>();
 
-  DeadLetters(Cluster cluster) {
+  private String ensuredTopic = ""; private long ensuredNanos;
+
+DeadLetters(Cluster cluster) {
     this.cluster = cluster;
   }
 
@@ -62,13 +68,15 @@ public final class DeadLetters {
       return;
     }
     String topic = topicFor(record.topic());
-    var _ =
+    if (!topic.equals(ensuredTopic) || System.nanoTime() - ensuredNanos > ENSURE_INTERVAL.toNanos()) {
+var _ =
         cluster.ensure(
             new NewTopic(topic, Optional.of(1), Optional.empty())
                 .configs(
                     Map.of(
                         TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
                         Integer.toString(Cluster.BATCH_SIZE_MAX))));
+ensuredTopic = topic; ensuredNanos = System.nanoTime(); }
     Headers headers = new RecordHeaders(record.headers().toArray());
     headers.add(HEADER_PREFIX + "topic", Utils.utf8(record.topic()));
     headers.add(HEADER_PREFIX + "partition", Utils.utf8(Integer.toString(record.partition())));
