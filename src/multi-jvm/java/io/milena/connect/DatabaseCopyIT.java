@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Copies tables of real PostgreSQL and MariaDB servers with the bundled examples, in a secured
- * cluster. The copy must equal its source, or say that it does not.
+ * cluster. The copy must equal its source, or report that it does not.
  */
 @Tag("connect")
 @Timeout(600)
@@ -86,7 +86,7 @@ class DatabaseCopyIT {
       return name + "." + schema() + "." + name;
     }
 
-    /** Runs statements in which $ stands for the table. */
+    /** Runs statements in which $ is the name of the table. */
     String sql(String statements) throws Exception {
       String text = statements.replace("$", name);
       return database == Database.POSTGRES ? postgres.sql(text) : mariaDb.sql("shop", text);
@@ -321,6 +321,12 @@ class DatabaseCopyIT {
     copy.sql("INSERT INTO $ (n) VALUES (0)");
     copy.awaitEqual("*");
     assertThat(verify(0, copy.name)).containsExactly("EQUAL 21 0 0 0", "EQUAL 21 0 0 0");
+
+    // Connect forgets the topics of a removed source.
+    chain.milena(0, "connect remove " + copy.name);
+    copy.sql("DELETE FROM $ WHERE n > 10");
+    chain.milena(0, "connect apply " + copy.files());
+    copy.awaitEqual("*");
     copy.remove();
   }
 

@@ -10,6 +10,7 @@ import org.apache.kafka.connect.runtime.Worker;
  */
 public enum RuntimeField {
   WORKER(AbstractHerder.class, "worker"),
+  CONFIG_STORE(AbstractHerder.class, "configBackingStore"),
   TASKS(Worker.class, "tasks"),
   SOURCE_TASK(AbstractWorkerSourceTask.class, "task"),
   PRODUCER(AbstractWorkerSourceTask.class, "producer"),

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sorts more entries than fit in memory. Entries with equal keys keep the order in which they were
- * added. What exceeds the memory limit goes to a temporary file, which even a crash removes.
+ * added. Entries beyond the memory limit go to a temporary file, which even a crash removes.
  *
  * <p>All methods throw {@link UncheckedIOException} if that file cannot be written or read.
  */

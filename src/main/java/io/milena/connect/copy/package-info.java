@@ -1,6 +1,6 @@
 /**
- * What a worker needs to keep the copy of a database table equal to its source, and to compare the
- * two. The subpackages surround the tasks of Debezium's sources and its JDBC sink.
+ * Keeps the copy of a database table equal to its source, and compares the two. The subpackages
+ * surround the tasks of Debezium's sources and its JDBC sink.
  */
 @NullMarked
 package io.milena.connect.copy;

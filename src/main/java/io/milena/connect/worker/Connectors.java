@@ -1,16 +1,23 @@
 package io.milena.connect.worker;
 
+import static java.util.Objects.requireNonNullElse;
+
+import io.milena.connect.copy.RuntimeField;
 import io.milena.connect.pipeline.AppliedSettings;
 import io.milena.connect.pipeline.ExactCopy;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.runtime.AbstractStatus;
-import org.apache.kafka.connect.runtime.ConnectorStatus;
 import org.apache.kafka.connect.runtime.Herder;
+import org.apache.kafka.connect.runtime.TargetState;
 import org.apache.kafka.connect.runtime.TaskStatus;
 import org.apache.kafka.connect.runtime.rest.entities.ConnectorInfo;
+import org.apache.kafka.connect.storage.ConfigBackingStore;
 import org.apache.kafka.connect.storage.StatusBackingStore;
 
 /** Changes connectors in the steps that Connect requires. */
@@ -69,7 +76,7 @@ final class Connectors {
   /** Stops a connector, does the work, and restores the connector's state if it still exists. */
   void whileStopped(String name, Work work) throws InterruptedException {
     StatusBackingStore statuses = herder.statusBackingStore();
-    ConnectorStatus before = statuses.get(name);
+    TargetState before = targetState(name);
     rest.call("PUT", name, "/stop", null);
     try {
       long deadlineNanos = System.nanoTime() + STOP_WAIT.toNanos();
@@ -81,13 +88,24 @@ final class Connectors {
       work.run();
     } finally {
       if (!running(name).isEmpty()) {
-        switch (before == null ? AbstractStatus.State.RUNNING : before.state()) {
+        switch (before) {
           case STOPPED -> {}
           case PAUSED -> herder.pauseConnector(name);
-          default -> herder.resumeConnector(name);
+          case STARTED -> herder.resumeConnector(name);
         }
       }
     }
+  }
+
+  /** A connector's status would still show the state before a recent change. */
+  private TargetState targetState(String name) {
+    ConfigBackingStore store = RuntimeField.CONFIG_STORE.of(herder);
+    try {
+      store.refresh(STOP_WAIT.toSeconds(), TimeUnit.SECONDS);
+    } catch (TimeoutException failure) {
+      throw new ConnectException("cannot read the state of " + name, failure);
+    }
+    return requireNonNullElse(store.snapshot().targetState(name), TargetState.STARTED);
   }
 
   private static boolean isActive(TaskStatus task) {

@@ -47,7 +47,7 @@ public final class Backlog {
 
   /**
    * Returns the first record of each partition after the sink's committed offset. Offsets alone do
-   * not tell whether there is one, because transaction markers have offsets too.
+   * not show whether there is one, because transaction markers have offsets too.
    */
   public static List<ConsumerRecord<byte[], byte[]>> first(
       KafkaConsumer<byte[], byte[]> consumer, Map<String, String> sink) {

@@ -4,7 +4,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a Debezium source's task reports about itself. Any thread may read it. */
+/** The measurements of a Debezium source's task. Any thread may read it. */
 public final class SourceGauge {
 
   /** A source that has found no change for this long is up to date. */

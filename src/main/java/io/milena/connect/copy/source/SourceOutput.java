@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.config.TopicConfig;
@@ -39,6 +40,8 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
   private final SourceGauge gauge;
   private final String heartbeatTopic;
   private final Set<String> prepared = new HashSet<>();
+
+  private Consumer<String> beforeFirstRow = _ -> {};
 
   private SourceOutput(
       Object runtime, Map<String, String> settings, TableTopics topics, SourceGauge gauge) {
@@ -72,6 +75,11 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
     return output;
   }
 
+  /** Sets the action for each topic, before the task writes its first row to it. */
+  void beforeFirstRow(Consumer<String> action) {
+    beforeFirstRow = action;
+  }
+
   /** Waits until the cluster has every record that the task has returned. */
   void flush() {
     RuntimeField.PRODUCER.<Producer<?, ?>>of(runtime).flush();
@@ -95,6 +103,7 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
       return result;
     }
     if (prepared.add(result.topic())) {
+      beforeFirstRow.accept(result.topic());
       prepareForRows(result);
     }
     if (event != null && result.value() != null) {

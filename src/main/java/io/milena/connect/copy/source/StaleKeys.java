@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StaleKeys implements AutoCloseable {
 
-  /** What a record says about its key. */
+  /** The state of a key after a record. */
   enum State {
     CURRENT,
     STALE,

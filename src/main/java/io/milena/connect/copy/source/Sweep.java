@@ -27,6 +27,7 @@ final class Sweep implements Step {
   private final TableTopics topics;
   private final Set<String> tables;
   private final Map<TopicPartition, Long> since;
+  private final Runnable onKeylessRow;
   private final TopicScan scan;
   private final Converter keyReader;
   private final RowText text = new RowText();
@@ -37,13 +38,16 @@ final class Sweep implements Step {
   /**
    * @param tables each as SCHEMA.TABLE; empty for all captured tables
    * @param since the offsets from which records are current
+   * @param onKeylessRow is called for each row of the tables that has no key, and therefore stays
    */
   Sweep(
       WorkerRuntime worker,
       Map<String, String> settings,
       TableTopics topics,
       Set<String> tables,
-      Map<TopicPartition, Long> since) {
+      Map<TopicPartition, Long> since,
+      Runnable onKeylessRow) {
+    this.onKeylessRow = onKeylessRow;
     this.topics = topics;
     this.tables = tables;
     this.since = since;
@@ -87,15 +91,19 @@ final class Sweep implements Step {
   }
 
   private void add(ConsumerRecord<byte[], byte[]> record) {
-    if (record.key() == null) {
-      return;
-    }
+
     String table = topics.tableOf(record);
     boolean isStale =
         table != null
             && (tables.isEmpty() || tables.contains(table))
             && record.offset()
                 < since.getOrDefault(new TopicPartition(record.topic(), record.partition()), 0L);
+    if (record.key() == null) {
+      if (isStale) {
+        onKeylessRow.run();
+      }
+      return;
+    }
     keys.add(
         new StaleKeys.Key(
             record.topic(), record.partition(), Base64.getEncoder().encodeToString(record.key())),

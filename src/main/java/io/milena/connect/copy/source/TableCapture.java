@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -62,8 +62,10 @@ public final class TableCapture implements AutoCloseable {
   private final Map<String, String> requests = new TreeMap<>();
   private final long startNanos = System.nanoTime();
 
-  /** The end offsets of the topics when the running snapshot began; null if none is running. */
-  private @Nullable Map<TopicPartition, Long> beforeSnapshot;
+  /** The end offsets of the topics when the latest snapshot, copy or truncation began. */
+  private final Map<TopicPartition, Long> marks = new HashMap<>();
+
+  private boolean isInSnapshot;
 
   TableCapture(
       WorkerRuntime worker,
@@ -95,6 +97,12 @@ public final class TableCapture implements AutoCloseable {
 
   /** Prepares for the start of Debezium's task. */
   void start() {
+    // A topic that a transform has chosen is unknown until a row is written to it.
+    output.beforeFirstRow(topic -> {
+      if (!topics.isNamedAfterTable(topic)) {
+        worker.ends(settings, topic::equals).forEach(marks::putIfAbsent);
+      }
+    });
     ExactCopy.requests(settings)
         .forEach((table, id) -> {
           if (topics.isCaptured(table)
@@ -115,7 +123,7 @@ public final class TableCapture implements AutoCloseable {
   }
 
   boolean isInSnapshot() {
-    return beforeSnapshot != null;
+    return isInSnapshot;
   }
 
   /** Takes the next records of Debezium's task. */
@@ -180,10 +188,17 @@ public final class TableCapture implements AutoCloseable {
   }
 
   private void beginSnapshot() {
-    output.flush();
-    beforeSnapshot = topics.ends(Set.of());
+    mark(Set.of());
+    isInSnapshot = true;
     columns.clear();
     schemas.clear();
+  }
+
+  /** Notes that only the records of the tables that are written from now on are current. */
+  private void mark(Set<String> tables) {
+    output.flush();
+    marks.clear();
+    marks.putAll(topics.ends(tables));
   }
 
   /** The rows are written without an offset, so that an unfinished sweep repeats the snapshot. */
@@ -202,9 +217,8 @@ public final class TableCapture implements AutoCloseable {
       changes.addFirst(record);
     }
     if (event == null || !isRow || event.source("snapshot").equals("last")) {
-      Map<TopicPartition, Long> since = requireNonNull(beforeSnapshot);
-      beforeSnapshot = null;
-      sweep(Set.of(), () -> since);
+      isInSnapshot = false;
+      sweep(Set.of(), () -> {});
       finishRequests();
       if (isRow) {
         steps.add(Step.writing(List.of(carrying(record))));
@@ -219,13 +233,20 @@ public final class TableCapture implements AutoCloseable {
         && !"false".equals(value.getStruct("source").get("snapshot"));
   }
 
-  /** The event has no key, so a compacted topic would reject it. */
+  /** The event has no key, so it is written only to a topic whose rows have none either. */
   private void truncate(SourceRecord record, String table) {
     LOG.info("{} was truncated", table);
     gauge.activity("deleting the rows of " + table + ", which was truncated");
     incomplete.forget(table);
-    sweep(Set.of(table), () -> topics.ends(Set.of(table)));
-    steps.add(Step.writing(List.of(carrying(record))));
+    AtomicBoolean isKeyless = new AtomicBoolean();
+    steps.add(() -> {
+      mark(Set.of(table));
+      return null;
+    });
+    sweep(Set.of(table), () -> isKeyless.set(true));
+    steps.add(
+        Step.later(
+            () -> Step.writing(List.of(isKeyless.get() ? dates.apply(record) : carrying(record)))));
   }
 
   /**
@@ -291,15 +312,13 @@ public final class TableCapture implements AutoCloseable {
   private void copy(Set<String> tables) {
     LOG.info("Copying the rows of {}", tables);
     gauge.activity("copying the existing rows of " + String.join(", ", new TreeSet<>(tables)));
-    Map<TopicPartition, Long> since = new HashMap<>();
     steps.add(
         Step.later(() -> {
-          output.flush();
-          since.putAll(topics.ends(tables));
+          mark(tables);
           return rowsOf(new TableSnapshot(worker, settings, tables));
         }));
     if (!settings.containsKey("snapshot.select.statement.overrides")) {
-      sweep(tables, () -> since);
+      sweep(tables, () -> {});
     }
   }
 
@@ -320,12 +339,12 @@ public final class TableCapture implements AutoCloseable {
     };
   }
 
-  private void sweep(Set<String> tables, Supplier<Map<TopicPartition, Long>> since) {
+  private void sweep(Set<String> tables, Runnable onKeylessRow) {
     if (deletes) {
       steps.add(
           Step.later(() -> {
             output.flush();
-            return new Sweep(worker, settings, topics, tables, since.get());
+            return new Sweep(worker, settings, topics, tables, Map.copyOf(marks), onKeylessRow);
           }));
     }
   }

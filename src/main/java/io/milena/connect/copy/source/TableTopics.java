@@ -70,11 +70,12 @@ public final class TableTopics {
     }
     // The source may not read its topics for heartbeats and schema changes.
     used.removeIf(topic -> topic.startsWith("__") || prefix.equals(topic + "."));
-    return worker.ends(
-        settings,
-        topic ->
-            used.contains(topic)
-                || (topic.startsWith(prefix) && isCaptured(topic.substring(prefix.length()))));
+    return worker.ends(settings, topic -> used.contains(topic) || isNamedAfterTable(topic));
+  }
+
+  /** Returns whether a name is PREFIX.SCHEMA.TABLE for a captured table. */
+  public boolean isNamedAfterTable(String name) {
+    return name.startsWith(prefix) && isCaptured(name.substring(prefix.length()));
   }
 
   /**
@@ -87,9 +88,7 @@ public final class TableTopics {
         header == null || header.value() == null
             ? record.topic()
             : QUOTED.matcher(new String(header.value(), UTF_8)).replaceFirst("$1");
-    return origin.startsWith(prefix) && isCaptured(origin.substring(prefix.length()))
-        ? origin.substring(prefix.length())
-        : null;
+    return isNamedAfterTable(origin) ? origin.substring(prefix.length()) : null;
   }
 
   void mark(SourceRecord record, String table) {

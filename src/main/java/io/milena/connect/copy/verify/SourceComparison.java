@@ -70,6 +70,12 @@ public final class SourceComparison {
         before = differences;
       }
     }
+    // The topic of an empty table has no row that names it, but its sinks must be compared too.
+    int prefixLength = settings.getOrDefault("topic.prefix", "").length() + 1;
+    start.keySet().stream()
+        .map(TopicPartition::topic)
+        .filter(topic -> topics.isNamedAfterTable(topic) && !keyless.containsValue(topic))
+        .forEach(topic -> tablesByTopic.putIfAbsent(topic, Set.of(topic.substring(prefixLength))));
     List<Comparison> results = new ArrayList<>();
     tablesByTopic.forEach((topic, tables) ->
         results.add(

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What the state of a pipeline does not show.
+ * The measurements and warnings that the state of a pipeline does not show.
  *
  * @param delaySeconds for a source, how far its topics are behind the database; for a sink, the age
  *     of the oldest record that it has not committed; -1 if unknown
