@@ -2,7 +2,10 @@ package io.milena.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.milena.http.HttpClients;
 import io.milena.node.TestNode;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +150,62 @@ class RowsConsoleIT {
     visitor.sees("2000000 2 MB");
     visitor.open("/topics/sized/settings", "Hide defaults segment.bytes", "cleanup.policy");
     visitor.inspect("settings-order");
+  }
+
+  @Test
+  void anEditedCopyKeepsItsLinesItsFramingAndTheNamesOfItsHeaders() throws Exception {
+    try (HttpClients http = new HttpClients(node.http())) {
+      String registered =
+          http.send(
+                  "POST",
+                  "/subjects/memos-value/versions",
+                  "application/json",
+                  "{\"schemaType\":\"JSON\",\"schema\":\"{}\"}")
+              .body();
+      byte[] id =
+          ByteBuffer.allocate(5)
+              .put((byte) 0)
+              .putInt(new ObjectMapper().readTree(registered).path("id").asInt())
+              .array();
+      ProducerRecord<String, String> memo =
+          new ProducerRecord<>("memos", 0, null, "{\n  \"to\": \"ada\"\n}\n");
+      memo.headers().add("__value_schema_id", id).add("", null).add("a=\nb", Utils.utf8("old"));
+      producer.send(memo).get();
+      visitor.open("/topics/memos/records", "1 record shown");
+      visitor.press("ada");
+      visitor.openDialog("Edit a copy");
+      visitor.type("Value", field("value").replace("ada", "bob"));
+      visitor.type("Headers", field("headers").replace("old", "new"));
+      visitor.type("Partition", "0");
+      visitor.enter();
+      visitor.sees("Written to partition 0 at offset 1");
+
+      List<String> lines =
+          http.get("/stream?topics=memos&from=earliest&follow=false")
+              .body()
+              .lines()
+              .map(line -> line.substring(line.indexOf("\"key\"")))
+              .toList();
+      assertThat(lines.getLast())
+          .isEqualTo(lines.getFirst().replace("ada", "bob").replace("old", "new"));
+    }
+  }
+
+  @Test
+  void theLettersOfBase64AreNotStoredAsText() throws Exception {
+    try (KafkaProducer<byte[], byte[]> bytes = node.bytesProducer(Map.of())) {
+      bytes
+          .send(new ProducerRecord<>("blobs", Utils.utf8("blob-1"), new byte[] {-1, -2, -3}))
+          .get();
+    }
+    visitor.open("/topics/blobs/records", "1 record shown");
+    visitor.press("blob-1");
+    visitor.openDialog("Edit a copy");
+    visitor.choose("Format of the value", 't');
+    visitor.type("Partition", "0");
+    visitor.enter();
+    visitor.sees("The value is still in its former format");
+    visitor.press("Cancel");
   }
 
   private static String field(String name) throws Exception {

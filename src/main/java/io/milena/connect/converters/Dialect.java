@@ -10,6 +10,7 @@ import io.milena.schema.data.Shape.Primitive;
 import io.milena.schema.data.Shape.Struct;
 import io.milena.schema.mapping.Identifiers;
 import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -91,7 +92,7 @@ record Dialect(String format, Predicate<String> flags, ChronoUnit timeUnit) {
     }
     Map<String, String> parameters = new LinkedHashMap<>(Map.of(AVRO_ENUM, enumeration.name()));
     enumeration.symbols().forEach(symbol -> parameters.put(AVRO_ENUM + "." + symbol, symbol));
-    return parameters;
+    return Collections.unmodifiableMap(parameters);
   }
 
   /** Returns the shape of a string with the given parameters. */

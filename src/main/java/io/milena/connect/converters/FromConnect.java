@@ -197,7 +197,8 @@ public final class FromConnect {
   private static @Nullable Choice choice(List<@Nullable Object> branches) {
     Choice choice = null;
     for (int i = 0; i < branches.size(); i++) {
-      if (branches.get(i) instanceof Object value) {
+      Object value = branches.get(i);
+      if (value != null) {
         if (choice != null) {
           throw new DataException("Two members of a union have a value");
         }

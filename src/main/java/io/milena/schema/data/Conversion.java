@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -125,10 +126,8 @@ public record Conversion(boolean dropsFields, boolean replacesNull) {
       case ByteBuffer bytes when shape instanceof Fixed(_, int size) && bytes.remaining() == size ->
           value;
       case ByteBuffer bytes
-          when shape == Primitive.STRING
-              && Utf8.decode(bytes) instanceof String text
-              && dropsFields ->
-          text;
+          when shape == Primitive.STRING && dropsFields && Utf8.decode(bytes) != null ->
+          Utils.utf8(bytes);
       default -> throw mismatch(value, DataType.of(shape).describe());
     };
   }
@@ -202,7 +201,7 @@ public record Conversion(boolean dropsFields, boolean replacesNull) {
   }
 
   private static <K extends @Nullable Object, V extends @Nullable Object> void putOnce(
-      Map<K, V> map, K key, V value) {
+      Map<K, V> map, @Nullable K key, @Nullable V value) {
     if (map.containsKey(key)) {
       throw new InvalidPayloadException(
           "the map has the key " + Excerpts.of(String.valueOf(key)) + " twice");

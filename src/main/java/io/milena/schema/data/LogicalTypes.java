@@ -155,7 +155,7 @@ public final class LogicalTypes {
       case Semantic.UUID ->
           shape == Primitive.STRING || (shape instanceof Fixed(_, int size) && size == UUID_BYTES);
       case Semantic.INTERVAL -> shape instanceof Fixed(_, int size) && size == INTERVAL_BYTES;
-      case Semantic other -> shape == other.usualShape();
+      case Semantic other -> shape.equals(other.usualShape());
     };
   }
 

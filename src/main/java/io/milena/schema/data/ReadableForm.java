@@ -28,6 +28,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -84,9 +85,8 @@ public final class ReadableForm {
           count.toString();
       case Temporal temporal ->
           '"'
-              + (infinity(value, type) instanceof String infinity
-                  ? infinity
-                  : format(value, temporal.kind()))
+              + Objects.requireNonNullElseGet(
+                  infinity(value, type), () -> format(value, temporal.kind()))
               + '"';
       case Semantic.UUID, Semantic.ZONED_TIMESTAMP -> TextNode.valueOf((String) value).toString();
       case Semantic.BITS ->

@@ -106,12 +106,12 @@ public record Temporal(Kind kind, ChronoUnit unit) implements Logical {
       }
       default -> {
         Duration time = (Duration) value;
-        var _ = fraction(time, time.getNano());
+        var _ = fraction(time, time.toNanosPart());
         if (time.isNegative() || time.compareTo(Duration.ofDays(1)) > 0) {
           throw new DateTimeException("not a time of day");
         }
         yield List.of(
-            (int) time.toHours(), time.toMinutesPart(), time.toSecondsPart(), time.getNano());
+            (int) time.toHours(), time.toMinutesPart(), time.toSecondsPart(), time.toNanosPart());
       }
     };
   }
@@ -129,11 +129,12 @@ public record Temporal(Kind kind, ChronoUnit unit) implements Logical {
     if (value instanceof LocalDate date) {
       return date.toEpochDay();
     }
-    long seconds =
-        value instanceof Instant time ? time.getEpochSecond() : ((Duration) value).getSeconds();
-    long fraction =
-        fraction(
-            value, value instanceof Instant time ? time.getNano() : ((Duration) value).getNano());
+    Duration elapsed =
+        value instanceof Instant time
+            ? Duration.ofSeconds(time.getEpochSecond(), time.getNano())
+            : (Duration) value;
+    long seconds = elapsed.toSeconds();
+    long fraction = fraction(value, elapsed.toNanosPart());
     long perSecond = NANOS_PER_SECOND / unit.getDuration().toNanos();
     // The whole seconds of the smallest counts would overflow on their own.
     int borrowed = seconds < 0 ? 1 : 0;

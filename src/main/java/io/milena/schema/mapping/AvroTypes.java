@@ -44,7 +44,7 @@ final class AvroTypes {
   private final BiConsumer<Schema, DataType> listener;
 
   /**
-   * @param listener is told the type of each part other than a union
+   * @param listener receives the type of each part other than a union
    */
   AvroTypes(BiConsumer<Schema, DataType> listener) {
     this.listener = listener;

@@ -112,8 +112,10 @@ public final class JsonReader {
       case Enumeration(_, List<String> symbols, _) ->
           symbols.contains(json.asText()) ? json.textValue() : null;
       case Primitive.BYTES -> bytes(json);
-      case Fixed(_, int size) ->
-          bytes(json) instanceof ByteBuffer bytes && bytes.remaining() == size ? bytes : null;
+      case Fixed(_, int size) -> {
+        ByteBuffer bytes = bytes(json);
+        yield bytes != null && bytes.remaining() == size ? bytes : null;
+      }
       case Primitive number when number.isNumber() && json.isNumber() ->
           Numbers.convertOrInvalid(json.numberValue(), number);
       case Primitive number when number.isNumber() && NOT_FINITE.contains(json.asText()) ->

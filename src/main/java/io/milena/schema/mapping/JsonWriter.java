@@ -101,12 +101,16 @@ public final class JsonWriter {
   }
 
   private void write(@Nullable Object value, DataType type) throws IOException {
-    if (InvalidValue.check(value) == null || value == null) {
+    if (value == null) {
       out.writeNull();
-    } else if (isReadable && ReadableForm.of(value, type) instanceof String form) {
-      out.writeRawValue(form);
+      return;
+    }
+    Object valid = InvalidValue.check(value);
+    String form = isReadable ? ReadableForm.of(valid, type) : null;
+    if (form == null) {
+      writeStored(type.toStored(valid), type.shape());
     } else {
-      writeStored(type.toStored(value), type.shape());
+      out.writeRawValue(form);
     }
   }
 

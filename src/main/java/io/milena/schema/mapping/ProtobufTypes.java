@@ -151,8 +151,9 @@ final class ProtobufTypes {
     }
     Struct struct = struct(message);
     DataType type = DataType.of(struct, annotations(meta));
+    String scale = meta.get(LogicalTypes.SCALE);
     return switch (LogicalTypes.ofStruct(struct)) {
-      case Decimal _ when meta.get(LogicalTypes.SCALE) instanceof String scale ->
+      case Decimal _ when scale != null ->
           type.withLogical(LogicalTypes.decimal(meta.get("precision"), scale, struct));
       case Temporal own when type.logical() instanceof Temporal named ->
           type.withLogical(new Temporal(own.kind(), named.unit()));

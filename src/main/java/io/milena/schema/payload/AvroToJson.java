@@ -51,10 +51,11 @@ final class AvroToJson {
   }
 
   private void whole(Schema schema) {
+    DataType type = codec.logicalType(schema);
     try {
       if (schema.getType() != Schema.Type.BYTES) {
         value(schema);
-      } else if (codec.logicalType(schema) instanceof DataType type) {
+      } else if (type != null) {
         logical(
             InvalidValue.check(
                 type.fromStored(ByteBuffer.wrap(AvroInput.readFixed(in, in.remainingBytes())))),
@@ -75,7 +76,8 @@ final class AvroToJson {
   }
 
   private void value(Schema schema) throws IOException {
-    if (codec.logicalType(schema) instanceof DataType type) {
+    DataType type = codec.logicalType(schema);
+    if (type != null) {
       logical(AvroLogicalTypes.read(schema, type, in, budget), type);
       return;
     }

@@ -46,8 +46,9 @@ final class JsonToAvro {
       return new JsonToAvro(budget, codec).whole(schema, value, "$");
     }
     // Confluent's serializers write top-level bytes without their length.
-    if (codec.logicalType(schema) instanceof DataType type
-        && logical(value, type, "$") instanceof Object parsed) {
+    DataType type = codec.logicalType(schema);
+    Object parsed = type == null ? null : logical(value, type, "$");
+    if (type != null && parsed != null) {
       return Utils.toArray((ByteBuffer) type.toStored(parsed));
     } else if (!isBytes(value)) {
       throw typeMismatch(value, "$", schema.getFullName());
@@ -102,8 +103,9 @@ final class JsonToAvro {
   private void write(Schema schema, JsonNode value, String path) throws IOException {
     budget.spend(
         (long) Budget.VALUE + path.length() + (value.isTextual() ? value.asText().length() : 0));
-    if (codec.logicalType(schema) instanceof DataType type
-        && logical(value, type, path) instanceof Object parsed) {
+    DataType type = codec.logicalType(schema);
+    Object parsed = type == null ? null : logical(value, type, path);
+    if (type != null && parsed != null) {
       int before = bytes.size();
       AvroLogicalTypes.write(schema, type, parsed, out);
       budget.spend((long) bytes.size() - before);
