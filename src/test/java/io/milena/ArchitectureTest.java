@@ -358,6 +358,9 @@ class ArchitectureTest {
     classes()
         .that()
         .resideInAnyPackage(WORKER, "io.milena.connect.pipeline..")
+        // It asks the nodes for their HTTP addresses, as a client.
+        .and()
+        .doNotHaveSimpleName("RegistryDiscovery")
         .should()
         .onlyDependOnClassesThat(
             resideInAnyPackage(

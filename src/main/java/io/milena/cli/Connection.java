@@ -2,7 +2,6 @@ package io.milena.cli;
 
 import io.milena.common.files.PropertiesFile;
 import io.milena.common.protocol.ClientIds;
-import io.milena.network.peer.PeerSecurity;
 import io.milena.network.peer.PrivateClient;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.network.transport.ServerCertificateChain;
@@ -358,13 +357,9 @@ public final class Connection {
 
   /** Returns a client for private APIs that authenticates with the given client properties. */
   public static PrivateClient privateClient(Map<String, String> given) {
-    SecurityProtocol protocol = protocol(given);
+    var _ = protocol(given); // It rejects an unknown one.
     try {
-      return PrivateClient.ofNonMember(
-          isEncrypted(protocol) ? new PeerSecurity(TlsContext.ofClient(given)) : PeerSecurity.NONE,
-          protocol == SecurityProtocol.SASL_PLAINTEXT || protocol == SecurityProtocol.SASL_SSL
-              ? SaslConfig.ofClient(given)
-              : null);
+      return PrivateClient.ofClientSettings(given);
     } catch (ConfigException wrong) {
       throw CliException.usage(String.valueOf(wrong.getMessage()));
     }

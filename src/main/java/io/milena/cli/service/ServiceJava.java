@@ -22,6 +22,10 @@ public final class ServiceJava {
           + "|avro|protobuf-java(-util)?|proto-google-common-protos|gson|wire-\\w+-jvm|okio-jvm|kotlin-stdlib"
           + "|json-schema-validator|itu|re2j|jspecify";
 
+  /** The further libraries of a process that sends Milena's own requests to nodes. */
+  public static final String PRIVATE_CLIENT_LIBRARIES =
+      "jackson-datatype-\\w+|bc\\w+-jdk18on|conscrypt-openjdk-uber";
+
   private ServiceJava() {}
 
   /**

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
@@ -47,28 +48,40 @@ final class RegistryConnection {
 
   private final ConverterSettings settings;
 
-  private final Failover<Endpoint> endpoints;
+  private final ClusterRegistry cluster;
+  private List<String> urls = List.of();
+  private Failover<Endpoint> endpoints = new Failover<>(List.of());
 
   /**
-   * Validates the settings without connecting.
+   * Validates the settings without connecting to the registry.
    *
-   * @throws ConfigException if there is no valid URL, or the credentials or TLS files are unusable
+   * @throws ConfigException if a URL is invalid, or the credentials or TLS files are unusable
    */
   RegistryConnection(ConverterSettings settings, ClusterRegistry cluster) {
     this.settings = settings;
-    List<String> urls = settings.getList(ConverterSettings.URL);
-    List<String> chosen = urls.isEmpty() ? cluster.urls() : urls;
-    this.endpoints =
-        new Failover<>(
-            chosen.stream().map(url -> endpoint(url.replaceFirst("/+$", ""), cluster)).toList());
-    if (chosen.isEmpty()) {
-      throw new ConfigException(
-          "schema.registry.url is not set, and the worker found no node with an HTTP port when it"
-              + " started: set it, or restart the worker");
-    }
+    this.cluster = cluster;
+    List<String> given = settings.getList(ConverterSettings.URL);
+    use(given.isEmpty() ? cluster.urls() : given);
   }
 
-  private Endpoint endpoint(String url, ClusterRegistry cluster) {
+  private void use(List<String> current) {
+    endpoints =
+        new Failover<>(current.stream().map(url -> endpoint(url.replaceFirst("/+$", ""))).toList());
+    urls = current;
+  }
+
+  /** Follows the cluster's own registry to other nodes or ports. Returns whether it has moved. */
+  private boolean follow() {
+    List<String> current =
+        settings.getList(ConverterSettings.URL).isEmpty() ? cluster.rediscover() : urls;
+    boolean hasMoved = !Set.copyOf(current).equals(Set.copyOf(urls));
+    if (hasMoved) {
+      use(current);
+    }
+    return hasMoved;
+  }
+
+  private Endpoint endpoint(String url) {
     URI uri = parse(url);
     String plain = uri.getRawUserInfo() == null ? url : url.replace(uri.getRawUserInfo() + "@", "");
     String origin = uri.getScheme() + "://" + uri.getHost() + ":" + uri.getPort();
@@ -143,14 +156,28 @@ final class RegistryConnection {
   JsonNode send(String path, @Nullable JsonNode body) {
     for (int retries = settings.getInt(ConverterSettings.RETRIES); ; retries--) {
       try {
-        return endpoints.send(endpoint -> attempt(endpoint, path, body));
+        return sendToAny(path, body);
       } catch (IOException failures) {
         if (retries == 0 || Thread.currentThread().isInterrupted()) {
           throw new RegistryUnavailableError(
-              "The schema registry is unavailable at " + failures.getMessage());
+              urls.isEmpty()
+                  ? "schema.registry.url is not set, and the worker finds no node with an HTTP"
+                        + " port: set it, or give a node one"
+                  : "The schema registry is unavailable at " + failures.getMessage());
         }
       }
       Utils.sleep(settings.getInt(ConverterSettings.RETRY_WAIT));
+    }
+  }
+
+  private JsonNode sendToAny(String path, @Nullable JsonNode body) throws IOException {
+    try {
+      return endpoints.send(endpoint -> attempt(endpoint, path, body));
+    } catch (IOException failures) {
+      if (!follow()) {
+        throw failures;
+      }
+      return endpoints.send(endpoint -> attempt(endpoint, path, body));
     }
   }
 

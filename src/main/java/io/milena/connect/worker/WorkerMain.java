@@ -90,8 +90,9 @@ public final class WorkerMain {
     boolean isStandalone = WorkerSettings.isStandalone(given);
     WorkerGroup group = WorkerSettings.group(given);
     Map<String, Object> client = WorkerSettings.client(WorkerDirectory.resolved(given));
-    ClusterRegistry.use(WorkerDirectory.resolved(given));
     Admin admin = Admin.create(client);
+    Map<String, String> resolved = WorkerDirectory.resolved(given);
+    ClusterRegistry.use(resolved, new RegistryDiscovery(admin, resolved)::urls);
     WorkerTopics topics = new WorkerTopics(group, admin, client);
     rejectMixedModes(topics.join(), given);
 

@@ -2,8 +2,10 @@ package io.milena.network.peer;
 
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.PeerAuthenticator;
+import io.milena.network.sasl.SaslConfig;
 import io.milena.network.transport.BufferPool;
 import io.milena.network.transport.TlsBuffers;
+import io.milena.network.transport.TlsContext;
 import io.milena.security.ClusterSecret;
 import java.io.EOFException;
 import java.io.IOException;
@@ -11,7 +13,11 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.util.Locale;
+import java.util.Map;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +54,25 @@ public final class PrivateClient {
   public static PrivateClient ofNonMember(
       PeerSecurity security, @Nullable PeerAuthenticator authenticator) {
     return new PrivateClient(security, null, authenticator);
+  }
+
+  /**
+   * Returns a client with the security settings of a Kafka client.
+   *
+   * @throws ConfigException if they are invalid
+   */
+  public static PrivateClient ofClientSettings(Map<String, String> settings) {
+    String protocol =
+        settings
+            .getOrDefault(
+                CommonClientConfigs.SECURITY_PROTOCOL_CONFIG,
+                CommonClientConfigs.DEFAULT_SECURITY_PROTOCOL)
+            .toUpperCase(Locale.ROOT);
+    return ofNonMember(
+        protocol.endsWith("SSL")
+            ? new PeerSecurity(TlsContext.ofClient(settings))
+            : PeerSecurity.NONE,
+        protocol.startsWith("SASL") ? SaslConfig.ofClient(settings) : null);
   }
 
   /** Creates a client for a node of the cluster that has this secret. */

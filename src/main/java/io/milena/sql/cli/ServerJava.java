@@ -110,8 +110,7 @@ final class ServerJava {
       flink.sorted().forEach(classPath::add);
     }
     classPath.addAll(Installation.classesWith("sql"));
-    classPath.addAll(
-        ServiceJava.nodeLibraries("jackson-datatype-\\w+|bc\\w+-jdk18on|conscrypt-openjdk-uber"));
+    classPath.addAll(ServiceJava.nodeLibraries(ServiceJava.PRIVATE_CLIENT_LIBRARIES));
     return classPath;
   }
 }

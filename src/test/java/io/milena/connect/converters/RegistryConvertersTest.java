@@ -44,11 +44,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the three converters against a node's registry. */
+@ResourceLock("ClusterRegistry")
 class RegistryConvertersTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -583,7 +585,8 @@ class RegistryConvertersTest {
           "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"a\""
               + " password=\"b\";";
       for (String own : List.of(url, "http://127.0.0.1:1")) {
-        ClusterRegistry.use(Map.of(WorkerDirectory.SCHEMA_REGISTRY, own, "sasl.jaas.config", jaas));
+        ClusterRegistry.use(
+            Map.of(WorkerDirectory.SCHEMA_REGISTRY, own, "sasl.jaas.config", jaas), List::of);
         RegistryConverter converter = converter("AVRO", "max.retries=0 schema.registry.url=" + url);
         assertThatThrownBy(() -> converter.toConnectData("t", new byte[] {0, 0, 0, 0, 1, 0}))
             .isInstanceOf(RegistryUnavailableError.class)
@@ -593,7 +596,7 @@ class RegistryConvertersTest {
           .as("only the cluster's own registry gets the worker's password")
           .containsExactly("Basic YTpi", "null");
     } finally {
-      ClusterRegistry.use(Map.of());
+      ClusterRegistry.use(Map.of(), List::of);
       server.stop(0);
     }
   }
@@ -638,7 +641,8 @@ class RegistryConvertersTest {
   }
 
   private static JsonNode send(String path, JsonNode body) {
-    return new RegistryConnection(converter("AVRO", "").settings(), new ClusterRegistry(Map.of()))
+    return new RegistryConnection(
+            converter("AVRO", "").settings(), new ClusterRegistry(Map.of(), List::of))
         .send(path, body);
   }
 

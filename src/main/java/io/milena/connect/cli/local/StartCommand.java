@@ -95,8 +95,7 @@ public final class StartCommand implements Callable<Integer> {
     }
     Map<String, String> settings = settings(directory);
     requireCluster(settings);
-    settings.computeIfAbsent(
-        WorkerDirectory.SCHEMA_REGISTRY, _ -> RegistryDiscovery.urls(settings));
+
     List<String> command =
         WorkerJava.command(
             ServiceJava.flags(directory, "MILENA_CONNECT_OPTS"), "WorkerMain", directory.path());

@@ -52,7 +52,9 @@ final class WorkerJava {
     List<Path> all = new ArrayList<>(Installation.classesWith("connect"));
     all.add(connect.resolve("*"));
     // Plugins can see these libraries, so the list must stay minimal.
-    all.addAll(ServiceJava.nodeLibraries("kafka-clients|commons-io"));
+    all.addAll(
+        ServiceJava.nodeLibraries(
+            "kafka-clients|commons-io|" + ServiceJava.PRIVATE_CLIENT_LIBRARIES));
     // Kafka 4.4 moved classes that many connectors use, such as AppInfoParser and Sanitizer. The
     // previous release comes last on the class path, so it supplies only those classes.
     all.add(connect.resolve("former/*"));
