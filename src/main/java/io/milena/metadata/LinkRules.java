@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.SchemaValidation;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.Link;
 import io.milena.metadata.image.LinkRecord;
 import io.milena.metadata.image.MetadataImage;
@@ -104,6 +105,19 @@ final class LinkRules {
                 }
               });
           add(draft, new LinkRecord.LinkRemoved(command.name()));
+        });
+  }
+
+  static Decision<MetadataReply.Done> recordAcls(
+      MetadataImage image, MetadataCommand.RecordSourceAcls command) {
+    return atomically(
+        image,
+        draft -> {
+          if (ClusterFeatures.formats(image) >= LinkRecord.SourceAclChanged.FORMATS_LEVEL) {
+            command.changes().stream()
+                .filter(change -> image.topics().links().byName().containsKey(change.link()))
+                .forEach(change -> add(draft, change));
+          }
         });
   }
 

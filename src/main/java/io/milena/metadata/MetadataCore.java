@@ -79,6 +79,7 @@ public final class MetadataCore {
       case MetadataCommand.CreateMirror create -> LinkRules.createMirror(image, create, context);
       case MetadataCommand.ChangeMirrors change -> LinkRules.change(image, change);
       case MetadataCommand.RecordCopiedOffsets copied -> LinkRules.recordOffsets(image, copied);
+      case MetadataCommand.RecordSourceAcls seen -> LinkRules.recordAcls(image, seen);
       case MetadataCommand.RaiseLeaderEpoch raise -> LinkRules.raiseEpoch(image, raise);
       case MetadataCommand.CreateAcls create -> SecurityRules.createAcls(image, create);
       case MetadataCommand.DeleteAcls delete -> SecurityRules.deleteAcls(image, delete);

@@ -6,6 +6,7 @@ import io.milena.broker.AuditLog;
 import io.milena.link.LinkAcls;
 import io.milena.link.LinkedTopic;
 import io.milena.link.MirroredSettings;
+import io.milena.link.SourceAcls;
 import io.milena.link.client.Brokers;
 import io.milena.link.client.ClusterAdmin;
 import io.milena.link.client.LocalBrokers;
@@ -16,7 +17,10 @@ import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.NewTopic;
 import io.milena.metadata.config.CordonedDirs;
 import io.milena.metadata.config.SchemaValidation;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.Link;
+import io.milena.metadata.image.LinkRecord;
+import io.milena.metadata.image.LinksImage;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.Mirror;
@@ -29,11 +33,14 @@ import io.milena.security.Explanation;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -42,9 +49,12 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Some topics of the source with their settings, and what this cluster needs to mirror them. */
 final class SourceTopics {
+
+  private static final int ACLS_PER_COMMAND = 200;
 
   private final LocalBrokers local;
   private final Link link;
@@ -194,20 +204,30 @@ final class SourceTopics {
 
   /** The ACLs and quotas of the source that have been copied. */
   static final class CopiedSecurity {
-    private Set<Acl> acls = Set.of();
+    /** Null until the first copy, before which the metadata has them. */
+    private @Nullable Set<Acl> acls;
+
     private Map<QuotaEntity, Map<String, Double>> quotas = Map.of();
   }
 
   /**
-   * Adds the ACLs and quotas that are new in the source. None is ever removed. The others are not
-   * copied again, because a source that mirrors this cluster would undo every change here.
+   * Adds the ACLs and quotas that are new in the source, and removes the permissions that it has
+   * revoked. The others are not copied again, because a source that mirrors this cluster would undo
+   * every change here.
    */
   void copySecurity(CopiedSecurity copied) {
     acls()
         .filter(_ -> enforcesStoredAcls())
         .ifPresent(theirs -> {
-          copyAcls(theirs, copied.acls);
-          copied.acls = Set.copyOf(theirs);
+          LinksImage links = local.image().topics().links();
+          Set<Acl> earlier = copied.acls == null ? links.sourceAcls(link.name()) : copied.acls;
+          Set<Acl> ours = new HashSet<>(local.image().security().acls());
+          links.acls().minus(link.name()).values().forEach(ours::removeAll);
+          SourceAcls compared = SourceAcls.compare(earlier, theirs, ours, names);
+          revoke(compared.revoked());
+          copyAcls(theirs, earlier);
+          remember(compared.known(), links.sourceAcls(link.name()));
+          copied.acls = compared.known();
         });
     noting(
         notes,
@@ -221,6 +241,38 @@ final class SourceTopics {
         });
   }
 
+  private void revoke(List<Acl> acls) {
+    for (List<Acl> some : acls.stream().gather(Gatherers.windowFixed(ACLS_PER_COMMAND)).toList()) {
+      List<MetadataCommand.AclFilter> filters =
+          some.stream()
+              .map(acl ->
+                  new MetadataCommand.AclFilter(
+                      acl.type(),
+                      acl.name(),
+                      acl.pattern(),
+                      acl.principal(),
+                      acl.host(),
+                      acl.operation(),
+                      acl.permission()))
+              .toList();
+      var _ = local.await(local.node().metadata().submit(new MetadataCommand.DeleteAcls(filters)));
+      some.forEach(acl ->
+          AuditLog.copied(
+              link.name(), "the removal of the rule that " + Explanation.describe(acl)));
+    }
+  }
+
+  /** Stores the source's ACLs, so that a removal is also noticed after a restart of the link. */
+  private void remember(Set<Acl> known, Set<Acl> stored) {
+    if (ClusterFeatures.formats(local.image()) >= LinkRecord.SourceAclChanged.FORMATS_LEVEL) {
+      Stream.concat(known.stream(), stored.stream())
+          .filter(acl -> known.contains(acl) != stored.contains(acl))
+          .map(acl -> new LinkRecord.SourceAclChanged(link.name(), acl, known.contains(acl)))
+          .gather(Gatherers.windowFixed(ACLS_PER_COMMAND))
+          .forEach(some -> local.submit(new MetadataCommand.RecordSourceAcls(some)));
+    }
+  }
+
   private boolean enforcesStoredAcls() {
     return local.node().authorizer() instanceof AclAuthorizer;
   }
@@ -231,7 +283,7 @@ final class SourceTopics {
     for (Acl acl : theirs) {
       if (!present.contains(acl) && copied.contains(acl)) {
         notes.add(
-            "the rule that %s was deleted here: delete it in the source too, or a restart copies it again"
+            "the rule that %s was deleted here: delete it in the source too"
                 .formatted(Explanation.describe(acl)));
       } else if (!present.contains(acl)) {
         missing.add(acl);

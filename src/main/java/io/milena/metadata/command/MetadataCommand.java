@@ -450,6 +450,10 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
   record RecordCopiedOffsets(List<LinkRecord.OffsetsCopied> copies)
       implements MetadataCommand<MetadataReply.Done> {}
 
+  /** Records the ACLs that links have seen in their sources. Unknown links are skipped. */
+  record RecordSourceAcls(List<LinkRecord.SourceAclChanged> changes)
+      implements MetadataCommand<MetadataReply.Done> {}
+
   /**
    * Raises the leader epoch of a replica set to at least an epoch of a link's source, or to the one
    * that invalidates a drain.

@@ -1,5 +1,6 @@
 package io.milena.metadata.image;
 
+import io.milena.metadata.image.security.Acl;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 
@@ -21,4 +22,10 @@ public sealed interface LinkRecord {
    * @param checksums one checksum, several while the copy changes, or none to remove the entry
    */
   record OffsetsCopied(Uuid topicId, String group, List<Long> checksums) implements LinkRecord {}
+
+  /** Adds an ACL to those that a link has seen in its source, or removes it. */
+  record SourceAclChanged(String link, Acl acl, boolean isPresent) implements LinkRecord {
+    /** The level of the formats that this record requires. */
+    public static final short FORMATS_LEVEL = 11;
+  }
 }

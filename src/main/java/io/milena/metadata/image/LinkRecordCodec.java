@@ -4,6 +4,8 @@ import io.milena.common.BytesReader;
 import io.milena.common.BytesWriter;
 import io.milena.common.UnreadableBytesException;
 import io.milena.metadata.image.Mirror.State;
+import io.milena.metadata.image.security.Acl;
+import io.milena.metadata.image.security.SecurityRecordCodec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,7 @@ final class LinkRecordCodec {
   private static final int LINK_REMOVED = 2;
   private static final int MIRROR_SET = 3;
   private static final int OFFSETS_COPIED = 4;
+  private static final int SOURCE_ACL_CHANGED = 5;
 
   private LinkRecordCodec() {}
 
@@ -59,6 +62,12 @@ final class LinkRecordCodec {
         out.string(group);
         out.list(checksums, out::number);
       }
+      case LinkRecord.SourceAclChanged(String link, Acl acl, boolean isPresent) -> {
+        out.u8(SOURCE_ACL_CHANGED);
+        out.string(link);
+        SecurityRecordCodec.writeAcl(out, acl);
+        out.bool(isPresent);
+      }
     }
   }
 
@@ -89,6 +98,8 @@ final class LinkRecordCodec {
                   in.list(in::number)));
       case OFFSETS_COPIED ->
           new LinkRecord.OffsetsCopied(in.uuid(), in.string(), in.list(in::number));
+      case SOURCE_ACL_CHANGED ->
+          new LinkRecord.SourceAclChanged(in.string(), SecurityRecordCodec.readAcl(in), in.bool());
       default -> throw new UnreadableBytesException("unknown link record type " + type);
     };
   }

@@ -124,7 +124,8 @@ public final class SecurityRecordCodec {
     };
   }
 
-  private static void writeAcl(BytesWriter out, Acl acl) {
+  /** Writes an ACL that is a part of any record. */
+  public static void writeAcl(BytesWriter out, Acl acl) {
     out.u8(acl.type().code());
     out.string(acl.name());
     out.u8(acl.pattern().code());
@@ -134,7 +135,8 @@ public final class SecurityRecordCodec {
     out.u8(acl.permission().code());
   }
 
-  private static Acl readAcl(BytesReader in) {
+  /** Reads what {@link #writeAcl} has written. */
+  public static Acl readAcl(BytesReader in) {
     return new Acl(
         ResourceType.fromCode((byte) in.u8()),
         in.string(),
