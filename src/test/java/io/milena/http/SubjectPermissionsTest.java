@@ -139,6 +139,25 @@ class SubjectPermissionsTest {
   }
 
   @Test
+  void aVersionOfASharedSubjectNeedsItsOwnPermission() throws Exception {
+    String versions = "/subjects/com.shop.E/versions";
+    String extended =
+        body(
+            "AVRO",
+            "{'type':'record','name':'com.shop.E','fields':[{'name':'n','type':'int','default':0}]}");
+    assertThat(send("root", "POST", versions, record("com.shop.E")).statusCode()).isEqualTo(200);
+    assertThat(allowed("POST", versions, record("com.shop.E"))).isEqualTo("writer denied");
+    assertThat(allowed("POST", versions, extended)).isEmpty();
+
+    try (Admin admin = node.admin()) {
+      AclBinding grant = acl("writer", AclPermissionType.ALLOW, AclOperation.WRITE, "com.shop.E");
+      admin.createAcls(List.of(grant)).all().get();
+    }
+
+    assertThat(send("writer", "POST", versions, extended).statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void titlesAndMessagesAreRecordNames() {
     assertThat(
             allowed("POST", "/subjects/orders-placed/versions", body("JSON", "{'title':'placed'}")))

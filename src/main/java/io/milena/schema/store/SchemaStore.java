@@ -195,8 +195,11 @@ public final class SchemaStore {
     SubjectPermissions permissions = new SubjectPermissions(caller, registry);
     permissions.require(AclOperation.WRITE, subject, sent.content());
     permissions.requireReferred(subject, sent.content());
-    return withinHeapLimit(
-        registry.textLength(), new Registration(registry).register(subject, sent));
+    Decision<SchemaVersion> decision = new Registration(registry).register(subject, sent);
+    if (!decision.changes().isEmpty()) {
+      permissions.requireChange(subject);
+    }
+    return withinHeapLimit(registry.textLength(), decision);
   }
 
   /**

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code orders-key} and {@code orders-value} have the permissions of {@code orders}.
  *   <li>{@code orders-shop.Order} has them too, if the part after the last hyphen is a record name.
  *   <li>{@code shop.Order}, a record name alone, is shared by all topics. A user who may read or
- *       write any topic may read it, and a user who may write any topic may register versions.
+ *       write any topic may read it. A user who may write any topic may create it, and register a
+ *       schema that it already has, as serializers do. Only its own ACLs permit a change.
  * </ul>
  *
  * <p>In addition, a subject without {@code -key} or {@code -value} has the ACLs of a topic with its
@@ -105,6 +106,13 @@ public final class SubjectPermissions {
     } else if (!caller.allows(operation, ResourceType.TOPIC, topic(subject))
         && !isAllowedByRecordName(operation, subject, sent)) {
       caller.require(operation, ResourceType.TOPIC, topic(subject));
+    }
+  }
+
+  /** Requires the permission to add a version, in addition to {@link #require} for WRITE. */
+  public void requireChange(String subject) {
+    if (!Subjects.plain(subject).contains("-") && !registry.versions(subject, true).isEmpty()) {
+      caller.require(AclOperation.WRITE, ResourceType.TOPIC, topic(subject));
     }
   }
 
