@@ -11,7 +11,7 @@ import org.jose4j.jws.JsonWebSignature;
 import org.jose4j.jwt.JwtClaims;
 import org.jose4j.lang.JoseException;
 
-/** An OAuth provider for tests. Each instance has its own key, but all use the same key id. */
+/** An OAuth provider for tests. Each instance has its own key, by default with the same key id. */
 public final class TokenProvider {
 
   /** The issuer claim of the tokens. */
@@ -20,8 +20,17 @@ public final class TokenProvider {
   private final RsaJsonWebKey key;
 
   public TokenProvider() throws JoseException {
+    this("first");
+  }
+
+  public TokenProvider(String keyId) throws JoseException {
     key = RsaJwkGenerator.generateJwk(2048);
-    key.setKeyId("first");
+    key.setKeyId(keyId);
+  }
+
+  /** Returns the public key as a JSON Web Key Set. */
+  public String keys() {
+    return new JsonWebKeySet(key).toJson();
   }
 
   /**
@@ -29,9 +38,7 @@ public final class TokenProvider {
    * sasl.oauthbearer.jwks.endpoint.url}.
    */
   public String publish(Path directory) throws IOException {
-    return Files.writeString(directory.resolve("keys.json"), new JsonWebKeySet(key).toJson())
-        .toUri()
-        .toString();
+    return Files.writeString(directory.resolve("keys.json"), keys()).toUri().toString();
   }
 
   /**

@@ -162,7 +162,7 @@ final class RegistryConnection {
           throw new RegistryUnavailableError(
               urls.isEmpty()
                   ? "schema.registry.url is not set, and the worker finds no node with an HTTP"
-                        + " port: set it, or give a node one"
+                      + " port: set it, or give a node one"
                   : "The schema registry is unavailable at " + failures.getMessage());
         }
       }

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.AppConfigurationEntry.LoginModuleControlFlag;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.internals.BrokerSecurityConfigs;
@@ -482,20 +482,13 @@ public final class SaslConfig {
         || values.get(BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG)
             == OAuthBearerValidatorCallbackHandler.class) {
       allow(String.valueOf(keys));
-      BrokerJwtValidator validator = new BrokerJwtValidator();
-      try {
-        validator.configure(values, mechanism, jaas);
-      } catch (ConfigException wrong) {
-        throw wrong;
-      } catch (KafkaException unreachable) {
-        throw new ConfigException(
-            "cannot fetch the signing keys from %s (%s): %s"
-                .formatted(
-                    keys,
-                    SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL,
-                    unreachable.getCause() == null ? unreachable : unreachable.getCause()));
-      }
-      return new TokenUsers(validator);
+      Supplier<JwtValidator> fetch =
+          () -> {
+            JwtValidator validator = new BrokerJwtValidator();
+            validator.configure(values, mechanism, jaas);
+            return validator;
+          };
+      return new TokenUsers(new SignedTokens(String.valueOf(keys), fetch, Clock.system()));
     }
     if (values.get(SERVER_HANDLER) != OAuthBearerUnsecuredValidatorCallbackHandler.class) {
       throw new ConfigException(
@@ -524,7 +517,7 @@ public final class SaslConfig {
    * Adds a URL to Kafka's allow list, a system property that protects against client configurations
    * from untrusted users. Here the URL comes from the node's operator.
    */
-  private static void allow(String url) {
+  static void allow(String url) {
     String property = BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG;
     String allowed = System.getProperty(property, "");
     if (!List.of(allowed.split(",", -1)).contains(url)) {
