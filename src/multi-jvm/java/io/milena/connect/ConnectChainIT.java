@@ -155,7 +155,6 @@ class ConnectChainIT {
         .contains(
             "copy.properties:2: warning: topic db.shop.prodcts does not exist: did you mean"
                 + " db.shop.products?",
-            "copy.properties:6: record_key requires keys with schemas",
             "copy.properties:7: warning: the keys are JSON with schemas",
             "copy.properties:9: the values are of type string, but a JDBC sink needs rows",
             "copy.properties:10: insert.mode is 'upsret': choose one of insert, upsert, update")

@@ -95,8 +95,8 @@ class RegistryConvertersIT {
                 + "transforms.f.type = org.apache.kafka.connect.transforms.Flatten$Value\n"
                 + "transforms.f.delimiter = _");
     assertThat(chain.milena(0, "connect apply --dry-run " + flattened))
-        .contains("Flatten replaces NULL in field 'note'")
-        .doesNotContain("not tested");
+        .contains("\"after_note\":null")
+        .doesNotContain("Flatten replaces NULL", "not tested");
     chain.milena(0, "connect apply " + source);
     awaitRecords(name, 4);
     apply(

@@ -5,7 +5,6 @@ import static io.milena.connect.pipeline.Finding.Step.RECORDS;
 import io.milena.connect.converters.RegistryConverter;
 import io.milena.connect.copy.DetectingConverter;
 import io.milena.connect.copy.WorkerRuntime;
-import io.milena.connect.copy.sink.SinkRows;
 import io.milena.connect.pipeline.Causes;
 import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.Finding;
@@ -277,32 +276,26 @@ final class RecordsStep {
     if (record == null || !dryRun.setting("connection.url").startsWith("jdbc:")) {
       return;
     }
-    if (ExactCopy.isEnabled(dryRun.settings)) {
-      try {
-        var _ = new SinkRows(dryRun.settings).of(record, _ -> true);
-      } catch (DataException failure) {
-        report(
-            ofInvalidRecord(),
-            "topics",
-            "the sink cannot write a record of %s. %s"
-                .formatted(record.topic(), Causes.summary(failure)));
-      }
-      return;
-    }
-    if (record.value() != null && record.valueSchema() == null) {
+    boolean infersColumns = ExactCopy.isEnabled(dryRun.settings);
+    if (record.value() != null
+        && record.valueSchema() == null
+        && !(infersColumns && record.value() instanceof Map)) {
       dryRun.fault(
           RECORDS,
           "value.converter",
           "the values have no schemas, which a JDBC sink needs to derive its columns: keep"
               + " schemas.enable = true in both the source and this sink");
-    } else if (record.value() != null && record.valueSchema().type() != Schema.Type.STRUCT) {
+    } else if (record.value() != null
+        && record.valueSchema() != null
+        && record.valueSchema().type() != Schema.Type.STRUCT) {
       dryRun.fault(
           RECORDS,
           "value.converter",
           "the values are of type %s, but a JDBC sink needs rows: specify the converter that wrote them, or wrap them in a column with the transform HoistField$Value"
               .formatted(record.valueSchema().type().getName()));
     }
-    if (dryRun.setting("primary.key.mode").equals("record_key") && record.keySchema() == null) {
+    if (dryRun.setting("primary.key.mode").equals("record_key")
+        && (infersColumns ? record.key() == null : record.keySchema() == null)) {
       dryRun.fault(
           RECORDS,
           "primary.key.mode",

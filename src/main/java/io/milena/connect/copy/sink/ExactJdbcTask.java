@@ -46,6 +46,7 @@ public final class ExactJdbcTask extends SinkTask {
   private SinkDatabase database;
   private SinkRows rows = new SinkRows(Map.of());
   private boolean isExact;
+  private boolean isKnown;
   private boolean evolves;
   private long columnsReadNanos;
 
@@ -70,6 +71,7 @@ public final class ExactJdbcTask extends SinkTask {
     isExact = ExactCopy.isEnabled(settings);
     evolves = "basic".equalsIgnoreCase(settings.get("schema.evolution"));
     database = new SinkDatabase(settings, database.plugin());
+    isKnown = database.isKnown();
     rows = new SinkRows(settings);
     debezium.start(isExact ? database.taskSettings() : settings);
   }
@@ -115,7 +117,7 @@ public final class ExactJdbcTask extends SinkTask {
   }
 
   private void check(SinkRecord original) throws SQLException {
-    String table = database.isKnown() ? database.tableOf(original) : null;
+    String table = isKnown ? database.tableOf(original) : null;
     if (table == null) {
       checked.add(rows.of(original, _ -> true));
       return;
@@ -159,7 +161,12 @@ public final class ExactJdbcTask extends SinkTask {
   private void addColumns(String table, SinkRecord record, List<Field> missing)
       throws SQLException {
     boolean isNew = columns(table).isEmpty();
+    // An update of a table that has only its key would log an error.
+    boolean isOnlyKey =
+        missing.size() == rows.keyFieldsOf(record).size()
+            && missing.stream().allMatch(field -> field.schema().name() == null);
     if (isNew
+        && !isOnlyKey
         && !"none".equalsIgnoreCase(database.settings().getOrDefault("primary.key.mode", "none"))) {
       createWithoutRows(record);
       tables.remove(table);
@@ -200,13 +207,14 @@ public final class ExactJdbcTask extends SinkTask {
   }
 
   private void widen(String table, SinkRecord record) throws SQLException {
+    boolean isPostgres = database.isPostgres();
     for (Struct part : rows.partsOf(record)) {
       for (Field field : part.schema().fields()) {
         Column column = columns(table).get(database.folded(field.name()));
         Object value = part.getWithoutDefault(field.name());
         if (column != null
             && value != null
-            && column.typeFor(field.schema(), value, database.isPostgres()) != null
+            && column.typeFor(field.schema(), value, isPostgres) != null
             && rows.writes(record.topic(), field.name())) {
           widen(table, field, value);
         }

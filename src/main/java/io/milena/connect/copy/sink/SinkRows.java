@@ -52,7 +52,8 @@ public final class SinkRows {
 
   private static final int SCHEMAS_MAX = 1_000;
 
-  private final Map<String, String> settings;
+  private final List<String> included;
+  private final List<String> excluded;
   private final boolean needsUtcText;
   private final String keyMode;
   private final List<String> keyFields;
@@ -60,7 +61,8 @@ public final class SinkRows {
   private final IdentityHashMap<Schema, Schema> schemas = new IdentityHashMap<>();
 
   public SinkRows(Map<String, String> settings) {
-    this.settings = settings;
+    included = Pipeline.items(settings, "field.include.list");
+    excluded = Pipeline.items(settings, "field.exclude.list");
     needsUtcText = new SinkDatabase(settings, getClass().getClassLoader()).needsUtcText();
     keyMode = settings.getOrDefault("primary.key.mode", "none").toLowerCase(Locale.ROOT);
     keyFields = Pipeline.items(settings, "primary.key.fields");
@@ -117,12 +119,9 @@ public final class SinkRows {
 
   /** Returns whether the sink writes a field, according to its lists of fields. */
   public boolean writes(String topic, String field) {
-    List<String> included = Pipeline.items(settings, "field.include.list");
     Predicate<List<String>> names =
-        list -> list.contains(field) || list.contains(topic + ":" + field);
-    return included.isEmpty()
-        ? !names.test(Pipeline.items(settings, "field.exclude.list"))
-        : names.test(included);
+        list -> !list.isEmpty() && (list.contains(field) || list.contains(topic + ":" + field));
+    return included.isEmpty() ? !names.test(excluded) : names.test(included);
   }
 
   private Struct key(SinkRecord record) {
@@ -184,7 +183,12 @@ public final class SinkRows {
           if (column instanceof String instant && isUtcText(type)) {
             return utcText(instant);
           }
-          return column != null && isNested(type) ? json.readable(type, column) : column;
+          if (column != null && isNested(type)) {
+            return json.readable(type, column);
+          }
+          return column instanceof Struct parts
+              ? struct(schema.field(name).schema(), parts::get)
+              : column;
         });
   }
 

@@ -130,8 +130,9 @@ public final class CaptureTask extends SourceTask {
     }
     if (!TableCapture.isOwn(record.sourcePartition())) {
       ChangeEvent event = ChangeEvent.of(record.value());
-      if (event != null && !event.source("ts_ms").isEmpty()) {
-        gauge.changed(Long.parseLong(event.source("ts_ms")), System.currentTimeMillis());
+      if (event != null
+          && event.envelope().getStruct("source").get("ts_ms") instanceof Long madeAtMs) {
+        gauge.changed(madeAtMs, System.currentTimeMillis());
       }
       debezium.commitRecord(record, metadata);
     }

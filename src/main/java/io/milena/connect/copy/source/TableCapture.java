@@ -183,8 +183,8 @@ public final class TableCapture implements AutoCloseable {
   }
 
   private static boolean isOfSnapshot(SourceRecord record) {
-    return record.sourceOffset() != null
-        && String.valueOf(record.sourceOffset().get("snapshot")).matches("INITIAL|true");
+    Object snapshot = record.sourceOffset() == null ? null : record.sourceOffset().get("snapshot");
+    return "INITIAL".equals(snapshot) || Boolean.TRUE.equals(snapshot);
   }
 
   private void beginSnapshot() {

@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class TableComparison implements AutoCloseable {
 
   private static final int BATCH_ROWS = 500;
+  private static final Set<String> PADDED = Set.of("bpchar", "CHAR");
 
   private final SinkDatabase database;
   private final String table;
@@ -89,7 +90,7 @@ final class TableComparison implements AutoCloseable {
       uncompared.add(name);
     }
     String comparable = ColumnText.of(kind, value);
-    return comparable != null && column != null && column.typeName().matches("(?i)(bp)?char")
+    return comparable != null && column != null && PADDED.contains(column.typeName())
         ? comparable.stripTrailing()
         : comparable;
   }
