@@ -173,6 +173,8 @@ class ChangeCaptureIT {
             + " TABLE empty (LIKE one INCLUDING ALL); INSERT INTO one VALUES (1); INSERT INTO two"
             + " VALUES (2)");
     Path files = pipelines("added", "one");
+    Files.writeString(
+        files.resolve("added-sink.properties"), "index.sharing = merge", StandardOpenOption.APPEND);
     // A removal keeps the offsets of a source whose slot is not its own.
     postgres.sql("CREATE PUBLICATION milena_added FOR TABLE one");
     postgres.sql("SELECT pg_create_logical_replication_slot('milena_added', 'pgoutput')");

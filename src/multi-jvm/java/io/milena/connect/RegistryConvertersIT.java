@@ -139,13 +139,14 @@ class RegistryConvertersIT {
     assertThat(chain.status("altered").path("skipped").asInt()).isZero();
 
     apply("altered", text + "errors.tolerance = all\n");
-    chain.await(() -> chain.status("altered").path("skipped").asInt() == 3, "3 are skipped");
+    // The new column makes the source copy the four rows again, before the three changes.
+    chain.await(() -> chain.status("altered").path("skipped").asInt() == 7, "7 are skipped");
     assertThat(chain.milena(0, "connect status altered"))
-        .contains("skipped records: 3", "not in a dead-letter topic");
+        .contains("skipped records: 7", "not in a dead-letter topic");
     chain.milena(0, "connect pause altered");
     chain.killWorker(worker);
     worker = chain.startWorker("first");
-    assertThat(chain.status("altered").path("skipped").asInt()).isGreaterThanOrEqualTo(3);
+    assertThat(chain.status("altered").path("skipped").asInt()).isGreaterThanOrEqualTo(7);
     chain.milena(0, "connect remove altered");
   }
 

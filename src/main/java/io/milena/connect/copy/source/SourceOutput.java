@@ -42,6 +42,8 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
   private final Set<String> prepared = new HashSet<>();
 
   private Consumer<String> beforeFirstRow = _ -> {};
+  private @Nullable ProcessingContext<SourceRecord> last;
+  private boolean hasSkipped;
 
   private SourceOutput(
       Object runtime, Map<String, String> settings, TableTopics topics, SourceGauge gauge) {
@@ -80,14 +82,24 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
     beforeFirstRow = action;
   }
 
-  /** Waits until the cluster has every record that the task has returned. */
-  void flush() {
+  /**
+   * Waits until the cluster has every record that the task has returned.
+   *
+   * @return false if {@code errors.tolerance = all} has skipped one of them since the last call
+   */
+  boolean flush() {
     RuntimeField.PRODUCER.<Producer<?, ?>>of(runtime).flush();
+    boolean isComplete = !hasSkipped && (last == null || !last.failed());
+    hasSkipped = false;
+    last = null;
+    return isComplete;
   }
 
   @Override
   public @Nullable SourceRecord apply(
       ProcessingContext<SourceRecord> context, SourceRecord record) {
+    hasSkipped |= last != null && last.failed();
+    last = context;
     if (record.key() instanceof Verbatim) {
       if (record.topic().equals(heartbeatTopic) && prepared.add(heartbeatTopic)) {
         create(heartbeatTopic, true, Map.of("retention.ms", "3600000", "segment.ms", "3600000"));

@@ -196,7 +196,7 @@ public final class TableCapture implements AutoCloseable {
 
   /** Notes that only the records of the tables that are written from now on are current. */
   private void mark(Set<String> tables) {
-    output.flush();
+    var _ = output.flush();
     marks.clear();
     marks.putAll(topics.ends(tables));
   }
@@ -343,7 +343,11 @@ public final class TableCapture implements AutoCloseable {
     if (deletes) {
       steps.add(
           Step.later(() -> {
-            output.flush();
+            if (!output.flush()) {
+              LOG.warn(
+                  "Rows were skipped, so the keys that were not written again are not deleted");
+              return Step.writing(List.of());
+            }
             return new Sweep(worker, settings, topics, tables, Map.copyOf(marks), onKeylessRow);
           }));
     }
