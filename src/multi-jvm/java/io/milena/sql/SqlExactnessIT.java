@@ -265,15 +265,18 @@ class SqlExactnessIT {
   }
 
   @Test
-void inferredFractionsAreSummedExactly() throws Exception {
-  produce("{'g':1,'v':0.1}", "{'g':1,'v':0.2}", "{'g':2,'v':-10}");
-  client.execute("CREATE TABLE ${n}_R AS SELECT g, SUM(v) AS s, AVG(v) AS a FROM ${n} GROUP BY g");
+  void inferredFractionsAreSummedExactly() throws Exception {
+    produce("{'g':1,'v':0.1}", "{'g':1,'v':0.2}", "{'g':2,'v':-10}");
+    client.execute(
+        "CREATE TABLE ${n}_R AS SELECT g, SUM(v) AS s, AVG(v) AS a FROM ${n} GROUP BY g");
 
-  assertThat(rows(client, "SELECT g, SUM(v), AVG(v) FROM ${n} GROUP BY g ORDER BY 2")).containsExactly("[2,-10,-10.0]", "[1,0.3,0.15]");
-  assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly("[1,0.3,0.15]", "[2,-10,-10.0]");
-}
+    assertThat(rows(client, "SELECT g, SUM(v), AVG(v) FROM ${n} GROUP BY g ORDER BY 2"))
+        .containsExactly("[2,-10,-10.0]", "[1,0.3,0.15]");
+    assertThat(rows(client, "SELECT * FROM ${n}_R"))
+        .containsExactly("[1,0.3,0.15]", "[2,-10,-10.0]");
+  }
 
-@Test
+  @Test
   void whatTheSampleOfALargeTopicLacksFailsTheQuery() throws Exception {
     produce(
         IntStream.rangeClosed(1, 20_000)

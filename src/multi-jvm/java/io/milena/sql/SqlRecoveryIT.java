@@ -258,7 +258,8 @@ class SqlRecoveryIT {
     Await.await("the row is committed")
         .atMost(RECOVERY_TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
-        .ignoreException(SqlClient.RejectedException.class).until(() -> rows(client, "SELECT v FROM ${sink}").contains("[2]"));
+        .ignoreException(SqlClient.RejectedException.class)
+        .until(() -> rows(client, "SELECT v FROM ${sink}").contains("[2]"));
     client.execute("TERMINATE " + id);
     assertThat(numbers(sink)).containsExactly(1, 2);
   }
@@ -431,6 +432,7 @@ class SqlRecoveryIT {
     Await.await("the sum is " + sum)
         .atMost(RECOVERY_TIMEOUT)
         .pollInterval(Duration.ofMillis(250))
-        .ignoreException(SqlClient.RejectedException.class).until(() -> rows(server.client(), "SELECT total FROM summed").contains("[" + sum + "]"));
+        .ignoreException(SqlClient.RejectedException.class)
+        .until(() -> rows(server.client(), "SELECT total FROM summed").contains("[" + sum + "]"));
   }
 }

@@ -78,7 +78,8 @@ class SqlUpgradeIT {
       assertThat(queries.findValuesAsText("state")).hasSize(8).containsOnly("RUNNING");
       assertThat(server.query("AVRO").path("processingGuarantee").asText())
           .isEqualTo("at_least_once");
-assertThat(server.command(1, "check")).contains("Query CSAS_AVRO_1 has the rules of an earlier release");
+      assertThat(server.command(1, "check"))
+          .contains("Query CSAS_AVRO_1 has the rules of an earlier release");
     }
   }
 

@@ -38,7 +38,8 @@ final class SortableDecimal {
         isNegative ? complement(text.substring(1, text.length() - 1)) : text.substring(1);
     int exponent = Integer.parseInt(digits.substring(0, EXPONENT_DIGITS)) - EXPONENT_BIAS;
     int count = digits.length() - EXPONENT_DIGITS;
-BigDecimal magnitude = new BigDecimal(digits.substring(EXPONENT_DIGITS)).movePointRight(exponent - count);
+    BigDecimal magnitude =
+        new BigDecimal(digits.substring(EXPONENT_DIGITS)).movePointRight(exponent - count);
     return isNegative ? magnitude.negate() : magnitude;
   }
 

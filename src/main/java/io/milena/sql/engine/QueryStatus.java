@@ -1,8 +1,8 @@
 package io.milena.sql.engine;
 
-import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.http.QueryHealth;
+import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.recovery.QueryTotals;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -44,13 +44,16 @@ record QueryStatus(
   }
 
   /** Omits the failure, which can quote records. */
-  QueryHealth health(StoredQuery query) { return new QueryHealth(query.id(),
+  QueryHealth health(StoredQuery query) {
+    return new QueryHealth(
+        query.id(),
         state.name().toLowerCase(Locale.ROOT),
         lag,
         delayMs,
         totals.skipped(),
         totals.late(),
         totals.errors(),
-        totals.lastLossMs(), PlanVersion.V2.name().equals(query.planVersion()));
+        totals.lastLossMs(),
+        PlanVersion.V2.name().equals(query.planVersion()));
   }
 }

@@ -1,7 +1,6 @@
 package io.milena.sql.format;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.milena.schema.data.Numbers;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.util.ArrayList;
@@ -55,7 +54,11 @@ final class JsonInference {
   }
 
   private static SqlType numberType(List<JsonNode> numbers) {
-    return numbers.stream().allMatch(number -> number.isIntegralNumber() && number.canConvertToLong()) ? Primitive.BIGINT : Primitive.DECIMAL; }
+    return numbers.stream()
+            .allMatch(number -> number.isIntegralNumber() && number.canConvertToLong())
+        ? Primitive.BIGINT
+        : Primitive.DECIMAL;
+  }
 
   private static SqlType objectType(List<JsonNode> objects, int depth) {
     Map<String, List<JsonNode>> fields = new LinkedHashMap<>();

@@ -7,14 +7,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.milena.common.budget.RecordLimits;
 import io.milena.schema.data.InvalidValue;
-import io.milena.schema.data.Numbers;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Primitive;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -38,12 +36,9 @@ final class JsonReader {
     Object read(JsonParser in) throws IOException;
   }
 
-  
-
   /** The most values that one record may have. Each takes up to about 64 bytes of heap. */
   private static final long VALUES_MAX = RecordLimits.JSON_TOKENS_MAX;
 
-  
   private final ValueReader root;
   private long valueCount;
   private @Nullable String otherField;
@@ -53,7 +48,6 @@ final class JsonReader {
    *
    * @param columnDepth the number of structs around the one whose fields are columns, or -1. A
    *     column that does not have its type is an {@link InvalidValue}
-   
    */
   JsonReader(SqlType type, int columnDepth) {
     this.root = reader(type, columnDepth);
@@ -129,7 +123,8 @@ final class JsonReader {
         || (type == Primitive.BOOLEAN && !in.currentToken().isBoolean())) {
       throw Scalars.mismatch(string(in), type);
     }
-    return Scalars.parse(in.getText(), type); }
+    return Scalars.parse(in.getText(), type);
+  }
 
   private static String string(JsonParser in) throws IOException {
     if (in.currentToken().isScalarValue()) {

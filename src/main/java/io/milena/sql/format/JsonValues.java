@@ -1,6 +1,5 @@
 package io.milena.sql.format;
 
-import java.math.BigDecimal;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -11,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.SqlType;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +37,15 @@ public final class JsonValues {
         ((List<?>) value).forEach(each -> elements.add(toJson(each, array.element(), style)));
         yield elements;
       }
-      // A reader that infers its types from the first record must not take the column for an integer.
-case SqlType.Primitive.DECIMAL -> Scalars.toJson(style == JsonStyle.RECORD && ((BigDecimal) value).scale() == 0 ? ((BigDecimal) value).setScale(1) : value, style);
-default -> Scalars.toJson(value, style);
+      // A reader that infers its types from the first record must not take the column for an
+      // integer.
+      case SqlType.Primitive.DECIMAL ->
+          Scalars.toJson(
+              style == JsonStyle.RECORD && ((BigDecimal) value).scale() == 0
+                  ? ((BigDecimal) value).setScale(1)
+                  : value,
+              style);
+      default -> Scalars.toJson(value, style);
     };
   }
 

@@ -39,7 +39,8 @@ final class Scalars {
   private static final Pattern COUNT = Pattern.compile("-?\\d{1,19}(\\.\\d{1,6})?");
   private static final Pattern REAL = Pattern.compile("NaN|-?Infinity");
   private static final int NANO_DIGITS_PER_MILLI = 6;
-  private static final int YEAR_MAX = 9999; private static final int SHORT_NUMBER_LENGTH = 40;
+  private static final int YEAR_MAX = 9999;
+  private static final int SHORT_NUMBER_LENGTH = 40;
   private static final DateTimeFormatter TIMESTAMP =
       new DateTimeFormatterBuilder()
           .parseCaseInsensitive()
@@ -165,7 +166,11 @@ final class Scalars {
 
   private static BigDecimal number(String text) {
     // Only a long text or an exponent can be expensive, and the check parses the number too.
-if ((text.length() > SHORT_NUMBER_LENGTH || text.indexOf('e') >= 0 || text.indexOf('E') >= 0) && !ExactJson.isBoundedNumber(text)) { throw new NumberFormatException(); } return new BigDecimal(text);
+    if ((text.length() > SHORT_NUMBER_LENGTH || text.indexOf('e') >= 0 || text.indexOf('E') >= 0)
+        && !ExactJson.isBoundedNumber(text)) {
+      throw new NumberFormatException();
+    }
+    return new BigDecimal(text);
   }
 
   private static Instant timestamp(String text) {

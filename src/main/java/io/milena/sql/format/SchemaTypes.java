@@ -120,7 +120,8 @@ public final class SchemaTypes {
             case INT8, INT16, INT32 -> Primitive.INTEGER;
             case INT64, UINT32, INTEGER -> Primitive.BIGINT;
             case UINT64 -> new SqlType.Decimal(20, 0);
-            case FLOAT32, FLOAT64 -> Primitive.DOUBLE; case NUMBER -> Primitive.DECIMAL;
+            case FLOAT32, FLOAT64 -> Primitive.DOUBLE;
+            case NUMBER -> Primitive.DECIMAL;
             case BYTES -> Primitive.BYTES;
             case NULL, STRING, ANY -> Primitive.STRING;
           };

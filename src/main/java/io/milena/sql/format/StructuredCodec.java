@@ -1,6 +1,7 @@
 package io.milena.sql.format;
 
 import static java.util.Objects.requireNonNull;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.data.DataType;
@@ -141,10 +142,10 @@ final class StructuredCodec implements FieldsCodec {
   private TypedReader reader(DataType written, Supplier<List<DataType>> known) {
     try {
       if (isChangeEvent(written)) {
-  SqlType event = new SqlType.Struct(List.of(new SqlType.Field("after", layout.type())));
-  TypedReader row = TypedReader.of(written, event, known, 1);
-  return value -> ((List<?>) requireNonNull(row.convert(value))).getFirst();
-} else if (isKeyOfOneField(written)) {
+        SqlType event = new SqlType.Struct(List.of(new SqlType.Field("after", layout.type())));
+        TypedReader row = TypedReader.of(written, event, known, 1);
+        return value -> ((List<?>) requireNonNull(row.convert(value))).getFirst();
+      } else if (isKeyOfOneField(written)) {
         TypedReader field =
             TypedReader.of(
                 ((Shape.Struct) written.shape()).fields().getFirst().type(),
@@ -161,15 +162,23 @@ final class StructuredCodec implements FieldsCodec {
     }
   }
 
-  /** Returns whether declared columns describe the row in one of Debezium's change events, and not the event. */
-private boolean isChangeEvent(DataType written) {
-  return !layout.isKey() && !layout.isInferred() && layout.isWrapped() && written.shape() instanceof Shape.Struct event
-      && TopicInference.EVENT_FIELDS.stream().allMatch(name -> event.indexOf(name) >= 0)
-      && layout.columns().stream().anyMatch(column -> StructReader.named(event.fields(), column.name()).isEmpty())
-      && layout.columns().stream().noneMatch(column -> column.name().matches("(?i)before|after|op"));
-}
+  /**
+   * Returns whether declared columns describe the row in one of Debezium's change events, and not
+   * the event.
+   */
+  private boolean isChangeEvent(DataType written) {
+    return !layout.isKey()
+        && !layout.isInferred()
+        && layout.isWrapped()
+        && written.shape() instanceof Shape.Struct event
+        && TopicInference.EVENT_FIELDS.stream().allMatch(name -> event.indexOf(name) >= 0)
+        && layout.columns().stream()
+            .anyMatch(column -> StructReader.named(event.fields(), column.name()).isEmpty())
+        && layout.columns().stream()
+            .noneMatch(column -> column.name().matches("(?i)before|after|op"));
+  }
 
-/**
+  /**
    * Returns whether the only key column is the only field of a struct, as with a captured primary
    * key. A STRING with another name holds the whole struct as JSON instead.
    */

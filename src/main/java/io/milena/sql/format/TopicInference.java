@@ -61,9 +61,9 @@ public final class TopicInference {
   private static final int ENVELOPES_EXAMINED = 10;
 
   /** The fields by which Debezium's change events are recognized. */
-static final List<String> EVENT_FIELDS = List.of("before", "after", "source", "op");
+  static final List<String> EVENT_FIELDS = List.of("before", "after", "source", "op");
 
-/** The headers with which pipelines mark the rows of a captured table. */
+  /** The headers with which pipelines mark the rows of a captured table. */
   private static final Set<String> CAPTURE_HEADERS =
       Set.of("__milena.table", "__debezium.context.connectorName");
 

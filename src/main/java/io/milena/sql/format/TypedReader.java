@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.data.Choice;
 import io.milena.schema.data.DataType;
-import io.milena.schema.data.Decimal;
 import io.milena.schema.data.InvalidValue;
 import io.milena.schema.data.Numbers;
 import io.milena.schema.data.Shape;
@@ -113,10 +112,7 @@ interface TypedReader {
       case Double _ when to == Primitive.DOUBLE -> value;
       case Float number when to == Primitive.DOUBLE -> Double.valueOf(number.toString());
       // Only a declaration makes a decimal a DOUBLE, so its user has asked for the nearest one.
-      case BigDecimal number
-          when to == Primitive.DOUBLE
-              
-              && Double.isFinite(number.doubleValue()) ->
+      case BigDecimal number when to == Primitive.DOUBLE && Double.isFinite(number.doubleValue()) ->
           number.doubleValue();
       case Number number when to == Primitive.DOUBLE ->
           Numbers.convert(number, Shape.Primitive.FLOAT64);

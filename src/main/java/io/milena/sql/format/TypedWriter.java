@@ -170,7 +170,8 @@ final class TypedWriter {
                       other.key() == SqlType.Primitive.STRING ? other.key() : map.key(), value));
       case SqlType.MapOf map when MapEntries.asMap(schema) instanceof SqlType.MapOf ->
           withNamesOf(schema, new SqlType.ArrayOf(MapEntries.entry(map)));
-      case SqlType _ when type.isNumeric() && schema == SqlType.Primitive.DECIMAL -> Optional.of(type);
+      case SqlType _ when type.isNumeric() && schema == SqlType.Primitive.DECIMAL ->
+          Optional.of(type);
       default -> Optional.of(type).filter(schema::equals);
     };
   }

@@ -1,7 +1,5 @@
 package io.milena.sql.function;
 
-import java.math.MathContext;
-import java.math.BigDecimal;
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.Arithmetic;
 import io.milena.sql.expression.Casts;
@@ -15,6 +13,8 @@ import io.milena.sql.model.SqlType;
 import io.milena.sql.model.SqlType.Decimal;
 import io.milena.sql.model.SqlType.Primitive;
 import io.milena.sql.syntax.Expression.Operator;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -215,17 +215,28 @@ final class AggregateFunctions {
       return call.aggregate(exact(ExactStatistic.Kind.MEAN), value);
     }
     if (value.type() == Primitive.DECIMAL) {
-  // The sum of a table's group is 0 rather than NULL after its last value was deleted.
-  return Term.strict("MEAN", Primitive.DOUBLE, List.of(total(call, value), count(call, value)),
-     a -> a.bigint(1) == 0 ? null : Arithmetic.finite(Casts.toDecimal(a.get(0)).divide(BigDecimal.valueOf(a.bigint(1)), MathContext.DECIMAL128).doubleValue()));
-}
-Term total = Casts.cast(total(call, summed), Primitive.DOUBLE);
+      // The sum of a table's group is 0 rather than NULL after its last value was deleted.
+      return Term.strict(
+          "MEAN",
+          Primitive.DOUBLE,
+          List.of(total(call, value), count(call, value)),
+          a ->
+              a.bigint(1) == 0
+                  ? null
+                  : Arithmetic.finite(
+                      Casts.toDecimal(a.get(0))
+                          .divide(BigDecimal.valueOf(a.bigint(1)), MathContext.DECIMAL128)
+                          .doubleValue()));
+    }
+    Term total = Casts.cast(total(call, summed), Primitive.DOUBLE);
     return Arithmetic.binary(Operator.DIVIDE, total, count(call, value));
   }
 
   private static Term total(CallSite call, Term value) {
     SqlType type = accumulated(value.type());
-    return call.aggregate(type == Primitive.DECIMAL ? new Aggregators.UnconstrainedSum() : new Aggregators.Sum(type), Casts.cast(value, type));
+    return call.aggregate(
+        type == Primitive.DECIMAL ? new Aggregators.UnconstrainedSum() : new Aggregators.Sum(type),
+        Casts.cast(value, type));
   }
 
   private static SqlType accumulated(SqlType type) {

@@ -83,17 +83,29 @@ final class Aggregators {
   }
 
   /** Adds decimals without a precision, which Flink stores as text. */
-record UnconstrainedSum() implements Aggregator.Retractable {
-  @Override public SqlType stateType() { return Primitive.DECIMAL; }
+  record UnconstrainedSum() implements Aggregator.Retractable {
+    @Override
+    public SqlType stateType() {
+      return Primitive.DECIMAL;
+    }
 
-  @Override public Object add(@Nullable Object state, Object input) { return state == null ? input : merge(state, input); }
+    @Override
+    public Object add(@Nullable Object state, Object input) {
+      return state == null ? input : merge(state, input);
+    }
 
-  @Override public Object remove(Object state, Object input) { return ((BigDecimal) state).subtract((BigDecimal) input); }
+    @Override
+    public Object remove(Object state, Object input) {
+      return ((BigDecimal) state).subtract((BigDecimal) input);
+    }
 
-  @Override public Object merge(Object first, Object second) { return ((BigDecimal) first).add((BigDecimal) second); }
-}
+    @Override
+    public Object merge(Object first, Object second) {
+      return ((BigDecimal) first).add((BigDecimal) second);
+    }
+  }
 
-/** Adds BIGINT values as doubles, which cannot overflow. */
+  /** Adds BIGINT values as doubles, which cannot overflow. */
   record EstimatedSum() implements Aggregator {
     @Override
     public SqlType stateType() {

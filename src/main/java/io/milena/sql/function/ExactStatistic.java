@@ -109,7 +109,7 @@ record ExactStatistic(Kind kind, SqlType resultType) implements Aggregator.Retra
     if (value == null) {
       return null;
     }
-    
+
     if (resultType instanceof SqlType.Decimal decimal) {
       BigDecimal scaled = value.setScale(decimal.scale(), RoundingMode.HALF_UP);
       return scaled.precision() <= decimal.precision() ? scaled : null;

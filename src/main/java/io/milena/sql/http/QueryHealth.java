@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param late the number of records that missed the grace period
  * @param errors the number of failed expressions
  * @param lastLossMs when one of these numbers last increased, in milliseconds since the epoch, or 0
- * @param hasOldRules whether the query has a plan version that can lose values without counting them
+ * @param hasOldRules whether the query has a plan version that can lose values without counting
+ *     them
  */
 public record QueryHealth(
     String id,
@@ -22,7 +23,8 @@ public record QueryHealth(
     long skipped,
     long late,
     long errors,
-    long lastLossMs, boolean hasOldRules) {
+    long lastLossMs,
+    boolean hasOldRules) {
   /** The request with which a node gets a JSON array of these records from a server. */
   public static final String RESOURCE = "GET /query-health";
 

@@ -21,8 +21,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
   /** Combines the IDs of the stored queries with what the servers report. */
   static ServiceHealth of(String service, int servers, Set<String> ids, List<QueryHealth> reports) {
     Map<String, QueryHealth> queries = new TreeMap<>();
-    ids.forEach(
-        id -> queries.put(id, new QueryHealth(id, QueryHealth.STOPPED, null, null, 0, 0, 0, 0, false)));
+    ids.forEach(id ->
+        queries.put(id, new QueryHealth(id, QueryHealth.STOPPED, null, null, 0, 0, 0, 0, false)));
     reports.forEach(report -> queries.replace(report.id(), report));
     return new ServiceHealth(service, servers, List.copyOf(queries.values()));
   }
@@ -72,11 +72,17 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                 "Run `RESUME %s` in `bin/milena sql`.".formatted(query.id())));
       }
       if (query.hasOldRules()) {
-  findings.add(finding(Finding.Severity.WARNING, query, "has the rules of an earlier release",
-     "It truncates times to milliseconds, makes failed expressions NULL, keeps 1,000 values of a collection, and by default can repeat rows after a crash.",
-     "Create the query again under a new name, move its readers to that result, and `TERMINATE` the old one."));
-}
-if (query.lastLossMs() > 0) {
+        findings.add(
+            finding(
+                Finding.Severity.WARNING,
+                query,
+                "has the rules of an earlier release",
+                "It truncates times to milliseconds, makes failed expressions NULL, keeps 1,000"
+                    + " values of a collection, and by default can repeat rows after a crash.",
+                "Create the query again under a new name, move its readers to that result, and"
+                    + " `TERMINATE` the old one."));
+      }
+      if (query.lastLossMs() > 0) {
         findings.add(
             finding(
                 nowMs - query.lastLossMs() < RECENT.toMillis()

@@ -34,17 +34,18 @@ public final class DeadLetters {
   private static final int TRUNCATED_SIZE = 16 << 10;
 
   /** Describing the topic for each record of a burst would take as long as writing the record. */
-private static final Duration ENSURE_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration ENSURE_INTERVAL = Duration.ofSeconds(1);
 
-private record Position(
+  private record Position(
       String topic, int partition, long offset, long timestamp, String reason) {}
 
   private final Cluster cluster;
   private final SequencedSet<Position> copied = new LinkedHashSet<>();
 
-  private String ensuredTopic = ""; private long ensuredNanos;
+  private String ensuredTopic = "";
+  private long ensuredNanos;
 
-DeadLetters(Cluster cluster) {
+  DeadLetters(Cluster cluster) {
     this.cluster = cluster;
   }
 
@@ -68,15 +69,18 @@ DeadLetters(Cluster cluster) {
       return;
     }
     String topic = topicFor(record.topic());
-    if (!topic.equals(ensuredTopic) || System.nanoTime() - ensuredNanos > ENSURE_INTERVAL.toNanos()) {
-var _ =
-        cluster.ensure(
-            new NewTopic(topic, Optional.of(1), Optional.empty())
-                .configs(
-                    Map.of(
-                        TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
-                        Integer.toString(Cluster.BATCH_SIZE_MAX))));
-ensuredTopic = topic; ensuredNanos = System.nanoTime(); }
+    if (!topic.equals(ensuredTopic)
+        || System.nanoTime() - ensuredNanos > ENSURE_INTERVAL.toNanos()) {
+      var _ =
+          cluster.ensure(
+              new NewTopic(topic, Optional.of(1), Optional.empty())
+                  .configs(
+                      Map.of(
+                          TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
+                          Integer.toString(Cluster.BATCH_SIZE_MAX))));
+      ensuredTopic = topic;
+      ensuredNanos = System.nanoTime();
+    }
     Headers headers = new RecordHeaders(record.headers().toArray());
     headers.add(HEADER_PREFIX + "topic", Utils.utf8(record.topic()));
     headers.add(HEADER_PREFIX + "partition", Utils.utf8(Integer.toString(record.partition())));

@@ -48,8 +48,11 @@ public sealed interface SqlType extends Serializable {
     /** The largest precision that Flink supports. */
     public static final int MAX_PRECISION = 38;
 
-    /** The most digits of a {@link Primitive#DECIMAL}. JSON parsers limit a number to 1000 characters. */ 
-public static final int UNCONSTRAINED_DIGITS_MAX = 990;
+    /**
+     * The most digits of a {@link Primitive#DECIMAL}. JSON parsers limit a number to 1000
+     * characters.
+     */
+    public static final int UNCONSTRAINED_DIGITS_MAX = 990;
 
     /**
      * Returns a number without trailing zeros after the point, so that equal numbers are equal
@@ -59,7 +62,8 @@ public static final int UNCONSTRAINED_DIGITS_MAX = 990;
      */
     public static BigDecimal normalized(BigDecimal number) {
       BigDecimal stripped = number.stripTrailingZeros();
-      if (Math.max(0, stripped.scale()) + Math.max(0, (long) stripped.precision() - stripped.scale())
+      if (Math.max(0, stripped.scale())
+              + Math.max(0, (long) stripped.precision() - stripped.scale())
           > UNCONSTRAINED_DIGITS_MAX) {
         throw new ArithmeticException(
             "The number has more than " + UNCONSTRAINED_DIGITS_MAX + " digits");

@@ -352,17 +352,21 @@ class RowCodecTest {
   }
 
   @Test
-void readsDeclaredColumnsFromTheRowOfAChangeEvent() {
-  String event = """
-      {"schema":{"type":"struct","fields":[{"field":"before"},{"field":"source"},{"field":"op"},
-      {"field":"after","type":"struct","optional":true,"fields":[{"field":"v","type":"int32"}]}]},"payload":{"after":%s}}""";
-  Definition table = define("TABLE", "k STRING PRIMARY KEY, v INT", "VALUE_FORMAT = 'JSON'");
+  void readsDeclaredColumnsFromTheRowOfAChangeEvent() {
+    String event =
+        """
+        {"schema":{"type":"struct","fields":[{"field":"before"},{"field":"source"},{"field":"op"},
+        {"field":"after","type":"struct","optional":true,"fields":[{"field":"v","type":"int32"}]}]},"payload":{"after":%s}}\
+        """;
+    Definition table = define("TABLE", "k STRING PRIMARY KEY, v INT", "VALUE_FORMAT = 'JSON'");
 
-  assertThat(schemas.decode(table, record("a", event.formatted("{\"v\":1}")))).isEqualTo("{'K':'a','V':1}");
-  assertThat(schemas.decode(table, record("a", event.formatted("null")))).isEqualTo("-{'K':'a','V':null}");
-}
+    assertThat(schemas.decode(table, record("a", event.formatted("{\"v\":1}"))))
+        .isEqualTo("{'K':'a','V':1}");
+    assertThat(schemas.decode(table, record("a", event.formatted("null"))))
+        .isEqualTo("-{'K':'a','V':null}");
+  }
 
-@Test
+  @Test
   void storesAWindowInTheFieldsOfAWrappedKey() {
     Definition table =
         define(

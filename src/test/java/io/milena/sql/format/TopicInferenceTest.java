@@ -50,8 +50,8 @@ class TopicInferenceTest {
     assertThat(definition.kind()).isEqualTo(Definition.Kind.STREAM);
     assertThat(columns(definition))
         .isEqualTo(
-            "ROWKEY STRING KEY, id BIGINT, price DECIMAL, mixed STRING, tags ARRAY<BOOLEAN>, address"
-                + " STRUCT<zip BIGINT, city STRING>, unknown STRING");
+            "ROWKEY STRING KEY, id BIGINT, price DECIMAL, mixed STRING, tags ARRAY<BOOLEAN>,"
+                + " address STRUCT<zip BIGINT, city STRING>, unknown STRING");
   }
 
   @Test
