@@ -174,7 +174,8 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
         List<List<@Nullable Object>> found = table.lookUp(columns, key, time);
         for (List<?> row : found) {
           Defect defect = MaterializedTable.defect(row);
-          if (defect != null && defect.reasonFor(used) instanceof String reason) {
+          String reason = defect == null ? null : defect.reasonFor(used);
+if (defect != null && reason != null) {
             throw new InvalidPayloadException(
                 "it matches offset %d of partition %d of topic '%s': %s"
                     .formatted(
@@ -207,7 +208,8 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
               .filter(Objects::nonNull)
               .collect(toSet());
       for (Defect defect : reported) {
-        if (!earlier.contains(defect) && defect.reasonFor(looked) instanceof String reason) {
+        String reason = defect.reasonFor(looked);
+if (reason != null && !earlier.contains(defect)) {
           requireNonNull(job).skipped().add(defect.record(), reason);
         }
       }

@@ -187,7 +187,8 @@ public final class RowCodec {
       row[rowtimeIndex] = timestamp.rowtime(row[timestampIndex]);
     }
     // The value of a captured table repeats the fields of its key.
-    if (values.otherField() instanceof String name
+    String name = values.otherField();
+if (name != null
         && !Boolean.parseBoolean(definition.formatOptions().get(Definition.WRAP_KEY))) {
       invalidColumns.put(
           Scan.OTHER_FIELDS,

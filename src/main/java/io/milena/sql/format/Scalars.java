@@ -203,8 +203,8 @@ final class Scalars {
           nodes.textNode(Base64.getEncoder().encodeToString(Utils.toArray(bytes)));
       case LocalDate date when isCount && isCountable(date) -> nodes.numberNode(date.toEpochDay());
       case LocalTime time when isCount ->
-          millisNode(time.get(ChronoField.MILLI_OF_DAY), time.getNano());
-      case Instant time when isCount -> millisNode(time.toEpochMilli(), time.getNano());
+          millisNode(time.get(ChronoField.MILLI_OF_DAY), time.get(ChronoField.NANO_OF_SECOND));
+      case Instant time when isCount -> millisNode(time.toEpochMilli(), time.get(ChronoField.NANO_OF_SECOND));
       case Instant time -> nodes.textNode(TimePatterns.TIMESTAMP.format(time));
       default -> nodes.textNode(value.toString());
     };

@@ -1,5 +1,6 @@
 package io.milena.sql.function;
 
+import java.time.temporal.ChronoField;
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.InvalidCallException;
 import io.milena.sql.expression.Term;
@@ -159,7 +160,7 @@ final class TimeFunctions {
         verb + " MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS.",
         a ->
             Instant.ofEpochMilli(Math.addExact(instant(a, 2).toEpochMilli(), millis(a, sign)))
-                .plusNanos(instant(a, 2).getNano() % 1_000_000));
+                .plusNanos(instant(a, 2).get(ChronoField.NANO_OF_SECOND) % 1_000_000));
     s.strict(
         "DATE" + parameters + "date DATE) DATE",
         verb + " the whole days of a duration.",

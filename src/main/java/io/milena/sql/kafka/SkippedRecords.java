@@ -74,7 +74,8 @@ public final class SkippedRecords {
     List<List<@Nullable Object>> valid = new ArrayList<>(rows.size());
     for (List<@Nullable Object> row : rows) {
       Defect defect = MaterializedTable.defect(row);
-      if (defect != null && defect.reasonFor(used) instanceof String reason) {
+      String reason = defect == null ? null : defect.reasonFor(used);
+if (defect != null && reason != null) {
         add(defect.record(), reason);
       } else {
         valid.add(row);
