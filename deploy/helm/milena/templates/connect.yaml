@@ -2,6 +2,11 @@
 {{- if $connect.enabled }}
 {{- $name := printf "%s-connect" (include "milena.name" .) }}
 {{- $workers := list . "connect" }}
+{{- range $file, $text := $connect.pipelines }}
+{{- if regexMatch `(?i)\.\w*(password|secret)["']?[ \t]*[=:][ \t]*["']?[^$"'\s]` (regexReplaceAll `(?i)[=:][ \t"]*(true|false)\b` $text "") }}
+{{- fail (printf "the pipeline %s has a password, which a ConfigMap would store in clear text: write ${env:NAME}, and define NAME in connect.env with a secretKeyRef" $file) }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

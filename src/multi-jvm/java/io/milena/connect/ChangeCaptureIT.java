@@ -261,7 +261,7 @@ class ChangeCaptureIT {
         {"name": "inventory-connector", "config": {
           "connector.class": "io.debezium.connector.mysql.MySqlConnector", "tasks.max": "1",
           "database.hostname": "127.0.0.1", "database.port": "%d",
-          "database.user": "debezium", "database.password": "sesame42",
+          "database.user": "debezium", "database.password": "${env:SHOP_PASSWORD}",
           "database.server.id": "184054", "database.server.name": "dbserver1",
           "database.whitelist": "shop", "table.whitelist": "shop.customers",
           %s

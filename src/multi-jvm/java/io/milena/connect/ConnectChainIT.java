@@ -143,7 +143,7 @@ class ConnectChainIT {
         topics = db.shop.products, db.shop.prodcts
         connection.url = jdbc:mariadb://127.0.0.1:%d/shop
         connection.username = debezium
-        connection.password = wrong
+        connection.password = ${env:PATH}
         primary.key.mode = record_key
         key.converter = JsonConverter
         key.converter.schemas.enable = false

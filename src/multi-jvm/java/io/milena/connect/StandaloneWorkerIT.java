@@ -123,7 +123,7 @@ class StandaloneWorkerIT {
 
   @Test
   void editChangesASettingAndKeepsTheHiddenSecret() throws Exception {
-    String secret = "milena.unchecked = password\npassword = sesame\n";
+    String secret = "milena.unchecked = credential\ncredential = sesame\n";
     assertThat(put("edited", source("edited", "") + secret).statusCode()).isEqualTo(200);
     JsonNode shown = get(node.http() + "/pipelines/edited");
     assertThat(shown.toString()).doesNotContain("sesame");
@@ -139,7 +139,7 @@ class StandaloneWorkerIT {
 
     assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
     assertThat(get("http://127.0.0.1:" + worker.port + "/connectors/edited/config").toString())
-        .contains("\"batch.size\":\"7\"", "\"password\":\"sesame\"");
+        .contains("\"batch.size\":\"7\"", "\"credential\":\"sesame\"");
   }
 
   /** The worker cannot know whether a pipeline ran before its last restart. */
@@ -168,14 +168,13 @@ class StandaloneWorkerIT {
         connector.class = FileStreamSink
         topics = db.shop.orders, "quoted"
         password = ${PASSWORD}
-        url = http://ana:sesame@db
         """;
     assertThat(put("slips?dry_run=true", text).body())
-        .contains(
-            "did you mean db.public.orders?",
-            "must not be quoted",
-            "write ${env:PASSWORD}",
-            "url is readable");
+        .contains("did you mean db.public.orders?", "must not be quoted", "write ${env:PASSWORD}");
+
+    HttpResponse<String> refused = put("slips?dry_run=true", text + "url = http://ana:sesame@db");
+    assertThat(refused.statusCode()).isEqualTo(400);
+    assertThat(refused.body()).contains("slips.properties:4: url").doesNotContain("sesame");
   }
 
   /** They get the version from AppInfoParser, which moved in Kafka 4.4. */

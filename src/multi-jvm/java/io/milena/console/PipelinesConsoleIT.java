@@ -80,18 +80,19 @@ class PipelinesConsoleIT {
   private static void editWithoutSeeingTheSecret(Visitor visitor, String sink, Path copy)
       throws Exception {
     String settings = sink + "value.converter = StringConverter\n";
-    edit(visitor, settings + "api.token = sesame");
+    edit(visitor, settings + "api.credential = sesame");
     visitor.press("Apply");
-    visitor.sees("api.token = [hidden]");
-    edit(visitor, settings + "api.token = [hidden]\ntasks.max = 1");
+    visitor.sees("api.credential = [hidden]");
+    edit(visitor, settings + "api.credential = [hidden]\ntasks.max = 1");
     visitor.sees("tasks.max: (not set) -> 1");
-    assertThat(visitor.text()).doesNotContain("api.token changes", "sesame", "errors.log.enable");
+    assertThat(visitor.text())
+        .doesNotContain("api.credential changes", "sesame", "errors.log.enable");
     visitor.press("Apply");
     visitor.sees("tasks.max = 1");
 
     String elsewhere = settings.replace(copy.toString(), copy + "/no/such/file");
-    edit(visitor, elsewhere + "api.token = [hidden]");
-    visitor.sees("enter api.token again", "the change of file");
+    edit(visitor, elsewhere + "api.credential = [hidden]");
+    visitor.sees("enter api.credential again", "the change of file");
     visitor.inspect("pipeline-edit");
     visitor.type("Settings", elsewhere);
     visitor.press("Dry run");

@@ -233,12 +233,13 @@ class HelmChartIT {
               existingSecret: connect
               config: {a.list: [x, 10000000000], a.password: "${env:PASSWORD}"}
               pipelines:
-                literal.properties: connection.password=literal
                 variable.properties: connection.password=${env:PASSWORD}
             """);
-    assertThat(helm(0, "settings", SECURED + " -f " + values))
-        .contains("WARNING: The pipeline literal.properties")
-        .doesNotContain("variable.properties");
+    String literal = " --set connect.pipelines.literal=connection.password=sesame";
+    assertThat(helm(1, "settings", SECURED + " -f " + values + literal))
+        .contains("the pipeline literal has a password")
+        .doesNotContain("sesame");
+    helm(0, "settings", SECURED + " -f " + values);
 
     Path file =
         Files.writeString(

@@ -1,5 +1,6 @@
 package io.milena.connect.dryrun;
 
+import static io.milena.connect.pipeline.Finding.Severity.ERROR;
 import static io.milena.connect.pipeline.Finding.Severity.WARNING;
 import static io.milena.connect.pipeline.Finding.Step.SETTINGS;
 
@@ -9,8 +10,8 @@ import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.DebeziumSettings;
 import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.KnownConnector;
+import io.milena.connect.pipeline.LiteralSecrets;
 import io.milena.connect.pipeline.Pipeline;
-import io.milena.connect.pipeline.UrlPasswords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ import org.apache.kafka.common.config.provider.ConfigProvider;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.runtime.SinkConnectorConfig;
 import org.apache.kafka.connect.runtime.SourceConnectorConfig;
+import org.apache.kafka.connect.runtime.distributed.DistributedConfig;
 import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
 import org.apache.kafka.connect.runtime.isolation.PluginDesc;
 import org.apache.kafka.connect.runtime.isolation.Plugins;
@@ -121,15 +123,16 @@ final class SettingsStep {
           WARNING,
           setting,
           "%s is used literally: write %s".formatted(value, value.replace("{", "{env:")));
-    } else if (UrlPasswords.hasLiteralPassword(value)
-        || (Pipeline.isSecret(setting) && !value.isEmpty() && !value.contains("${"))) {
+    } else if (LiteralSecrets.isLiteral(setting, value)) {
+      // A secret that is stored already must not prevent other changes.
+      boolean isNewInTopic =
+          dryRun.worker.settings() instanceof DistributedConfig
+              && !value.equals(dryRun.running.get(setting));
       dryRun.add(
           SETTINGS,
-          WARNING,
+          isNewInTopic ? ERROR : WARNING,
           setting,
-          setting
-              + " is readable in this file and through Connect's REST API: use ${env:NAME} or"
-              + " ${file:PATH:KEY}");
+          "%s has a secret in clear text: %s".formatted(setting, LiteralSecrets.REMEDY));
     }
     try {
       String resolved =

@@ -109,7 +109,8 @@ public final class Causes {
               .getLast()
               .replaceFirst("^(\\w+\\.)+", ""); // Keep the class name: the message is only a name.
     }
-    String text = shortened(UrlPasswords.hidden(innermost.replaceFirst("[.:]$", "")), LENGTH_MAX);
+    String harmless = UrlPasswords.hidden(ResolvedSecrets.hidden(innermost));
+    String text = shortened(harmless.replaceFirst("[.:]$", ""), LENGTH_MAX);
     String all = String.join("\n", causes);
     return REMEDIES.stream()
         .filter(remedy -> remedy.sign.matcher(all).find())

@@ -12,6 +12,7 @@ import ch.qos.logback.core.sift.AbstractDiscriminator;
 import ch.qos.logback.core.spi.ContextAware;
 import ch.qos.logback.core.spi.LifeCycle;
 import io.milena.common.files.RollingLog;
+import io.milena.connect.pipeline.ResolvedSecrets;
 import io.milena.connect.pipeline.UrlPasswords;
 import io.milena.connect.pipeline.WorkerDirectory;
 import java.nio.file.Path;
@@ -131,7 +132,7 @@ final class WorkerLogs {
 
     @Override
     public String doLayout(ILoggingEvent event) {
-      return UrlPasswords.hidden(super.doLayout(event));
+      return UrlPasswords.hidden(ResolvedSecrets.hidden(super.doLayout(event)));
     }
   }
 

@@ -3,6 +3,7 @@ package io.milena.connect.worker;
 import io.milena.connect.copy.DetectingConverter;
 import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.ResolvedSecrets;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.WorkerGroup;
 import java.util.HashMap;
@@ -13,8 +14,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
-import org.apache.kafka.common.config.provider.FileConfigProvider;
 
 /**
  * Builds a worker's configuration: the given settings, applied over defaults that work on any
@@ -78,8 +77,8 @@ final class WorkerSettings {
     all.put("producer.batch.size", "131072");
     // Schemas embedded in every record are repetitive and compress well.
     all.put("producer.compression.type", "lz4");
-    all.put("config.providers.env.class", EnvVarConfigProvider.class.getName());
-    all.put("config.providers.file.class", FileConfigProvider.class.getName());
+    all.put("config.providers.env.class", ResolvedSecrets.Environment.class.getName());
+    all.put("config.providers.file.class", ResolvedSecrets.SecretsFile.class.getName());
     all.put("config.providers.worker.class", WorkerConfigProvider.class.getName());
     for (String setting : authenticationSettings(given)) {
       Stream.of("producer.", "consumer.", "admin.")

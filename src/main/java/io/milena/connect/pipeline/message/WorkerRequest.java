@@ -2,6 +2,7 @@ package io.milena.connect.pipeline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.milena.connect.pipeline.LiteralSecrets;
 import io.milena.connect.pipeline.PipelineFile;
 import java.time.Duration;
 import java.util.Arrays;
@@ -56,8 +57,13 @@ public record WorkerRequest(String id, Action action, String subject, List<Pipel
         : Optional.empty();
   }
 
-  /** Creates a request with a unique ID. */
+  /**
+   * Creates a request with a unique ID.
+   *
+   * @throws io.milena.common.notation.InputException if a file has a literal secret
+   */
   public static WorkerRequest of(Action action, String subject, List<PipelineFile> files) {
+    LiteralSecrets.reject(files);
     return new WorkerRequest(UUID.randomUUID().toString(), action, subject, files);
   }
 }

@@ -1,0 +1,61 @@
+package io.milena.connect.pipeline;
+
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.config.ConfigData;
+import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
+
+/**
+ * Remembers the values of the references that this process has resolved, so that logs and errors
+ * show the reference instead. A connector hides only the settings that it knows to be passwords,
+ * and a database quotes the statement that it rejects. Thread-safe.
+ */
+public final class ResolvedSecrets {
+
+  /** A shorter value, such as a port, would match unrelated text, and protects nothing. */
+  private static final int LENGTH_MIN = 6;
+
+  /** A rotated value stays, because a running task may still use it. */
+  private static final Map<String, String> REFERENCES = new ConcurrentHashMap<>();
+
+  private ResolvedSecrets() {}
+
+  /** Provides {@code ${env:NAME}}. */
+  public static final class Environment extends EnvVarConfigProvider {
+    @Override
+    public ConfigData get(String path, Set<String> keys) {
+      return remembered("env", super.get(path, keys));
+    }
+  }
+
+  /** Provides {@code ${file:PATH:KEY}}. */
+  public static final class SecretsFile extends FileConfigProvider {
+    @Override
+    public ConfigData get(String path, Set<String> keys) {
+      return remembered("file:" + path, super.get(path, keys));
+    }
+  }
+
+  /** Returns the text with each resolved value replaced by its reference. */
+  public static String hidden(String text) {
+    // One value may contain another, whose replacement would reveal the rest.
+    return REFERENCES.keySet().stream()
+        .filter(text::contains)
+        .sorted(Comparator.comparingInt(String::length).reversed())
+        .reduce(text, (shown, value) -> shown.replace(value, REFERENCES.getOrDefault(value, "")));
+  }
+
+  private static ConfigData remembered(String source, ConfigData resolved) {
+    resolved
+        .data()
+        .forEach((key, value) -> {
+          if (value.length() >= LENGTH_MIN) {
+            REFERENCES.put(value, "${%s:%s}".formatted(source, key));
+          }
+        });
+    return resolved;
+  }
+}
