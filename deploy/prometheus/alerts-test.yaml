@@ -44,9 +44,9 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNoActiveController", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
-      - {series: 'milena_unclean_elections_total{instance="n1"}', values: 5x4 6x4}
-    alert_rule_test: [{alertname: MilenaUncleanElection, eval_time: 4m, exp_alerts: []}]
-    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUncleanElection", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+      - {series: 'milena_unclean_elections_total{instance="n1"}', values: 5x14 6x4}
+    alert_rule_test: [{alertname: MilenaUncleanElection, eval_time: 14m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUncleanElection", alertstate="firing"})', eval_time: 16m, exp_samples: [{value: 1}]}]
   - interval: 1m
     input_series:
       - {series: 'milena_log_dir_offline{instance="n1", path="/a"}', values: 0 0 1x5}
@@ -411,3 +411,20 @@ tests:
       - {series: 'milena_sql_query_lag_seconds{service="s", query="a"}', values: 5 900x14}
     alert_rule_test: [{alertname: MilenaQueryBehind, eval_time: 10m, exp_alerts: []}]
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaQueryBehind", alertstate="firing"})', eval_time: 12m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="milena", instance="n1"}', values: 1x12}
+      - {series: 'milena_nodes_fenced{instance="n1"}', values: 0 0 1x10}
+      - {series: 'milena_ready{instance="n2"}', values: 0x5 stale}
+    alert_rule_test: [{alertname: MilenaNodeDown, eval_time: 5m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaNodeDown", alertstate="firing"})', eval_time: 9m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_unclean_elections_total{instance="n1"}', values: _x5 1x4}
+    alert_rule_test: [{alertname: MilenaUncleanElection, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaUncleanElection", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
+  - interval: 1m
+    input_series:
+      - {series: 'milena_corruptions_found_total{instance="n1"}', values: _x5 1x4}
+    alert_rule_test: [{alertname: MilenaCorruptionFound, eval_time: 4m, exp_alerts: []}]
+    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaCorruptionFound", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]

@@ -5,11 +5,17 @@ groups:
   - name: milena
     rules:
       - alert: MilenaNodeDown
-        expr: up{job="milena"} == 0
+        # The second part reports a registered node that service discovery omits, such as a pod that is pending.
+        expr: |
+          up{job="milena"} == 0
+          or (
+            max by (namespace, milena_cluster) (milena_nodes_fenced) > 0
+            unless count by (namespace, milena_cluster) (up{job="milena"} == 0 or milena_ready == 0)
+          )
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Node {{ $labels.instance }} is not responding"
+          summary: "Node {{ or $labels.instance \"without a target\" }} is not responding"
           description: "The process has exited, has stalled or is unreachable. Partitions with other in-sync replicas remain available."
           runbook_url: docs/operations/runbook.md#milenanodedown
       - alert: MilenaTargetsMissing
@@ -75,7 +81,12 @@ groups:
           description: "Failed leaders are not replaced, and topics cannot be changed. Start a majority of the voters."
           runbook_url: docs/operations/runbook.md#milenanoactivecontroller
       - alert: MilenaUncleanElection
-        expr: sum by (namespace, milena_cluster) (increase(milena_unclean_elections_total[10m])) > 0
+        # increase() ignores the first value of a series, which counts what happened before a new node's first scrape.
+        expr: |
+          sum by (namespace, milena_cluster) (
+            (milena_unclean_elections_total > 0 unless last_over_time(milena_unclean_elections_total[1h] offset 10m))
+            or increase(milena_unclean_elections_total[10m])
+          ) > 0
         labels: {severity: warning}
         annotations:
           summary: "Partitions have elected a leader that was not in sync"
@@ -306,7 +317,11 @@ groups:
           description: "Whatever depends on them waits. Restore them, or accept the loss with 'bin/milena scrub --accept-loss'. 'bin/milena cluster' names the files."
           runbook_url: docs/operations/runbook.md#milenacorruptionunrepaired
       - alert: MilenaCorruptionFound
-        expr: increase(milena_corruptions_found_total[1h]) > 0 or increase(milena_tier_corruptions_found_total[1h]) > 0
+        # The last part reports what a node found while it started, before its first scrape.
+        expr: |
+          increase(milena_corruptions_found_total[1h]) > 0
+          or increase(milena_tier_corruptions_found_total[1h]) > 0
+          or 1 * (milena_corruptions_found_total > 0 unless last_over_time(milena_corruptions_found_total[1h] offset 1h))
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found corrupt or missing records"

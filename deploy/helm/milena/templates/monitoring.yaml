@@ -21,6 +21,8 @@ spec:
       # The alert rules and the dashboard distinguish clusters by this label.
       relabelings:
         - {action: replace, targetLabel: milena_cluster, replacement: {{ .Release.Namespace }}/{{ $name }}}
+        # A replaced pod has a new address, but continues the series of its node.
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
       {{- if .Values.security.enabled }}
       {{- $user := required "monitoring.podMonitor.existingSecret is required, because a secured node authenticates requests for /metrics" $monitor.existingSecret }}
       scheme: https
