@@ -58,11 +58,11 @@ class MonitoringFilesTest {
       }
     }
     assertThat(named).hasSizeGreaterThan(15);
-    // These need a second node or cluster, or lost records. ReferencePagesTest verifies this page.
+    // These need another process, or lost records. ReferencePagesTest verifies this page.
     String reference = Files.readString(Path.of("docs/reference/metrics.md"));
     named.removeIf(name ->
         name.matches(
-                "milena_(replication_|quorum_)?link_.*|milena_partition_corruptions_unrepaired")
+                "milena_((replication_|quorum_)?link|pipeline|sql_query)_.*|milena_partition_corruptions_unrepaired")
             && reference.contains("`" + name + "`"));
     Map<String, String> settings =
         new HashMap<>(new TestCertificates(data, "metrics").pem("CN=localhost"));
