@@ -41,7 +41,7 @@ class PipelinesConsoleIT {
       try (FileWorker _ = new FileWorker(directory, node.bootstrap())) {
         visitor.sees("0 pipelines on 1 worker");
         fillIn(visitor, sink + "task.max = 1");
-        visitor.sees("Line 5: unknown setting task.max", "the values are JSON without schemas");
+        visitor.sees("Line 5: unknown setting task.max", "read: orders null {\"id\":1}");
         visitor.inspect("pipeline-dry-run");
         visitor.type(
             "Settings",
@@ -50,7 +50,7 @@ class PipelinesConsoleIT {
         visitor.sees("read: orders null {\"id\":3}");
         assertThat(copy).doesNotExist();
         visitor.press("Apply");
-        visitor.sees("State Running", "Records 3", "2 Unrecognized token");
+        visitor.sees("State Running", "Records 3", "2 Converting byte[]", "Unrecognized token");
         visitor.inspect("pipeline");
 
         visitor.open("/pipelines", "archive sink Running 3");
