@@ -193,7 +193,7 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  /** Returns the health of this server's persistent queries, whoever owns them. */
+  /** Returns the health of this server's persistent queries for all users. */
   public List<QueryHealth> health() {
     return persistent.health();
   }

@@ -442,6 +442,8 @@ final class QueryRun {
     Long delayMs = null;
     try {
       if (!positions.positions().isEmpty()) {
+        // This fails quietly without a permission, whereas a request for offsets logs an error.
+        query.topicIds().keySet().forEach(topic -> cluster.require(topic, AclOperation.READ));
         Map<TopicPartition, Long> ends = cluster.endOffsets(positions.partitions());
         lag = positions.lag(ends);
         delayMs = delayMs(positions.behind(ends), cluster);

@@ -105,7 +105,7 @@ public enum Setting {
     return settings;
   }
 
-  /** Returns whether the user has asked to skip whatever cannot be processed. */
+  /** Returns whether the user has chosen to skip whatever cannot be processed. */
   static boolean toleratesErrors(Map<String, String> settings) {
     return TOLERANCE.in(settings).equals("all");
   }

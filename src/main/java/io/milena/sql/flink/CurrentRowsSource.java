@@ -175,7 +175,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
         for (List<?> row : found) {
           Defect defect = MaterializedTable.defect(row);
           String reason = defect == null ? null : defect.reasonFor(used);
-if (defect != null && reason != null) {
+          if (defect != null && reason != null) {
             throw new InvalidPayloadException(
                 "it matches offset %d of partition %d of topic '%s': %s"
                     .formatted(
@@ -193,7 +193,7 @@ if (defect != null && reason != null) {
       }
     }
 
-    /** No lookup finds a row whose looked up columns are invalid, so it is reported by itself. */
+    /** No lookup finds a row whose looked up columns are invalid, so it is reported separately. */
     private void reportUnreachableRows(MaterializedTable table) {
       if (table.defects() == reportedDefects
           || Arrays.equals(columns, RowCodec.identityIndexes(definition))) {
@@ -209,7 +209,7 @@ if (defect != null && reason != null) {
               .collect(toSet());
       for (Defect defect : reported) {
         String reason = defect.reasonFor(looked);
-if (reason != null && !earlier.contains(defect)) {
+        if (reason != null && !earlier.contains(defect)) {
           requireNonNull(job).skipped().add(defect.record(), reason);
         }
       }

@@ -130,9 +130,7 @@ public final class JobContext implements Rejections {
     reject("an expression has failed: " + StatementException.describe(error), type, values);
   }
 
-  /**
-   * Rejects the row that the calling task is processing. The values stand in for an unknown record.
-   */
+  /** Rejects the row that the calling task is processing. The values replace an unknown record. */
   void reject(String reason, SqlType.Struct type, List<?> values) {
     CurrentRow row = CurrentRow.get();
     if (row.reject()) {

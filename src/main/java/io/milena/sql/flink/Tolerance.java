@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The losses of input that a job may continue after.
  *
- * @param isTotal whether the user has asked to skip whatever cannot be processed
+ * @param isTotal whether the user has chosen to skip whatever cannot be processed
  * @param acceptsDowntime whether the user has accepted what was lost before this job started
  * @param downtime the age of the checkpoint from which the job resumes, or zero
  */

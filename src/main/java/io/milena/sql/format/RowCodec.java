@@ -188,7 +188,7 @@ public final class RowCodec {
     }
     // The value of a captured table repeats the fields of its key.
     String name = values.otherField();
-if (name != null
+    if (name != null
         && !Boolean.parseBoolean(definition.formatOptions().get(Definition.WRAP_KEY))) {
       invalidColumns.put(
           Scan.OTHER_FIELDS,

@@ -204,7 +204,8 @@ final class Scalars {
       case LocalDate date when isCount && isCountable(date) -> nodes.numberNode(date.toEpochDay());
       case LocalTime time when isCount ->
           millisNode(time.get(ChronoField.MILLI_OF_DAY), time.get(ChronoField.NANO_OF_SECOND));
-      case Instant time when isCount -> millisNode(time.toEpochMilli(), time.get(ChronoField.NANO_OF_SECOND));
+      case Instant time when isCount ->
+          millisNode(time.toEpochMilli(), time.get(ChronoField.NANO_OF_SECOND));
       case Instant time -> nodes.textNode(TimePatterns.TIMESTAMP.format(time));
       default -> nodes.textNode(value.toString());
     };

@@ -111,7 +111,7 @@ interface TypedReader {
       case Long _ when to == Primitive.BIGINT -> value;
       case Double _ when to == Primitive.DOUBLE -> value;
       case Float number when to == Primitive.DOUBLE -> Double.valueOf(number.toString());
-      // Only a declaration makes a decimal a DOUBLE, so its user has asked for the nearest one.
+      // Only a declaration makes a decimal a DOUBLE, so its user has chosen the nearest one.
       case BigDecimal number when to == Primitive.DOUBLE && Double.isFinite(number.doubleValue()) ->
           number.doubleValue();
       case Number number when to == Primitive.DOUBLE ->

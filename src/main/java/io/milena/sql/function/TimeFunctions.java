@@ -1,6 +1,5 @@
 package io.milena.sql.function;
 
-import java.time.temporal.ChronoField;
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.InvalidCallException;
 import io.milena.sql.expression.Term;
@@ -13,6 +12,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoField;
 import java.time.temporal.TemporalAccessor;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

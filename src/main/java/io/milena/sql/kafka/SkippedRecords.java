@@ -75,7 +75,7 @@ public final class SkippedRecords {
     for (List<@Nullable Object> row : rows) {
       Defect defect = MaterializedTable.defect(row);
       String reason = defect == null ? null : defect.reasonFor(used);
-if (defect != null && reason != null) {
+      if (defect != null && reason != null) {
         add(defect.record(), reason);
       } else {
         valid.add(row);

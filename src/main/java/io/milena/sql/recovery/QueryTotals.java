@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What a persistent query has done in all of its runs. They are stored every few seconds, so the
+ * The counts of a persistent query over all of its runs. They are stored every few seconds, so the
  * records just before a crash can be counted twice or not at all.
  *
  * @param skipped the number of invalid or deleted records
@@ -23,7 +23,7 @@ public record QueryTotals(
 
   private static final JsonMapper JSON = new JsonMapper();
 
-  /** Reads the totals. They are only informative, so a damaged file does not stop the query. */
+  /** Reads the totals. They are only informative, so a corrupt file does not stop the query. */
   public static QueryTotals read(Path file) {
     try {
       return JSON.readValue(file.toFile(), QueryTotals.class);
