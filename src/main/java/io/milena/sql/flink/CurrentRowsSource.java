@@ -193,7 +193,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
       }
     }
 
-    /** No lookup finds a row whose looked up columns are invalid, so it is reported by itself. */
+    /** No lookup finds a row whose looked up columns are invalid, so it is reported separately. */
     private void reportUnreachableRows(MaterializedTable table) {
       if (table.defects() == reportedDefects
           || Arrays.equals(columns, RowCodec.identityIndexes(definition))) {
