@@ -5,14 +5,27 @@ import static io.milena.docs.Markdown.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cli.Commands;
+import io.milena.connect.http.PipelineCollector;
+import io.milena.connect.pipeline.WorkerGroup;
+import io.milena.connect.pipeline.message.Overview;
+import io.milena.connect.pipeline.message.PipelineHealth;
+import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.connect.pipeline.message.WorkerReport;
 import io.milena.network.TestCertificates;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import io.milena.sql.http.QueryCollector;
+import io.milena.sql.http.QueryHealth;
+import io.milena.sql.http.ServiceHealth;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -70,7 +83,7 @@ final class MetricsPage {
 
   static Markdown generate(Path directory) throws Exception {
     Set<String> missing = declaredNames();
-    SortedMap<String, List<String>> rows = new TreeMap<>();
+    SortedMap<String, List<String>> rows = new TreeMap<>(serviceMetrics());
 
     Map<String, String> settings =
         new HashMap<>(new TestCertificates(directory, "metrics").pem("CN=localhost"));
@@ -158,6 +171,37 @@ final class MetricsPage {
           "the nodes report " + awaited);
       return rows;
     }
+  }
+
+  /** Collects from given reports, because a worker and a SQL server are separate processes. */
+  private static Map<String, List<String>> serviceMetrics() throws IOException {
+    PipelineStatus pipeline =
+        new PipelineStatus(
+            "shop",
+            "",
+            "",
+            List.of(),
+            "",
+            0,
+            Map.of(),
+            "",
+            List.of(),
+            new PipelineHealth(0, 0, List.of()));
+    Overview workers =
+        Overview.of(
+            List.of(new WorkerReport("worker", false, false, List.of(), List.of(pipeline))));
+    ServiceHealth service =
+        new ServiceHealth(
+            "default",
+            1,
+            List.of(new QueryHealth("REVENUE", "running", 0L, 0L, 0, 0, 0, 0, false)));
+    PrometheusRegistry registry = new PrometheusRegistry();
+    registry.register(
+        new PipelineCollector(() -> Map.of(new WorkerGroup(WorkerGroup.DEFAULT), workers)));
+    registry.register(new QueryCollector(() -> List.of(service)));
+    ByteArrayOutputStream scrape = new ByteArrayOutputStream();
+    new PrometheusTextFormatWriter(false).write(scrape, registry.scrape());
+    return parse(scrape.toString(StandardCharsets.UTF_8));
   }
 
   private static void createResources(Admin admin) throws Exception {
