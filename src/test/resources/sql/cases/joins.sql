@@ -113,6 +113,20 @@ SELECT s.ROWTIME, p.item FROM jn_sales s JOIN jn_prices p ON paid = price EMIT C
 < [25,"tea"]
 < [40,"jam"]
 
+-- A one-shot query has the same result. A subquery provides the current rows.
+SELECT s.ROWTIME, price FROM jn_sales s LEFT JOIN jn_prices p ON s.item = p.item;
+~ [5,1]
+~ [19,1]
+~ [20,2]
+~ [25,null]
+~ [40,null]
+SELECT p.item, COUNT(*) FROM jn_sales s JOIN jn_prices p ON paid = price GROUP BY p.item;
+~ ["jam",2]
+~ ["tea",2]
+SELECT s.ROWTIME, price FROM jn_sales s JOIN (SELECT * FROM jn_prices) p ON s.item = p.item;
+~ [5,1]
+~ [25,1]
+
 -- Without a grace period, an outer join emits a row without a match at once, and again when it gets one.
 CREATE STREAM jn_calls (id STRING KEY, n INT) WITH (KAFKA_TOPIC = 'jn_calls', PARTITIONS = 1, VALUE_FORMAT = 'JSON');
 CREATE STREAM jn_answers (id STRING KEY, m INT) WITH (KAFKA_TOPIC = 'jn_answers', PARTITIONS = 1, VALUE_FORMAT = 'JSON');

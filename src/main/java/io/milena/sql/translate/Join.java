@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Translates one JOIN. In a continuous query, a stream looks up the rows of a table, two streams
- * are an interval join, and two tables are a regular join. A one-shot join is always regular.
+ * are an interval join, and two tables are a regular join. A one-shot join is regular, unless
+ * {@link #dependsOnTime} makes it a lookup.
  */
 final class Join {
   private final Plan plan;
@@ -92,6 +93,23 @@ final class Join {
     }
     Definition.Kind kind = isTable ? Definition.Kind.TABLE : Definition.Kind.STREAM;
     return new Relation(stage, kind, fields(keys, bounds, time), keys, bounds, time);
+  }
+
+  /**
+   * Returns whether the continuous form of this join would look up the rows that a table had at the
+   * time of each record. The one-shot form must then do the same, to have the same result.
+   */
+  boolean dependsOnTime(Source table, Definition leftmost) {
+    return keepsLeft()
+        && left.window() == null
+        && right.window() == null
+        && hasComparableTimes(table, leftmost)
+        && condition.equalities().stream().anyMatch(each -> each.right().slot() != null);
+  }
+
+  /** The time in a column cannot be compared with the time at which a record was written. */
+  private static boolean hasComparableTimes(Source table, Definition stream) {
+    return (stream.timestamp() == null) == (table.definition().timestamp() == null);
   }
 
   private void validate(boolean isLookup) {
@@ -301,8 +319,7 @@ final class Join {
           "A table can be looked up only by its columns.",
           "Compare an expression of the stream with a plain column of the table.");
     }
-    // The time in a column cannot be compared with the time at which a record was written.
-    if ((stream.timestamp() == null) == (table.definition().timestamp() == null)) {
+    if (hasComparableTimes(table, stream)) {
       tests.add(
           plan.sql(left.time().rowtime()) + " = " + table.table() + "." + Names.quote(Scan.AS_OF));
     }

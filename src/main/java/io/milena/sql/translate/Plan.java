@@ -161,6 +161,12 @@ final class Plan {
     return scan.using(Set.copyOf(used));
   }
 
+  /** Turns the most recent scan, which is a snapshot, into a lookup. */
+  void lookUpLastScan() {
+    Scan last = scans.removeLast();
+    scans.add(new Scan(last.name(), last.definition(), Scan.Kind.LOOKUP, null));
+  }
+
   /** Sets the records that the most recent scan reads. */
   void select(Scan.Selection selection) {
     scans.add(scans.removeLast().with(selection));

@@ -186,8 +186,16 @@ final class QueryPlanner {
     for (Query.Join join : query.joins()) {
       boolean probes = plan.isContinuous() && !rows.isTable();
       Relation right = input(join.source(), probes, watermarkDelayMs);
-      boolean isLookup = probes && right.isTable() && join.source() instanceof Query.Named;
-      rows = new Join(plan, join, rows, right).apply(isLookup ? sources.getLast() : null, leftmost);
+      Join joined = new Join(plan, join, rows, right);
+      boolean isLookup =
+          !rows.isTable()
+              && right.isTable()
+              && join.source() instanceof Query.Named
+              && (probes || joined.dependsOnTime(sources.getLast(), leftmost));
+      if (isLookup && !probes) {
+        plan.lookUpLastScan();
+      }
+      rows = joined.apply(isLookup ? sources.getLast() : null, leftmost);
       Query.Within within = join.within();
       if (within != null && (plan.isContinuous() || within.graceMs() != null)) {
         plan.reportLateRecords(

@@ -93,6 +93,17 @@ class RowCodecTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"ARRAY<INT>", "MAP<STRING, INT>"})
+  void protobufRejectsANullCollectionInsteadOfWritingItEmpty(String type) {
+    RowCodec codec =
+        new RowCodec(define("STREAM", "n INT, c " + type, "VALUE_FORMAT = 'PROTOBUF'"), schemas);
+
+    assertThatThrownBy(() -> codec.encode(Arrays.asList(1, null, 0L, 0, 0L), false))
+        .isInstanceOf(InvalidPayloadException.class)
+        .hasMessageContaining("null");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"JSON_SR", "AVRO", "PROTOBUF"})
   void registersSchemaFromWhichTheSameColumnsAreDerived(String format) {
     Definition definition =
