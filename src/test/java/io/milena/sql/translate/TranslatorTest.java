@@ -119,7 +119,8 @@ class TranslatorTest {
       delimiter = '#',
       textBlock =
           """
-          SELECT n FROM s JOIN t ON c = r                          # RECORDS SNAPSHOT
+          SELECT n FROM s JOIN t ON c = r                          # RECORDS LOOKUP
+          SELECT n FROM s JOIN t ON c < r                          # RECORDS SNAPSHOT
           SELECT n FROM s JOIN t ON c = r EMIT CHANGES             # RECORDS LOOKUP
           SELECT r FROM t JOIN u ON id = k EMIT CHANGES            # CHANGELOG CHANGELOG
           SELECT n FROM s WHERE c IN (SELECT id FROM t)            # RECORDS SNAPSHOT
