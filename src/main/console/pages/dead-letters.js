@@ -13,6 +13,7 @@ import { path } from '../lib/route.js';
 import { Search } from '../lib/search.js';
 
 const TOPIC_SETTING = 'errors.deadletterqueue.topic.name';
+const AUTOMATIC = '__dlq.';
 const SHOWN_CHARACTERS = 80;
 
 /** Returns a header that the node has added to a dead letter. */
@@ -68,13 +69,27 @@ function Letters({ group, topic, version }) {
     ${remaining > 0 && html`<div class="pager"><span class="muted">${number(remaining)} not searched yet</span><button onClick=${() => search.more()}>Older dead letters</button></div>`}`;
 }
 
+/** Returns the name of a source's automatic dead-letter topic, if that exists. */
+async function automaticTopic(source) {
+  const { topics } = await get('/live/topics', { follow: 'false', internal: true, filter: AUTOMATIC + source, limit: 1 });
+  return topics.rows.find(row => row.name === AUTOMATIC + source)?.name;
+}
+
+/** Lists the topic that the group names, and the automatic topics of its sources, which exist only once a job has failed. */
 function Content({ name, view }) {
   const { result, failure } = useAsync(() => get(v3(path`/consumer-groups/${name}/configs/${TOPIC_SETTING}`)), [view.metadata_index]);
-  if (!result) return html`<${Failure} of=${failure} />`;
+  const sources = view.group.topics;
+  const existing = useAsync(
+    async () => (await Promise.all(sources.map(automaticTopic))).filter(Boolean),
+    [view.metadata_index, String(sources)],
+  );
+  if (!result || !existing.result) return html`<${Failure} of=${failure ?? existing.failure} />`;
   const { dead_lettered, lost } = view.group.jobs ?? {};
-  return result.value
-    ? html`<${Letters} key=${result.value} group=${name} topic=${result.value} version=${`${dead_lettered} ${lost}`} />`
-    : html`<div class="card empty">This group does not keep its failed jobs. To keep them, set <a href=${path`#/groups/${name}/settings?filter=deadletter`}>${TOPIC_SETTING}</a>.</div>`;
+  const topics = [...(result.value && !result.value.startsWith(AUTOMATIC) ? [result.value] : []), ...existing.result];
+  return html`
+    ${!result.value && html`<p class="notice warning">This group discards its failed jobs. To keep them, reset <a href=${path`#/groups/${name}/settings?filter=deadletter`}>${TOPIC_SETTING}</a>.</p>`}
+    ${topics.map(topic => html`<${Letters} key=${topic} group=${name} topic=${topic} version=${`${dead_lettered} ${lost}`} />`)}
+    ${topics.length === 0 && html`<div class="card empty">No dead letters.</div>`}`;
 }
 
 export default function DeadLetters({ name }) {

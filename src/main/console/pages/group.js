@@ -119,6 +119,7 @@ const Jobs = ({ of: jobs }) => html`
   <${Section} title="Skipped since the last reset">
     <${Figures} of=${[
       ['Dead-lettered', number(jobs.dead_lettered)],
+      ...(jobs.discarded > 0 ? [['Discarded', number(jobs.discarded), 'without a dead letter']] : []),
       ['Filtered', number(jobs.filtered)],
       ['Lost to retention or compaction', number(jobs.lost)],
     ]} />

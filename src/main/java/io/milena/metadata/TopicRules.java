@@ -7,6 +7,7 @@ import io.milena.metadata.command.MetadataCommand.TopicReference;
 import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.config.CordonedDirs;
+import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.TierConfigs;
 import io.milena.metadata.image.MetadataImage;
@@ -66,7 +67,8 @@ final class TopicRules {
               Errors.LEADER_NOT_AVAILABLE,
               "The cluster is being restored: 'bin/milena tier' shows the progress.");
         }
-        MetadataReply.TopicCreated created = creation.create(topic);
+        MetadataReply.TopicCreated created =
+            creation.create(DeadLetterRules.complete(creation.draft.image(), topic));
         results.add(command.validateOnly() ? withoutId(created) : created);
       } catch (Rejection e) {
         results.add(
@@ -145,6 +147,9 @@ final class TopicRules {
                 reference.name(), reference.id(), e.error(), e.reason()));
       }
     }
+    results.stream()
+        .filter(result -> result.error() == Errors.NONE)
+        .forEach(result -> DeadLetterRules.onTopicDeleted(draft, result.name().orElseThrow()));
     if (results.stream().anyMatch(result -> result.error() == Errors.NONE)) {
       ReplicaSets.removeEmpty(draft);
     }
@@ -292,7 +297,10 @@ final class TopicRules {
       }
       List<Integer> sets = setsOf(lists, setConfigs);
       Uuid id = newId();
-      boolean internal = topic.internal() || Topic.isInternal(topic.name());
+      boolean internal =
+          topic.internal()
+              || Topic.isInternal(topic.name())
+              || DeadLetterTopics.isAutomatic(topic.name());
       draft.add(new MetadataRecord.TopicCreated(topic.name(), id, internal, sets));
       similarNames.add(topic.name());
       BalanceRules.markManual(draft, id, 0, topic.assignments().size());

@@ -2,6 +2,7 @@ package io.milena.security;
 
 import io.milena.common.IpNetwork;
 import io.milena.common.Principals;
+import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.image.security.Acl;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -100,7 +101,8 @@ public final class AclRules {
       InetAddress host,
       AclOperation operation,
       ResourceType type,
-      String name) {
+      String resource) {
+    String name = DeadLetterTopics.authorizedAs(type, resource);
     KafkaPrincipal principal = Principals.base(client);
     if (superUsers.contains(principal)) {
       return SUPER_USER;

@@ -2,6 +2,7 @@ package io.milena.security;
 
 import io.milena.common.Clock;
 import io.milena.common.threads.Threads;
+import io.milena.metadata.config.DeadLetterTopics;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
@@ -180,8 +181,10 @@ public final class PluginAuthorizer implements Authorizer {
       AclOperation operation,
       ResourceType type,
       String name) {
+    String authorized = DeadLetterTopics.authorizedAs(type, name);
     Action action =
-        new Action(operation, new ResourcePattern(type, name, PatternType.LITERAL), 1, true, true);
+        new Action(
+            operation, new ResourcePattern(type, authorized, PatternType.LITERAL), 1, true, true);
     return isAllowed(() ->
         shared.plugin.authorize(context(principal, host, operation), List.of(action)).getFirst());
   }

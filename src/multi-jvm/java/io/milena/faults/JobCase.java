@@ -88,6 +88,7 @@ final class JobCase implements AutoCloseable {
         Map.of(
             "share.order", "key",
             "share.auto.offset.reset", "earliest",
+            "share.retry.backoff.ms", "0",
             "share.delivery.count.limit", "1000",
             "share.record.lock.duration.ms", "3600000",
             "share.session.timeout.ms", "10000",

@@ -38,7 +38,13 @@ record TestJobs(FaultCluster cluster, String topic) {
   KafkaShareConsumer<String, String> worker() throws Exception {
     cluster.configureGroup(
         topic,
-        Map.of("share.auto.offset.reset", "earliest", "share.record.lock.duration.ms", "3600000"));
+        Map.of(
+            "share.retry.backoff.ms",
+            "0",
+            "share.auto.offset.reset",
+            "earliest",
+            "share.record.lock.duration.ms",
+            "3600000"));
     var worker =
         new KafkaShareConsumer<>(
             cluster

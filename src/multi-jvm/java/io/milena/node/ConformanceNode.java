@@ -78,6 +78,10 @@ public final class ConformanceNode implements NodeHandle {
     withKafkasDefaults.putIfAbsent(
         "sasl.server.callback.handler.class",
         OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
+    withKafkasDefaults.putIfAbsent("group.share.auto.offset.reset", "latest");
+    withKafkasDefaults.putIfAbsent("group.share.isolation.level", "read_uncommitted");
+    withKafkasDefaults.putIfAbsent("group.share.retry.backoff.ms", "0");
+    withKafkasDefaults.putIfAbsent("group.errors.deadletterqueue.topic.name", "");
     ClassLoader previous = Thread.currentThread().getContextClassLoader();
     Thread.currentThread().setContextClassLoader(Node.class.getClassLoader());
     try {

@@ -1,23 +1,28 @@
 package io.milena.http;
 
 import static io.milena.http.TestWorker.values;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.cli.Commands;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the settings of a queue and the headers of its jobs affect delivery. */
@@ -95,29 +99,96 @@ class QueueRulesTest {
     producer.flush();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "share.retry.backoff.ms, 100, earliest",
-    "share.delivery.count.limit, 3, earliest",
-    "share.isolation.level, read_committed, latest",
-    "share.auto.offset.reset, latest, latest"
-  })
-  void onlyADeclaredQueueReceivesJobsFromBeforeItsFirstWorker(
-      String setting, String value, String start) throws Exception {
-    TestWorker worker = queue(setting, setting, value);
-    send(worker, "early");
+  @Test
+  void defaultQueueRunsTheCommittedJobsThatExistAndBacksOff() throws Exception {
+    TestWorker worker = queue("defaults");
+    try (var transactional = node.producer(Map.of("transactional.id", "defaults"))) {
+      transactional.initTransactions();
+      transactional.beginTransaction();
+      transactional.send(new ProducerRecord<>(worker.queue(), "aborted")).get();
+      transactional.abortTransaction();
+      // The built-in retention keeps a waiting job, so its age does not cancel its retry.
+      producer.send(new ProducerRecord<>(worker.queue(), 0, 1L, "k", "old"));
+      producer.flush();
+      transactional.beginTransaction();
+      transactional.send(new ProducerRecord<>(worker.queue(), "open")).get();
 
-    assertThat(worker.take("timeout=0")).hasSize(start.equals("earliest") ? 1 : 0);
-    ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, setting);
-    assertThat(
-            admin
-                .describeConfigs(List.of(group))
-                .all()
-                .get()
-                .get(group)
-                .get("share.auto.offset.reset")
-                .value())
-        .isEqualTo(start);
+      List<JsonNode> jobs = worker.take(1);
+      assertThat(values(jobs)).containsExactly("old");
+      long releasedAtMs = System.currentTimeMillis();
+      worker.decide("release", jobs, Map.of());
+      assertThat(values(worker.take("timeout=20000&limit=10"))).containsExactly("old");
+      assertThat(System.currentTimeMillis() - releasedAtMs).isGreaterThanOrEqualTo(1000);
+    }
+  }
+
+  @Test
+  void failedJobIsKeptWithItsContentForAnyGroupId() throws Exception {
+    TestWorker worker = queue("kept");
+    // This is nearly max.message.bytes, which the letter with its headers exceeds.
+    byte[] random = new byte[1024 * 1024 - 100];
+    new Random(1).nextBytes(random);
+    try (var plain =
+        new KafkaProducer<>(
+            Map.<String, Object>of("bootstrap.servers", node.bootstrap()),
+            new ByteArraySerializer(),
+            new ByteArraySerializer())) {
+      plain.send(new ProducerRecord<>("kept", random)).get();
+    }
+    String group = "Zoë's/queue: " + "x".repeat(300);
+    String take = "/jobs:take?timeout=20000&topic=kept&group=" + URLEncoder.encode(group, UTF_8);
+
+    worker.decide("reject", TestWorker.jobsOf(worker.post(take, "")), Map.of());
+
+    assertThat(awaitLetter("__dlq.kept").path("valueBase64").binaryValue()).isEqualTo(random);
+    assertThat(groups("dead-letters", group)).contains("kept-0@0", "rejected");
+    assertThat(admin.listTopics().names().get()).doesNotContain("__dlq.kept");
+  }
+
+  @Test
+  void jobWhoseLetterCannotBeWrittenWaitsVisiblyWhileOthersRun() throws Exception {
+    TestWorker worker = queue("stuck");
+    var letters = new NewTopic("__dlq.stuck", 1, (short) 1);
+    admin.createTopics(List.of(letters.configs(Map.of("cleanup.policy", "compact")))).all().get();
+    send(worker, "poison");
+    worker.decide("reject", worker.take(1), Map.of());
+    send(worker, "next");
+
+    worker.accept(worker.take(1));
+    Await.until(() -> groups("describe", "stuck").contains("Set cleanup.policy=delete"), "a cause");
+    assertThat(groups("describe", "stuck")).contains("lag 1", "0 dead-lettered");
+
+    admin.deleteTopics(List.of("__dlq.stuck")).all().get();
+    Await.until(() -> groups("describe", "stuck").contains("1 dead-lettered"), "the letter");
+    assertThat(awaitLetter("__dlq.stuck").path("value").asText()).isEqualTo("poison");
+  }
+
+  @Test
+  void kafkasSettingsSkipEarlierJobsAndDiscardFailedOnes() throws Exception {
+    TestWorker worker = queue("kafkas", "share.auto.offset.reset", "latest", DLQ, "");
+    send(worker, "early");
+    assertThat(worker.take("timeout=0")).isEmpty();
+    send(worker, "poison");
+
+    worker.decide("reject", worker.take(1), Map.of());
+
+    Await.until(
+        () -> groups("describe", "kafkas").contains("0 dead-lettered, 1 discarded"), "the count");
+    assertThat(node.image().topic("__dlq.kafkas")).isNull();
+  }
+
+  private static JsonNode awaitLetter(String topic) throws Exception {
+    String path = "/records?topic=" + topic;
+    Await.until(() -> http.get(path).body().contains("__dlq.errors.cause"), "a dead letter");
+    return Responses.JSON.readTree(http.get(path).body()).at("/records/0");
+  }
+
+  private static String groups(String... arguments) {
+    return Commands.run(
+        0,
+        Stream.of(List.of("groups"), List.of(arguments), List.of("-b", node.bootstrap()))
+            .flatMap(List::stream)
+            .toArray(String[]::new));
   }
 
   @ParameterizedTest
@@ -180,7 +251,7 @@ class QueueRulesTest {
 
   @Test
   void jobShowsThatItsTransactionIsAbortedOrPending() throws Exception {
-    TestWorker worker = queue("transactions", "share.auto.offset.reset", "earliest");
+    TestWorker worker = queue("transactions", "share.isolation.level", "read_uncommitted");
     try (var transactional = node.producer(Map.of("transactional.id", "jobs"))) {
       transactional.initTransactions();
       for (Runnable end :
@@ -229,7 +300,7 @@ class QueueRulesTest {
     send(worker, "deliver-after-ms=0");
     worker.accept(takeAfterSearch(worker));
 
-    worker.configure(admin, "share.isolation.level", "read_committed"); // This reloads the state.
+    worker.configure(admin, "share.isolation.level", "read_uncommitted"); // This reloads the state.
     send(worker, "deliver-after-ms=1");
 
     assertThat(values(takeAfterSearch(worker))).containsExactly("deliver-after-ms=1");

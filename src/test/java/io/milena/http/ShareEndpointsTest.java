@@ -155,12 +155,12 @@ class ShareEndpointsTest {
   }
 
   @Test
-  void firstTakeCreatesTheGroupAtTheEndAndLaterTakesFindNewPartitions() throws Exception {
+  void firstTakeCreatesTheGroupAtTheStartAndLaterTakesFindNewPartitions() throws Exception {
     createTopic(new NewTopic("fresh", 1, (short) 1));
     TestWorker worker = new TestWorker(http, "fresh", null);
     produce(worker, 0, "old");
 
-    assertThat(worker.take("timeout=0")).isEmpty();
+    assertThat(values(worker.take("timeout=0"))).containsExactly("old");
 
     assertThat(admin.listGroups().all().get())
         .anyMatch(
@@ -515,5 +515,22 @@ class ShareEndpointsTest {
     assertThat(worker.reply(job, "allowed").statusCode()).isEqualTo(204);
 
     assertThat(request.get().body()).contains("allowed");
+  }
+
+  @Test
+  void deadLettersNeedNoPermissionsAndHaveOnlyTheReadersOfTheirSource() throws Exception {
+    TestWorker queue = queue("payroll", 1);
+    TestWorker worker = admit(queue, "lee");
+    TestWorker stranger = admit(queue("unrelated", 1), "max");
+    allow("max", AclOperation.ALL, ResourceType.TOPIC, "__dlq.payroll");
+    produce(queue, 0, "salary");
+
+    worker.decide("reject", worker.take(1), Map.of());
+
+    String search = "/records:search?topic=__dlq.payroll&direction=forward";
+    String fromStart = "{\"position\": \"__dlq.payroll:0=0\"}";
+    Await.until(
+        () -> worker.start(search, fromStart).get().body().contains("salary"), "the letter");
+    assertThat(stranger.start(search, fromStart).get().statusCode()).isEqualTo(403);
   }
 }

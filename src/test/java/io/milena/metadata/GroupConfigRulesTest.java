@@ -76,6 +76,46 @@ class GroupConfigRulesTest {
   }
 
   @Test
+  void kafkasDefaultsCanBeRestoredForAGroupOrForAllGroups() {
+    Map<String, String> kafkas =
+        Map.of(
+            "share.auto.offset.reset", "latest",
+            "share.isolation.level", "read_uncommitted",
+            "share.retry.backoff.ms", "0",
+            "errors.deadletterqueue.topic.name", "");
+    kafkas.forEach((name, value) -> cluster.alter(GROUP, set(name, value)));
+    ShareGroupConfig ofGroup = configs.of("g").share();
+    kafkas.forEach((name, value) ->
+        cluster.alter(EffectiveConfigs.nodeDefault(), set("group." + name, value)));
+
+    assertThat(ofGroup.autoOffsetReset()).isEqualTo(new OffsetReset.Latest());
+    assertThat(ofGroup.isolationLevel()).isEqualTo(IsolationLevel.READ_UNCOMMITTED);
+    assertThat(ofGroup.retryBackoffMs()).isZero();
+    assertThat(ofGroup.deadLetters().topicOf("jobs")).isEmpty();
+    assertThat(configs.of("other").share()).isEqualTo(ofGroup);
+  }
+
+  @Test
+  void recordsAreCopiedToANamedTopicOnlyOnRequest() {
+    cluster.alter(GROUP, set("errors.deadletterqueue.topic.name", "dlq.jobs"));
+    assertThat(configs.of("g").share().deadLetters().copiesRecord()).isFalse();
+    assertThat(configs.of("other").share().deadLetters().copiesRecord()).isTrue();
+    assertThat(
+            cluster
+                .alter(
+                    EffectiveConfigs.nodeDefault(),
+                    set("group.errors.deadletterqueue.topic.name", "dlq.all"))
+                .message())
+        .contains("must be one of");
+  }
+
+  @Test
+  void maximumBackoffMayBeBelowTheDefaultBackoff() {
+    assertThat(cluster.alter(GROUP, set("share.retry.backoff.max.ms", "10")).error())
+        .isEqualTo(Errors.NONE);
+  }
+
+  @Test
   void dynamicNodeSettingChangesTheDefault() {
     assertThat(configs.of("g").share().membership().assignmentIntervalMs()).isEqualTo(1000);
     cluster.alter(EffectiveConfigs.nodeDefault(), set("group.share.assignment.interval.ms", "7"));
@@ -124,11 +164,14 @@ class GroupConfigRulesTest {
     assertThat(EffectiveConfigs.describeGroup(cluster.image(), Map.of(), "g"))
         .extracting(config -> config.name() + "=" + config.value())
         .contains(
-            "share.auto.offset.reset=latest",
+            "share.auto.offset.reset=earliest",
+            "share.isolation.level=read_committed",
+            "share.retry.backoff.ms=1000",
+            "errors.deadletterqueue.topic.name=__dlq.{topic}",
             "share.delivery.count.limit=5",
             "streams.num.standby.replicas=0",
             "streams.assignor.name=sticky",
-            "errors.deadletterqueue.copy.record.enable=false")
+            "errors.deadletterqueue.copy.record.enable=true")
         .noneMatch(entry -> entry.contains("configured.by"));
   }
 }

@@ -89,6 +89,8 @@ class ShareFetchTest {
             Map.of(
                 "share.coordinator.state.topic.num.partitions",
                 "1",
+                "group.share.retry.backoff.ms",
+                "0",
                 "log.cleaner.backoff.ms",
                 "100",
                 "group.share.max.share.sessions",
@@ -362,8 +364,8 @@ class ShareFetchTest {
       assertThat(acquired(data)).containsExactly("5-5 x1", "6-6 x1");
       assertThat(sentOffsets(data)).containsExactly(5L, 6L);
       assertThat(acquired(late.fetch(5))).containsExactly("5-9 x1");
-      awaitSkipped(key, new SkipCounts(0, 0, 4));
-      awaitSkipped(later, new SkipCounts(0, 0, 5));
+      awaitSkipped(key, new SkipCounts(0, 0, 4, 0));
+      awaitSkipped(later, new SkipCounts(0, 0, 5, 0));
     }
   }
 
@@ -380,7 +382,7 @@ class ShareFetchTest {
       assertThat(acquired(member.fetch(1))).containsExactly("2-2 x1");
       assertThat(member.fetch(0, acknowledge(0, 0, ACCEPT)).acknowledgeErrorCode()).isZero();
       assertThat(acquired(member.fetch(10))).containsExactly("7-7 x1");
-      awaitSkipped(key, new SkipCounts(0, 7, 0));
+      awaitSkipped(key, new SkipCounts(0, 7, 0, 0));
     }
   }
 

@@ -158,7 +158,8 @@ class ShareGroupMembershipTest {
   }
 
   @Test
-  void newGroupStartsAtLatestAndAddedPartitionStartsAtZero() throws Exception {
+  void addedPartitionStartsAtZeroEvenIfTheGroupStartsAtLatest() throws Exception {
+    configure("share.auto.offset.reset", "latest");
     produce(0, 3, Duration.ZERO);
     join("a", 2);
     admin.createPartitions(Map.of(name, NewPartitions.increaseTo(3))).all().get();
@@ -248,6 +249,7 @@ class ShareGroupMembershipTest {
 
   @Test
   void offsetsChangeOnlyWhileGroupIsEmpty() throws Exception {
+    configure("share.auto.offset.reset", "latest");
     produce(0, 5, Duration.ZERO);
     join("a", 2);
     Map<TopicPartition, Long> rewind = Map.of(new TopicPartition(name, 0), 1L);
@@ -273,6 +275,7 @@ class ShareGroupMembershipTest {
 
   @Test
   void recreatedGroupDoesNotInheritState() throws Exception {
+    configure("share.auto.offset.reset", "latest");
     join("a", 2);
     leave("a");
     admin.deleteShareGroups(List.of(name)).all().get();

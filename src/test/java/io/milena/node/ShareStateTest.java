@@ -34,7 +34,7 @@ class ShareStateTest {
           new StateRange(7, 7, DeliveryState.AVAILABLE, 2, 1234),
           new StateRange(8, 9, DeliveryState.ACKNOWLEDGED, 1, 0));
 
-  private static final SkipCounts SKIPPED = new SkipCounts(1, 2, 3);
+  private static final SkipCounts SKIPPED = new SkipCounts(1, 2, 3, 4);
 
   @TempDir Path directory;
 

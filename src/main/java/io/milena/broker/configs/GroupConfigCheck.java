@@ -9,6 +9,7 @@ import io.milena.common.notation.InputException;
 import io.milena.common.notation.RoutingFilter;
 import io.milena.metadata.command.MetadataCommand.ConfigChange;
 import io.milena.metadata.command.MetadataCommand.ConfigChanges;
+import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.Caller;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ final class GroupConfigCheck {
     }
     String topic = valueAfter(image, changes, DLQ_TOPIC);
     if (setsDeadLetters(changes)
-        && !topic.isEmpty()
+        && GroupConfigDefinitions.namesTopic(topic)
         && caller.check(AclOperation.WRITE, ResourceType.TOPIC, topic) != Errors.NONE) {
       return new ApiError(
           Errors.TOPIC_AUTHORIZATION_FAILED,

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena groups config mailer --all",
-      "  bin/milena groups config mailer -c share.auto.offset.reset=earliest -c"
+      "  bin/milena groups config mailer -c share.auto.offset.reset=latest -c"
           + " share.retry.backoff.ms=5s",
       "  bin/milena groups config mailer --delete-config share.filter"
     })

@@ -47,8 +47,9 @@ final class ShareGroupDetails {
     if (shareGroup.isKnown()) {
       SkipCounts skipped = shareGroup.skipped();
       lines.add(
-          "since the last reset: %d dead-lettered, %d filtered, %d lost to retention or compaction"
-              .formatted(skipped.deadLettered(), skipped.filtered(), skipped.lost()));
+          "since the last reset: %d dead-lettered, %d discarded, %d filtered, %d lost to retention or compaction"
+              .formatted(
+                  skipped.deadLettered(), skipped.discarded(), skipped.filtered(), skipped.lost()));
     }
     if (shareGroup.unexamined() > 0) {
       lines.add(
@@ -110,6 +111,7 @@ final class ShareGroupDetails {
           .put("blocked", counts.blocked())
           .put("failed", counts.failed())
           .put("deadLettered", skipped.deadLettered())
+          .put("discarded", skipped.discarded())
           .put("filtered", skipped.filtered())
           .put("lost", skipped.lost());
     }

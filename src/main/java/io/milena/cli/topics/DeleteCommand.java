@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
     name = "delete",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Delete topics and all their records. Only a backup can restore them.",
+    description =
+        "Delete topics, all their records and their dead letters. Only a backup can restore them.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena topics delete orders", "  bin/milena topics delete a b c --if-exists"})
 final class DeleteCommand implements Callable<Integer> {

@@ -127,6 +127,7 @@ record GroupRow(
         .put("blocked", counts.blocked())
         .put("failed", counts.failed())
         .put("dead_lettered", skipped.deadLettered())
+        .put("discarded", skipped.discarded())
         .put("filtered", skipped.filtered())
         .put("lost", skipped.lost());
   }

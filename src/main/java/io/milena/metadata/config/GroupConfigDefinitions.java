@@ -5,7 +5,6 @@ import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigDef.Importance;
@@ -25,13 +24,6 @@ import org.jspecify.annotations.Nullable;
  * provide the bounds.
  */
 public final class GroupConfigDefinitions {
-
-  private static final String SHARE_OFFSET_RESET = "share.auto.offset.reset";
-
-  /** Matches the settings that describe how jobs are processed, and thereby declare a queue. */
-  private static final Pattern QUEUE_SETTING =
-      Pattern.compile(
-          "share\\.(?!session|heartbeat|assignment|isolation).*|errors\\.deadletterqueue\\.topic\\.name");
 
   public static final String SHARE_ORDER = "share.order";
   public static final String SHARE_FILTER = "share.filter";
@@ -80,19 +72,14 @@ public final class GroupConfigDefinitions {
         "share.partition.max.record.locks",
         "The maximum number of records of one partition that are locked at the same time.");
     define(
-        SHARE_OFFSET_RESET,
+        "share.auto.offset.reset",
         ConfigDef.Type.STRING,
-        "latest",
+        "earliest",
         ConfigDef.LambdaValidator.with(
             (_, value) -> OffsetReset.parse(String.valueOf(value)), () -> OffsetReset.SYNTAX),
-        "Where the group starts in a topic that it has not consumed before. The default is earliest"
-            + " for a declared queue, which is a group with any setting for its locks, retries,"
-            + " delays, expiry, order, filter or dead letters.");
-    define(
+        "Where the group starts in a topic that it has not consumed before.");
+    inherit(
         "share.isolation.level",
-        ConfigDef.Type.STRING,
-        "read_uncommitted",
-        ValidString.in("read_committed", "read_uncommitted"),
         "Whether the records of open and aborted transactions are withheld (read_committed).");
     define(
         "share.renew.acknowledge.enable",
@@ -109,11 +96,8 @@ public final class GroupConfigDefinitions {
         Integer.MAX_VALUE,
         atLeast(1),
         "A strict limit on the records that one fetch acquires, whatever the consumer requests.");
-    define(
+    inherit(
         "share.retry.backoff.ms",
-        ConfigDef.Type.LONG,
-        0L,
-        atLeast(0),
         "The delay before the second delivery of a record. It doubles with each further attempt.");
     define(
         "share.retry.backoff.max.ms",
@@ -164,16 +148,19 @@ public final class GroupConfigDefinitions {
     define(
         DLQ_TOPIC,
         ConfigDef.Type.STRING,
-        "",
+        DeadLetterTopics.AUTOMATIC,
         null,
-        "The topic that receives the records that a share group fails to process. If empty, the"
-            + " group has no dead-letter topic.");
+        "The topic that receives the records that a share group fails to process. By default, each"
+            + " source topic has its own, which is created on demand and has the permissions of"
+            + " that source. If empty, failed records are discarded.");
     define(
         DLQ_COPY_RECORD,
         ConfigDef.Type.BOOLEAN,
-        false,
+        true,
         null,
-        "Whether a dead letter contains the key and value of the original record.");
+        "Whether a dead letter contains the key and value of the original record. The default is"
+            + " false if the group names a dead-letter topic, because that may have other readers"
+            + " than the source.");
     DEFINITIONS.defineInternal(DLQ_CONFIGURED_BY, ConfigDef.Type.STRING, "", Importance.LOW);
   }
 
@@ -274,7 +261,8 @@ public final class GroupConfigDefinitions {
     }
     Map<String, @Nullable Object> values = resolve(overrides, nodeConfig);
     KINDS.forEach(kind -> checkHeartbeatInterval(kind, values));
-    if (values.get("share.retry.backoff.ms") instanceof Long backoffMs
+    if (overrides.containsKey("share.retry.backoff.ms")
+        && values.get("share.retry.backoff.ms") instanceof Long backoffMs
         && values.get("share.retry.backoff.max.ms") instanceof Long maxMs
         && backoffMs > maxMs) {
       throw new ConfigException(
@@ -292,7 +280,7 @@ public final class GroupConfigDefinitions {
           "'%s' is not a registered task assignor. Choose one of %s"
               .formatted(assignor, assignors));
     }
-    if (values.get(DLQ_TOPIC) instanceof String topic && !topic.isEmpty()) {
+    if (values.get(DLQ_TOPIC) instanceof String topic && namesTopic(topic)) {
       checkDeadLetterTopic(topic, String.valueOf(values.get(DLQ_PREFIX)));
     }
   }
@@ -308,6 +296,11 @@ public final class GroupConfigDefinitions {
     }
     Map<String, @Nullable Object> values = resolve(Map.of(), nodeConfig);
     KINDS.forEach(kind -> checkHeartbeatInterval(nodeSynonym(kind), values));
+  }
+
+  /** Returns whether a value of {@link #DLQ_TOPIC} is the name of a topic that a user chose. */
+  public static boolean namesTopic(String value) {
+    return !value.isBlank() && !value.trim().equals(DeadLetterTopics.AUTOMATIC);
   }
 
   private static void checkBounds(String name, int value, Map<String, String> nodeConfig) {
@@ -367,13 +360,12 @@ public final class GroupConfigDefinitions {
   }
 
   /**
-   * Returns the default of a setting for a group. A declared queue starts at the beginning of its
-   * topics, so that it receives the jobs that were sent before its first worker started.
+   * Returns the default of a setting for a group. Records are copied without a request only to a
+   * topic that has the same readers as their source.
    */
   static @Nullable Object defaultOf(ConfigKey key, Map<String, String> overrides) {
-    return key.name.equals(SHARE_OFFSET_RESET)
-            && overrides.keySet().stream().anyMatch(QUEUE_SETTING.asMatchPredicate())
-        ? "earliest"
+    return key.name.equals(DLQ_COPY_RECORD) && namesTopic(overrides.getOrDefault(DLQ_TOPIC, ""))
+        ? Boolean.FALSE
         : key.defaultValue;
   }
 }

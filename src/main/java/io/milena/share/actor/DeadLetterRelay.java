@@ -104,12 +104,12 @@ final class DeadLetterRelay {
 
   private void discard(List<FailedRecord> failures, Moment now) {
     problem = "";
-    partition.onDeadLettered(failures.size());
+    partition.onDiscarded(failures.size());
     if (mayLog(now)) {
       FailedRecord first = failures.getFirst();
       LOG.warn(
-          "Share group {} gave up on offset {} of {} ({}): {} Set errors.deadletterqueue.topic.name"
-              + " on the group to keep failed records. This is logged at most once a minute.",
+          "Share group {} discarded offset {} of {} ({}): {} Its errors.deadletterqueue.topic.name"
+              + " is empty, so it keeps no failed records. This is logged at most once a minute.",
           groupId,
           first.offset(),
           source,

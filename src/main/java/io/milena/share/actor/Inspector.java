@@ -190,7 +190,7 @@ final class Inspector {
     long endOffset = LogScanner.endOffset(view, config);
     SharePartitionStatus found = copy.status(endOffset, "");
     // Deleted records are already lost, whereas the filter can still be changed.
-    SkipCounts skipped = state.skipped().plus(new SkipCounts(0, 0, found.totals().lost()));
+    SkipCounts skipped = state.skipped().plus(new SkipCounts(0, 0, found.totals().lost(), 0));
     long delayMs = copy.delayUntilNextEventMs(now);
     return new Preview(
         inputs,

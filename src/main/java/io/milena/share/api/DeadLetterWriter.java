@@ -12,6 +12,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.LinkedNames;
 import io.milena.metadata.config.group.DeadLetterConfig;
+import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.security.Authorizer;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -49,6 +51,12 @@ public final class DeadLetterWriter implements DeadLetterSink {
   private static final short PRODUCE_VERSION = 12;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int CLUSTER_DEFAULT = -1;
+
+  /** As in Kafka, only this client ID can produce to an internal topic. */
+  private static final String CLIENT_ID = "__admin_client";
+
+  /** The nodes of earlier levels would not give an automatic topic its source's permissions. */
+  private static final short AUTOMATIC_TOPICS_LEVEL = 11;
 
   private final MetadataService metadata;
   private final NodeIdentity node;
@@ -78,8 +86,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
   public CompletionStage<Integer> write(
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
     CompletionStage<?> created =
-        isCreatedOnDemand(metadata.image(), config)
-            ? create(config.topic())
+        isCreatedOnDemand(metadata.image(), config, source.topic())
+            ? create(config.topicOf(source.topic()), config.isAutomatic() ? 1 : CLUSTER_DEFAULT)
             : CompletableFuture.completedFuture(null);
     return created.thenCompose(_ -> produce(groupId, config, source, letters));
   }
@@ -87,24 +95,47 @@ public final class DeadLetterWriter implements DeadLetterSink {
   @Override
   public String problem(DeadLetterConfig config, String sourceTopic) {
     MetadataImage image = metadata.image();
-    return config.topic().isEmpty() || isCreatedOnDemand(image, config)
+    return config.topic().isEmpty() || isCreatedOnDemand(image, config, sourceTopic)
         ? ""
         : problem(image, config, sourceTopic);
   }
 
-  private boolean isCreatedOnDemand(MetadataImage image, DeadLetterConfig config) {
-    return config.autoCreatesTopic()
-        && image.topic(config.topic()) == null
-        && !LinkedNames.reserved(image).test(config.topic())
-        && DeadLetterPermissions.mayWrite(authorizer, config);
+  private boolean isCreatedOnDemand(MetadataImage image, DeadLetterConfig config, String source) {
+    String name = config.topicOf(source);
+    return image.topic(name) == null
+        && (config.isAutomatic()
+            || (config.autoCreatesTopic() && !LinkedNames.reserved(image).test(name)))
+        && obstacle(image, config, name).isEmpty();
+  }
+
+  /** Returns why a topic must be neither created nor written, or an empty string. */
+  private String obstacle(MetadataImage image, DeadLetterConfig config, String name) {
+    if (!config.isAutomatic()) {
+      return DeadLetterPermissions.mayWrite(authorizer, config)
+          ? ""
+          : "The client that configured the dead-letter topic %s may no longer write to it. Grant it Write, or set errors.deadletterqueue.topic.name again as a client that has it."
+              .formatted(name);
+    }
+    if (ClusterFeatures.formats(image) < AUTOMATIC_TOPICS_LEVEL) {
+      return "Automatic dead-letter topics need the new formats. Finish the upgrade with 'bin/milena features --upgrade %s'."
+          .formatted(ClusterFeatures.FORMATS);
+    }
+    if (!Topic.isValid(name)) {
+      return "The source topic's name is too long for an automatic dead-letter topic.";
+    }
+    TopicImage topic = image.topic(name);
+    return topic == null || topic.internal()
+        ? ""
+        : "Topic %s was created as an ordinary topic by an earlier release. Delete it."
+            .formatted(name);
   }
 
   /** Returns why a topic cannot take the dead letters of a source topic, or an empty string. */
   private String problem(MetadataImage image, DeadLetterConfig config, String sourceTopic) {
-    String name = config.topic();
-    if (!DeadLetterPermissions.mayWrite(authorizer, config)) {
-      return "The client that configured the dead-letter topic %s may no longer write to it. Grant it Write, or set errors.deadletterqueue.topic.name again as a client that has it."
-          .formatted(name);
+    String name = config.topicOf(sourceTopic);
+    String obstacle = obstacle(image, config, name);
+    if (!obstacle.isEmpty()) {
+      return obstacle;
     }
     TopicImage topic = image.topic(name);
     if (topic == null || !Boolean.parseBoolean(topicValue(image, topic, OPT_IN))) {
@@ -122,10 +153,10 @@ public final class DeadLetterWriter implements DeadLetterSink {
     return "";
   }
 
-  private CompletionStage<?> create(String topic) {
+  private CompletionStage<?> create(String topic, int partitionCount) {
     var definition =
         new MetadataCommand.NewTopic(
-            topic, CLUSTER_DEFAULT, CLUSTER_DEFAULT, Map.of(), Map.of(OPT_IN, "true"), false);
+            topic, partitionCount, CLUSTER_DEFAULT, Map.of(), Map.of(OPT_IN, "true"), false);
     return metadata
         .submit(new MetadataCommand.CreateTopics(List.of(definition), false))
         .thenAccept(reply -> {
@@ -141,12 +172,13 @@ public final class DeadLetterWriter implements DeadLetterSink {
   private CompletionStage<Integer> produce(
       String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
     MetadataImage image = metadata.image();
-    TopicImage topic = image.topic(config.topic());
+    TopicImage topic = image.topic(config.topicOf(source.topic()));
     String problem = problem(image, config, source.topic());
     if (topic == null || !problem.isEmpty()) {
       throw Errors.INVALID_CONFIG.exception(problem);
     }
-    boolean mayCopy = DeadLetterPermissions.mayCopy(authorizer, config, source.topic());
+    boolean mayCopy =
+        config.isAutomatic() || DeadLetterPermissions.mayCopy(authorizer, config, source.topic());
     int bytesMax = Integer.parseInt(topicValue(image, topic, TopicConfig.MAX_MESSAGE_BYTES_CONFIG));
     TopicImage origin = image.topic(source.topic());
     String sourceId = origin == null ? "" : origin.id().toString();
@@ -220,7 +252,7 @@ public final class DeadLetterWriter implements DeadLetterSink {
             leader,
             ApiKeys.PRODUCE,
             PRODUCE_VERSION,
-            "share-dead-letters",
+            CLIENT_ID,
             request,
             ProduceResponseData.class,
             TIMEOUT)

@@ -10,23 +10,29 @@ import io.milena.cli.Output;
 import io.milena.cli.StartOffsetConverter;
 import io.milena.cli.groups.AdminGroupAccess;
 import io.milena.cli.groups.ConfigCommand;
+import io.milena.cli.groups.ShareGroups;
 import io.milena.common.Ranges;
 import io.milena.common.notation.StartOffset;
 import io.milena.common.notation.Utf8;
+import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.share.ShareDeadLetter;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -66,7 +72,7 @@ final class DeadLetterSelection {
   @Option(
       names = "--dead-letter-topic",
       paramLabel = "TOPIC",
-      description = "The topic to read. Default: the group's errors.deadletterqueue.topic.name.")
+      description = "The topic to read. Default: all dead-letter topics of the group.")
   private String topic = "";
 
   /** A dead letter, and its record in the dead-letter topic. */
@@ -93,6 +99,7 @@ final class DeadLetterSelection {
     ObjectNode json() {
       return Output.object()
           .put("letter", id())
+          .put("deadLetterTopic", record.topic())
           .put("timestamp", record.timestamp())
           .put("topic", letter.source().topic())
           .put("partition", letter.source().partition())
@@ -128,16 +135,17 @@ final class DeadLetterSelection {
     wanted.forEach(
         (partition, offsets) -> offsets.forEach(offset -> missing.add(partition + ":" + offset)));
     Set<String> named = Set.copyOf(missing);
-    String name = topic(admin);
-    List<TopicPartition> partitions =
-        Failures.await(
-                admin.describeTopics(List.of(name)).topicNameValues().get(name),
-                "describe the dead-letter topic '" + name + "'")
-            .partitions()
-            .stream()
-            .filter(each -> wanted.isEmpty() || wanted.containsKey(each.partition()))
-            .map(each -> new TopicPartition(name, each.partition()))
-            .toList();
+    List<TopicPartition> partitions = partitions(admin, access);
+    List<String> topics = partitions.stream().map(TopicPartition::topic).distinct().toList();
+    if (!wanted.isEmpty() && topics.size() > 1) {
+      throw CliException.usage(
+          "--letter is ambiguous: add --dead-letter-topic with one of "
+              + String.join(", ", topics));
+    }
+    partitions.removeIf(each -> !wanted.isEmpty() && !wanted.containsKey(each.partition()));
+    if (partitions.isEmpty()) {
+      return missing;
+    }
     Map<TopicPartition, Long> ends =
         access.offsets(partitions, ListOffsetsRequest.LATEST_TIMESTAMP);
     Map<TopicPartition, Long> starts = starts(access, partitions, ends);
@@ -166,7 +174,7 @@ final class DeadLetterSelection {
                     .ifPresent(action));
       }
     } catch (KafkaException e) {
-      throw Failures.failed("read the dead letters in '" + name + "'", e);
+      throw Failures.failed("read the dead letters in " + String.join(", ", topics), e);
     }
     return missing;
   }
@@ -195,18 +203,38 @@ final class DeadLetterSelection {
     return wanted;
   }
 
-  private String topic(Admin admin) {
-    if (!topic.isEmpty()) {
-      return topic;
+  /**
+   * Returns the partitions of the group's dead-letter topics. The automatic ones count even if the
+   * group now names another, because they may have earlier letters. Most do not exist.
+   */
+  private List<TopicPartition> partitions(Admin admin, GroupAccess access) {
+    Set<String> names = new TreeSet<>();
+    if (topic.isEmpty()) {
+      ConfigEntry entry = ConfigCommand.read(admin, group).get(GroupConfigDefinitions.DLQ_TOPIC);
+      if (entry != null && GroupConfigDefinitions.namesTopic(Objects.toString(entry.value(), ""))) {
+        names.add(entry.value().strip());
+      }
+      if (names.isEmpty()) {
+        var _ = ShareGroups.require(admin, group);
+      }
+      if (access.shareMembers(group).isPresent()) {
+        access
+            .startOffsets(group)
+            .keySet()
+            .forEach(each -> names.add(DeadLetterTopics.of(each.topic())));
+      }
+      names.removeIf(name -> !Topic.isValid(name));
+    } else if (access.partitionCount(topic) == 0) {
+      throw new CliException(ExitCode.NOT_FOUND, "there is no topic '" + topic + "'");
+    } else {
+      names.add(topic);
     }
-    ConfigEntry entry = ConfigCommand.read(admin, group).get(GroupConfigDefinitions.DLQ_TOPIC);
-    if (entry == null || entry.value() == null || entry.value().isBlank()) {
-      throw new CliException(
-          ExitCode.NOT_FOUND,
-          "group '%s' has no dead-letter topic: set %s with 'bin/milena groups config'"
-              .formatted(group, GroupConfigDefinitions.DLQ_TOPIC));
+    List<TopicPartition> partitions = new ArrayList<>();
+    for (String name : names) {
+      IntStream.range(0, access.partitionCount(name))
+          .forEach(each -> partitions.add(new TopicPartition(name, each)));
     }
-    return entry.value().strip();
+    return partitions;
   }
 
   private Map<TopicPartition, Long> starts(

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
     name = "dead-letters",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "List the failed jobs in the dead-letter topic of a share group.",
+    description = "List the failed jobs in the dead-letter topics of a share group.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena groups dead-letters mailer",

@@ -13,6 +13,7 @@ import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.records.FeedLog;
 import io.milena.http.records.RecordEndpoints;
+import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
@@ -188,7 +189,9 @@ final class Resend {
     } else if (redrivePartitions.isDeadLetterTopic(topic.name())) {
       // The headers of another framework or group would bypass the checks of a redrive.
       ShareDeadLetter.of(RedrivePartitions.copy(record))
-          .filter(ofGroup -> deadLetterTopicOf(ofGroup.group()).equals(topic.name()))
+          .filter(ofGroup ->
+              deadLetterTopicOf(ofGroup.group()).equals(topic.name())
+                  || DeadLetterTopics.of(ofGroup.source().topic()).equals(topic.name()))
           .ifPresentOrElse(
               ofGroup -> addLetter(ofGroup, record, outcome),
               () ->

@@ -72,8 +72,8 @@ public final class ShareGroupCollector implements MultiCollector {
     final Samples skipped =
         new Samples(
             "milena_share_skipped_jobs",
-            "Jobs that were dead_lettered, filtered, or lost to retention or compaction since the"
-                + " last reset of offsets");
+            "Jobs that were dead_lettered, discarded, filtered, or lost to retention or compaction"
+                + " since the last reset of offsets");
     final Samples attempts =
         new Samples(
             "milena_share_attempts",
@@ -97,6 +97,7 @@ public final class ShareGroupCollector implements MultiCollector {
       paused.add(!status.deadLetterProblem().isEmpty(), labels.add("reason", "dead_letter_topic"));
       skipped
           .add(status.skipped().deadLettered(), labels.add("reason", "dead_lettered"))
+          .add(status.skipped().discarded(), labels.add("reason", "discarded"))
           .add(status.skipped().filtered(), labels.add("reason", "filtered"))
           .add(status.skipped().lost(), labels.add("reason", "lost"));
       attempts

@@ -703,14 +703,26 @@ public final class SharePartition {
 
   /** Completes a number of the oldest failures, because their dead letters are replicated. */
   public void onDeadLettered(int count) {
+    totals.deadLettered += removeFailures(count);
+  }
+
+  /** Completes a number of the oldest failures, because the group has chosen to keep none. */
+  public void onDiscarded(int count) {
+    totals.discarded += removeFailures(count);
+  }
+
+  /** Returns the number of failed records, which excludes the reports of deleted ones. */
+  private int removeFailures(int count) {
+    int records = 0;
     for (int i = 0; i < count; i++) {
       FailedRecord failure = failures.remove();
       failureBytes -= failure.memoryBytes();
       if (failure.cause() != FailureCause.DELETED) {
-        totals.deadLettered++;
+        records++;
         holdOrComplete(table.indexOf(failure.offset()));
       }
     }
+    return records;
   }
 
   private void holdOrComplete(int index) {
@@ -932,7 +944,7 @@ public final class SharePartition {
   /** Returns the counts to store with the next write. */
   public SkipCounts skipped() {
     return skippedBeforeLoad.plus(
-        new SkipCounts(totals.deadLettered, totals.filtered, totals.lost));
+        new SkipCounts(totals.deadLettered, totals.filtered, totals.lost, totals.discarded));
   }
 
   /** Returns whether the cursor has not yet passed everything that earlier leaders stored. */

@@ -11,6 +11,7 @@ final class Totals {
   long expired;
   long filtered;
   long lost;
+  long discarded;
 
   DeliveryTotals snapshot() {
     return new DeliveryTotals(delivered, accepted, retried, deadLettered, expired, filtered, lost);

@@ -13,6 +13,7 @@ import io.milena.http.port.HttpServices;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.metadata.config.group.GroupConfigLookup;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.share.actor.ShareEnvironment;
@@ -42,6 +43,9 @@ import io.milena.storage.batch.LogConfig;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 
 /** The share coordinator and the share-partitions of one node, and the APIs that lead to them. */
 public final class ShareService implements Feature.Service {
@@ -109,12 +113,18 @@ public final class ShareService implements Feature.Service {
         node.nodeId(), kind, node.replicas(), node.metadata(), node.memory(), node.clock());
   }
 
+  /** Returns the limit that can delete a waiting job, or -1. The built-in retention cannot. */
   private static long retentionMs(NodeServices node, String topic) {
-    LogConfig log =
-        LogConfig.of(
-            EffectiveConfigs.effectiveTopicConfig(
-                node.metadata().image(), node.identity().staticConfig(), topic));
-    return log.delete() ? log.retentionMs() : -1;
+    MetadataImage image = node.metadata().image();
+    Map<String, String> nodeConfig = node.identity().staticConfig();
+    boolean isChosen =
+        image
+                .overrides(new ConfigResource(ConfigResource.Type.TOPIC, topic))
+                .containsKey(TopicConfig.RETENTION_MS_CONFIG)
+            || EffectiveConfigs.explicitNodeConfig(image, nodeConfig).keySet().stream()
+                .anyMatch(name -> name.matches("log\\.retention\\.(ms|minutes|hours)"));
+    LogConfig log = LogConfig.of(EffectiveConfigs.effectiveTopicConfig(image, nodeConfig, topic));
+    return log.delete() && isChosen ? log.retentionMs() : -1;
   }
 
   /** Returns the store of share-partition state. */

@@ -99,19 +99,24 @@ final class ShareStateRecordCodec {
   }
 
   private static int sizeOf(SkipCounts skipped) {
-    return skipped.equals(SkipCounts.NONE) ? 0 : 3 * Long.BYTES;
+    return skipped.equals(SkipCounts.NONE) ? 0 : 4 * Long.BYTES;
   }
 
   /** Writes the optional end of the tagged field. */
   private static RecordWriter write(RecordWriter out, SkipCounts skipped) {
     return sizeOf(skipped) == 0
         ? out
-        : out.int64(skipped.deadLettered()).int64(skipped.filtered()).int64(skipped.lost());
+        : out.int64(skipped.deadLettered())
+            .int64(skipped.filtered())
+            .int64(skipped.lost())
+            .int64(skipped.discarded());
   }
 
+  /** Release 0.5.0 neither writes nor reads the last count. */
   private static SkipCounts readSkipped(ByteBuffer tag) {
     return tag.hasRemaining()
-        ? new SkipCounts(tag.getLong(), tag.getLong(), tag.getLong())
+        ? new SkipCounts(
+            tag.getLong(), tag.getLong(), tag.getLong(), tag.hasRemaining() ? tag.getLong() : 0)
         : SkipCounts.NONE;
   }
 

@@ -83,7 +83,7 @@ class SharePartitionsTest {
               _ -> CONFIG,
               _ -> _ -> true,
               _ -> -1,
-              new NoDeadLetters(),
+              new AcceptingSink(),
               new SharedBudget(BUDGET_BYTES, "bytes for the records of share groups"),
               new TaskFailures(Clock.system()),
               new NodeClock()));
@@ -226,11 +226,11 @@ class SharePartitionsTest {
     public void close() {}
   }
 
-  private static final class NoDeadLetters implements DeadLetterSink {
+  private static final class AcceptingSink implements DeadLetterSink {
     @Override
     public CompletionStage<Integer> write(
         String groupId, DeadLetterConfig config, TopicPartition source, List<Letter> letters) {
-      throw new UnsupportedOperationException();
+      return completedFuture(letters.size());
     }
 
     @Override

@@ -27,8 +27,9 @@ abstract class SharePartitionFixture {
   }
 
   SharePartition create(Map<String, String> settings, ShareState state) {
+    Map<String, String> withoutBackoff = Map.of("group.share.retry.backoff.ms", "0");
     return new SharePartition(
-        state, EffectiveGroupConfig.of(settings).share(), StateLimits.DEFAULT, now);
+        state, EffectiveGroupConfig.of(settings, withoutBackoff).share(), StateLimits.DEFAULT, now);
   }
 
   /** Reads records from a log with batches of 10. */

@@ -209,14 +209,14 @@ class SharePartitionTest extends SharePartitionFixture {
 
   @Test
   void addsSkippedRecordsToTheStoredCounts() {
-    partition = create(Map.of(), new ShareState(0, 0, List.of(), new SkipCounts(10, 20, 30)));
+    partition = create(Map.of(), new ShareState(0, 0, List.of(), new SkipCounts(10, 20, 30, 0)));
     partition.onLogStart(3);
     partition.onFiltered(3);
     partition.onFiltered(4);
     read(1, DeliveryTerms.NONE);
     finish(acquire(1), Type.REJECT);
     partition.onDeadLettered(2); // The first dead letter reports the deleted records.
-    assertThat(partition.skipped()).isEqualTo(new SkipCounts(11, 22, 33));
+    assertThat(partition.skipped()).isEqualTo(new SkipCounts(11, 22, 33, 0));
   }
 
   @Test

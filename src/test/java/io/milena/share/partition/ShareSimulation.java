@@ -44,6 +44,7 @@ final class ShareSimulation {
     IGNORES_DELAYS,
     EXPIRES_LOCKS_EARLY,
     DROPS_DEAD_LETTERS,
+    COUNTS_DISCARDS_AS_LETTERS,
     REREAD_MISSES_RECORDS,
     SUCCESSOR_IGNORES_LEASE,
     STORE_DROPS_DELIVERY_COUNTS
@@ -62,6 +63,12 @@ final class ShareSimulation {
     boolean isAccepted;
     boolean isConfirmed;
     boolean isDeadLettered;
+    boolean isDiscarded;
+
+    /** Whether the filter excludes it, and whether a leader has therefore skipped it. */
+    boolean isForOthers;
+
+    boolean isFiltered;
 
     Job(DeliveryTerms terms, boolean isGap) {
       this.terms = terms;
@@ -90,6 +97,9 @@ final class ShareSimulation {
 
   private long lastCallMs;
 
+  /** The letters that the current leader has had written. */
+  private long lettersWritten;
+
   /** The confirmations that wait for the next write, and for the one in flight. */
   private final List<Runnable> unwritten = new ArrayList<>();
 
@@ -102,7 +112,12 @@ final class ShareSimulation {
     settings.put("share.record.lock.duration.ms", Integer.toString(LOCK_MS));
     settings.put("share.partition.max.record.locks", "100");
     settings.put("share.delivery.count.limit", Integer.toString(2 + random.nextInt(5)));
-    settings.put("share.retry.backoff.ms", Integer.toString(random.nextInt(2) * 500));
+    if (random.nextBoolean()) {
+      settings.put("share.retry.backoff.ms", Integer.toString(random.nextInt(2) * 500));
+    }
+    if (random.nextInt(5) == 0) {
+      settings.put("errors.deadletterqueue.topic.name", "");
+    }
     settings.put("share.order.on.failure", random.nextBoolean() ? "block" : "continue");
     this.config = EffectiveGroupConfig.of(settings).share();
     int keyQueue = 1 + random.nextInt(8);
@@ -128,6 +143,7 @@ final class ShareSimulation {
         replicate();
       } else if (action < 162) {
         compareWithReload();
+        checkAccounts();
       } else if (action < 164) {
         unblock();
       } else if (action < 170) {
@@ -159,10 +175,19 @@ final class ShareSimulation {
     }
     assertThat(storedStart).as("the start offset after draining").isEqualTo(log.size());
     assertThat(leader.counts(log.size())).isEqualTo(RecordCounts.NONE);
+    checkAccounts();
+  }
+
+  /** Checks that each record is accepted, filtered, a dead letter, or still waiting. */
+  private void checkAccounts() {
     for (int offset = logStart; offset < log.size(); offset++) {
       Job job = log.get(offset);
-      check(job.isGap || job.isAccepted || job.isDeadLettered, "was lost", offset);
+      boolean hasEnded = job.isAccepted || job.isFiltered || job.isDeadLettered || job.isDiscarded;
+      check(job.isGap || hasEnded || !isStoredComplete(offset), "was lost", offset);
     }
+    assertThat(leader.totals().deadLettered())
+        .as("the count of dead letters")
+        .isLessThanOrEqualTo(lettersWritten);
   }
 
   private void produce() {
@@ -175,6 +200,7 @@ final class ShareSimulation {
               ? new DeliveryTerms(random.nextInt(8), dueAtMs, expiresAtMs, "")
               : new DeliveryTerms(random.nextInt(8), 0, 0, problem);
       log.add(new Job(terms, random.nextInt(12) == 0));
+      log.getLast().isForOthers = random.nextInt(15) == 0;
     }
   }
 
@@ -205,6 +231,11 @@ final class ShareSimulation {
     Job job = log.get(offset);
     if (job.isGap) {
       partition.skipTo(offset + 1);
+    } else if (job.isForOthers) {
+      job.isFiltered = true;
+      if (!partition.onFiltered(offset)) {
+        partition.onRecord(offset, 0, 100, offset % 3 == 0, termsOf(job), now());
+      }
     } else {
       partition.onRecord(offset, 0, 100, offset % 3 == 0, termsOf(job), now());
     }
@@ -312,14 +343,17 @@ final class ShareSimulation {
 
   private void onDelivered(int offset, String owner) {
     Job job = log.get(offset);
-    check(!job.isGap && job.terms.problem().isEmpty(), "is not deliverable", offset);
+    check(
+        !job.isGap && !job.isForOthers && job.terms.problem().isEmpty(),
+        "is not deliverable",
+        offset);
     check(!isLocked(job), "has two locks", offset);
     check(!job.isConfirmed, "was delivered after its acknowledgement", offset);
     check(nowMs >= job.notBeforeMs, "was delivered early", offset);
     check(job.terms.expiresAtMs() == 0 || nowMs < job.terms.expiresAtMs(), "has expired", offset);
     for (int other = logStart; other < log.size() && job.terms.key() != 0; other++) {
       Job sibling = log.get(other);
-      if (sibling.terms.key() == job.terms.key() && !sibling.isGap) {
+      if (sibling.terms.key() == job.terms.key() && !sibling.isGap && !sibling.isForOthers) {
         boolean hasStarted = stored.containsKey((long) other) && other != offset;
         // A retry keeps its key, even if an earlier record has become due since the first attempt.
         boolean mustPrecede =
@@ -368,7 +402,22 @@ final class ShareSimulation {
 
   private void writeDeadLetters() {
     List<FailedRecord> failures = leader.deadLetters(5);
+    if (config.deadLetters().topic().isEmpty()) {
+      failures.stream()
+          .filter(failure -> failure.cause() != FailureCause.DELETED)
+          .forEach(failure -> log.get((int) failure.offset()).isDiscarded = true);
+      if (bug == Bug.COUNTS_DISCARDS_AS_LETTERS) {
+        leader.onDeadLettered(failures.size());
+      } else {
+        leader.onDiscarded(failures.size());
+      }
+      return;
+    }
+    if (random.nextInt(4) == 0) {
+      return; // The topic rejects them.
+    }
     for (FailedRecord failure : failures) {
+      lettersWritten += failure.cause() == FailureCause.DELETED ? 0 : 1;
       check(
           failure.cause() != FailureCause.UNKNOWN || bug != Bug.NONE,
           "lost its cause",
@@ -442,6 +491,7 @@ final class ShareSimulation {
 
   private SharePartition load() {
     lastCallMs = nowMs;
+    lettersWritten = 0;
     return new SharePartition(storedState(), config, limits, now());
   }
 

@@ -37,6 +37,7 @@ class ShareSimulationTest {
     "EXPIRES_LOCKS_EARLY, two locks",
     "REREAD_MISSES_RECORDS, was lost",
     "SUCCESSOR_IGNORES_LEASE, two leaders",
+    "COUNTS_DISCARDS_AS_LETTERS, the count of dead letters",
     "DROPS_DEAD_LETTERS, was lost"
   })
   void detectsPlantedBugs(Bug bug, String violation) {

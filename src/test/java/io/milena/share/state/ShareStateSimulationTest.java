@@ -169,7 +169,7 @@ class ShareStateSimulationTest {
       startOffset += random.nextInt(2);
       model.headMap(startOffset).clear();
       if (random.nextInt(4) == 0) {
-        skipped = skipped.plus(new SkipCounts(random.nextInt(2), random.nextInt(2), 1));
+        skipped = skipped.plus(new SkipCounts(random.nextInt(2), random.nextInt(2), 1, 2));
       }
       call(
           new ShareStateRequest.Write(

@@ -7,8 +7,7 @@ package io.milena.broker.monitor.share;
  * @param delivered delivery attempts
  * @param accepted records that were processed
  * @param retried attempts that failed and were followed by another
- * @param deadLettered records that failed for good, whether or not the group has a dead-letter
- *     topic; includes {@code expired}
+ * @param deadLettered records whose dead letters have been written
  * @param expired records that passed their expiry time
  * @param filtered records that did not match the filter, or were redriven for another group
  * @param lost offsets that retention, compaction or DeleteRecords removed before they were
