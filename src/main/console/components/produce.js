@@ -3,6 +3,7 @@
 import { get, requestJson, v3 } from '../lib/api.js';
 import { count, fromBase64, toBase64 } from '../lib/format.js';
 import { html, useRef, useState } from '../lib/html.js';
+import { useAsync } from '../lib/live.js';
 import { path } from '../lib/route.js';
 import { indented, isJson } from './code.js';
 import { Action, announce, Field } from './form.js';
@@ -194,14 +195,31 @@ export function Tombstone({ record }) {
     <//>`;
 }
 
-async function resend(topic, records, to, dry_run) {
-  const body = { topic, to, dry_run, records: records.map(({ partition, offset }) => ({ partition, offset })) };
-  return (await requestJson('POST', '/records:resend', { body })).records;
+const positions = records => records.map(({ partition, offset }) => ({ partition, offset }));
+
+async function resend(topic, records, options) {
+  return (await requestJson('POST', '/records:resend', { body: { topic, records: positions(records), ...options } })).records;
+}
+
+/**
+ * Tracks which dead letters of one topic have been sent back.
+ * @returns {{statusOf: (record) => string|undefined, unsent: object[], refresh: () => void}}
+ */
+export function useResent(topic, records) {
+  const [version, setVersion] = useState(0);
+  const body = { topic, records: positions(records) };
+  const { result } = useAsync(
+    async () => records.length > 0 && requestJson('POST', '/dead-letters:status', { body }),
+    [JSON.stringify(body), version],
+  );
+  const statuses = new Map((result?.records ?? []).map(each => [`${each.partition} ${each.offset}`, each.status]));
+  const statusOf = record => statuses.get(`${record.partition} ${record.offset}`);
+  return { statusOf, unsent: records.filter(record => statusOf(record) !== 'sent'), refresh: () => setVersion(version + 1) };
 }
 
 export function ProduceAgain({ record }) {
   const submit = async () => {
-    const [{ to, error }] = await resend(record.topic, [record], 'same', false);
+    const [{ to, error }] = await resend(record.topic, [record], { to: 'same' });
     if (error) throw new Error(error);
     return `Written to partition ${to.partition} at offset ${to.offset}`;
   };
@@ -217,22 +235,35 @@ const RESEND_COLUMNS = [
   { label: 'Error', cell: row => html`<span class="wrap-text">${row.error ?? row.cause}</span>` },
 ];
 
-/** Sends dead letters back to their source. Only the previewed records are sent, even if more have arrived since. */
-export function Resend({ label, variant, records }) {
+const CHOICES = [
+  ['', 'Do not send them'],
+  ['send', 'Send them anyway'],
+];
+
+/** Sends dead letters back to their source. Only those that the preview would send are sent, even if more have arrived since. */
+export function Resend({ label, variant, records, onSent }) {
   const { topic } = records[0];
+  const send = (letters, fields, dry_run) =>
+    resend(topic, letters, {
+      to: 'origin',
+      dry_run,
+      send_outdated: Boolean(fields.outdated),
+      send_unconfirmed: Boolean(fields.unconfirmed),
+    });
+  const sendable = rows => rows.filter(row => row.to);
   const preview = {
-    run: () =>
-      resend(
-        topic,
+    run: fields =>
+      send(
         records.toSorted((one, other) => one.offset - other.offset),
-        'origin',
+        fields,
         true,
       ),
     show: rows =>
       html`<${Table} label="Dead letters" columns=${RESEND_COLUMNS} rows=${rows} id=${row => `${row.partition} ${row.offset}`} />`,
+    isRejected: rows => sendable(rows).length === 0,
   };
-  const submit = async (_, previewed) => {
-    const sent = await resend(topic, previewed, 'origin', false);
+  const submit = async (fields, previewed) => {
+    const sent = await send(sendable(previewed), fields, false).finally(onSent);
     const failed = sent.filter(each => each.error);
     const done = `Sent ${count(sent.length - failed.length, 'record')} back`;
     if (failed.length === sent.length) throw new Error(`Nothing was sent back: ${failed[0].error}`);
@@ -240,7 +271,11 @@ export function Resend({ label, variant, records }) {
   };
   return html`
     <${Action} label=${label} variant=${variant} title="Send dead letters back" submit="Send back" preview=${preview} onSubmit=${submit}>
-      <p>Each record is appended to its source partition, where all consumers receive it again and it becomes the latest record for its key. It also remains in ${topic}.</p>
+      <p>Each record is appended once to its source partition, where all consumers receive it again. It also remains in ${topic}.</p>
       ${records.some(isFromShareGroup) && html`<p>Of the share groups, only the one in which a job failed receives it.</p>`}
+      <div class="fields">
+        <${Field} label="Outdated letters" name="outdated" options=${CHOICES} hint="They may overwrite a later record with the same key." />
+        <${Field} label="Unconfirmed letters" name="unconfirmed" options=${CHOICES} hint="An interrupted request may have sent them." />
+      </div>
     <//>`;
 }

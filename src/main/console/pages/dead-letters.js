@@ -2,7 +2,7 @@
 
 import { GroupHeader } from '../components/group-header.js';
 import { Failure } from '../components/layout.js';
-import { Resend } from '../components/produce.js';
+import { Resend, useResent } from '../components/produce.js';
 import { InlineValue } from '../components/record.js';
 import { actions, Table } from '../components/table.js';
 import { get, v3 } from '../lib/api.js';
@@ -32,7 +32,9 @@ const payload = part => record =>
     ? html`<i class="muted">not copied</i>`
     : html`<code class="clipped"><${InlineValue} of=${record} part=${part} length=${SHOWN_CHARACTERS} /></code>`;
 
-const COLUMNS = [
+const STATUSES = { new: 'Not sent back', sending: 'Being sent back', unconfirmed: 'May have been sent back', sent: 'Sent back' };
+
+const columns = ({ statusOf, refresh }) => [
   { label: 'Failed', cell: row => recordLink(row.topic, row.partition, row.offset, time(row.timestamp)) },
   { label: 'Job', cell: job },
   {
@@ -42,7 +44,8 @@ const COLUMNS = [
   { label: 'Attempts', isNumber: true, cell: row => fact(row, 'delivery.count') },
   { label: 'Key', cell: payload('key') },
   { label: 'Value', cell: payload('value') },
-  actions(row => html`<${Resend} label="Send back" variant="plain" records=${[row]} />`),
+  { label: 'Status', cell: row => STATUSES[statusOf(row)] ?? '–' },
+  actions(row => statusOf(row) !== 'sent' && html`<${Resend} label="Send back" variant="plain" records=${[row]} onSent=${refresh} />`),
 ];
 
 /** @param {{version: any}} properties `version` changes when the group writes a dead letter */
@@ -52,17 +55,18 @@ function Letters({ group, topic, version }) {
   useEffect(() => () => search.close(), []);
   useEffect(() => void (search.ranges.length ? search.follow() : search.more()), [version]);
   const { records, remaining, unavailablePartitions } = search;
+  const resent = useResent(topic, records);
   return html`
     <div class="toolbar">
-      <p class="muted grow">${count(records.length, 'dead letter')} shown from <a href=${path`#/topics/${topic}/records`}>${topic}</a>. They remain there after they are sent back.</p>
-      ${records.length > 0 && html`<${Resend} label="Send ${number(records.length)} back" records=${records} />`}
+      <p class="muted grow">${count(records.length, 'dead letter')} shown from <a href=${path`#/topics/${topic}/records`}>${topic}</a>.</p>
+      ${resent.unsent.length > 0 && html`<${Resend} label="Send ${number(resent.unsent.length)} back" records=${resent.unsent} onSent=${resent.refresh} />`}
     </div>
     <${Failure} of=${search.failure} />
     ${unavailablePartitions.length > 0 && html`<p class="notice warning" role="status">Not searched because there is no leader: ${count(unavailablePartitions.length, 'partition')}.</p>`}
     ${
       search.ranges.length > 0 &&
       html`
-      <${Table} label="Dead letters" columns=${COLUMNS} rows=${records} id=${row => `${row.partition} ${row.offset}`}>
+      <${Table} label="Dead letters" columns=${columns(resent)} rows=${records} id=${row => `${row.partition} ${row.offset}`}>
         ${remaining ? 'Nothing found so far.' : 'No dead letters.'}
       <//>`
     }

@@ -3,7 +3,7 @@
 import { Action, Delete } from '../components/form.js';
 import { Failure, Figures, Header, Section, Status } from '../components/layout.js';
 import { CAUSE, delay, PipelineSettings, STATUS_COLUMNS, WorkerMessage } from '../components/pipeline.js';
-import { Resend } from '../components/produce.js';
+import { Resend, useResent } from '../components/produce.js';
 import { actions, figure, Table } from '../components/table.js';
 import { get, requestJson } from '../lib/api.js';
 import { bytes, number, rate, words } from '../lib/format.js';
@@ -13,10 +13,10 @@ import { navigate, path, search } from '../lib/route.js';
 
 const DEAD_LETTERS_MAX = 200;
 const PARTS = [{ label: 'Name', cell: row => row.name }, { label: 'Worker', cell: row => row.worker }, ...STATUS_COLUMNS, CAUSE];
-const CAUSES = [
+const causeColumns = onSent => [
   figure('Records', 'count'),
   { ...CAUSE, label: 'Cause' },
-  actions(row => html`<${Resend} label="Send ${number(row.count)} back" records=${row.records} />`),
+  actions(row => html`<${Resend} label="Send ${number(row.count)} back" records=${row.records} onSent=${onSent} />`),
 ];
 
 const header = (record, name) => record.headers?.findLast(({ key }) => key === `__connect.errors.${name}`)?.value ?? '';
@@ -39,7 +39,8 @@ function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
     [topic, dead_letters],
   );
   const ownRecords = result?.records.filter(record => header(record, 'connector.name') === name) ?? [];
-  const rows = Array.from(Map.groupBy(ownRecords, kindOf), ([kind, records]) => ({
+  const { unsent, refresh } = useResent(topic, ownRecords);
+  const rows = Array.from(Map.groupBy(unsent, kindOf), ([kind, records]) => ({
     kind,
     records,
     count: records.length,
@@ -48,13 +49,13 @@ function DeadLetters({ of: { name, dead_letter_topic: topic, dead_letters } }) {
   return html`
     <${Section} title="Dead letters" actions=${html`<a href=${path`#/topics/${topic}/records`}>Browse ${topic}</a>`}>
       <${Failure} of=${failure} />
-      ${result && html`<${Table} label="Causes" columns=${CAUSES} rows=${rows.sort((one, other) => other.count - one.count)} id=${row => row.kind}>None.<//>`}
+      ${result && html`<${Table} label="Causes" columns=${causeColumns(refresh)} rows=${rows.sort((one, other) => other.count - one.count)} id=${row => row.kind}>None.<//>`}
       ${
-        rows.length > 0 &&
+        ownRecords.length > 0 &&
         html`
         <p class="muted">
-          ${result.next && `Showing the last ${number(ownRecords.length)}. `}A record that you send back overrides later records with the same key, and remains in this list.${' '}
-          <code>bin/milena connect errors ${name} --retry</code> checks for such later records and removes retried records from this list.
+          ${result.next && `Showing the last ${number(ownRecords.length)}. `}${unsent.length < ownRecords.length && `${number(ownRecords.length - unsent.length)} sent back, and not listed. `}
+          <code>bin/milena connect errors ${name} --retry</code> sends all dead letters back, and removes them from their topic.
         </p>`
       }
     <//>`;

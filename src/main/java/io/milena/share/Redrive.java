@@ -55,15 +55,19 @@ public final class Redrive {
     return false;
   }
 
-  /** Returns a marked batch. It is not idempotent, so a retry may duplicate it. */
-  public static MemoryRecords batchOf(List<SimpleRecord> copies) {
+  /**
+   * Returns a batch that is not idempotent, so that a retry may duplicate it.
+   *
+   * @param isMarked whether the copies are for one share group
+   */
+  public static MemoryRecords batchOf(List<SimpleRecord> copies, boolean isMarked) {
     return MemoryRecords.withIdempotentRecords(
         DefaultRecordBatch.sizeInBytes(copies) > UNCOMPRESSED_BYTES_MAX
             ? Compression.gzip().build()
             : Compression.NONE,
         RecordBatch.NO_PRODUCER_ID,
         RecordBatch.NO_PRODUCER_EPOCH,
-        BASE_SEQUENCE,
+        isMarked ? BASE_SEQUENCE : RecordBatch.NO_SEQUENCE,
         copies.toArray(SimpleRecord[]::new));
   }
 

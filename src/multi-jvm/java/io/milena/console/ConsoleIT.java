@@ -295,6 +295,7 @@ class ConsoleIT {
     Map.of("topic", "mails", "partition", "1", "offset", "0", "exception.message", "no such street")
         .forEach(
             (name, value) -> letter.headers().add("__connect.errors." + name, Utils.utf8(value)));
+    producer.send(new ProducerRecord<>("mails", 1, null, "dear all")).get();
     producer.send(letter).get();
     visitor.open("/topics/mails-errors/records");
     visitor.press("Send 1 back");
@@ -302,7 +303,7 @@ class ConsoleIT {
     visitor.sees("mails-1 no such street");
     producer.send(new ProducerRecord<>("mails", 1, null, "before it")).get();
     visitor.press("Send back");
-    assertThat(read("mails", 1, 1).value()).isEqualTo("dear all");
+    assertThat(read("mails", 1, 2).value()).isEqualTo("dear all");
   }
 
   @Test
@@ -381,13 +382,6 @@ class ConsoleIT {
   @Test
   void aQueueShowsItsJobsAndSendsADeadLetterBack() throws Exception {
     create("newsletters");
-    admin
-        .createTopics(
-            List.of(
-                new NewTopic("dlq.newsletters", 1, (short) 1)
-                    .configs(Map.of("errors.deadletterqueue.group.enable", "true"))))
-        .all()
-        .get();
     Commands.run(
         0,
         "groups",
@@ -395,10 +389,7 @@ class ConsoleIT {
         "mailer",
         "-b",
         nodes.getFirst().bootstrap(),
-        "--config=share.auto.offset.reset=earliest",
-        "--config=share.order=key",
-        "--config=errors.deadletterqueue.topic.name=dlq.newsletters",
-        "--config=errors.deadletterqueue.copy.record.enable=true");
+        "--config=share.order=key");
     orders("newsletters", 0, 1);
     Map<String, Object> settings =
         Map.of(
@@ -435,7 +426,7 @@ class ConsoleIT {
     visitor.press("Preview");
     visitor.sees("newsletters-0 for mailer");
     visitor.press("Send back");
-    visitor.sees("Sent 1 record back");
+    visitor.sees("Sent 1 record back", "Sent back");
     visitor.press("Settings");
     visitor.press("Change share.order");
     visitor.type("New value", "none");

@@ -292,15 +292,20 @@ class BrowsingTest {
         header("__connect.errors.exception.message", "bad"));
     send("dead", 1, 2, null);
     send("dead", 1, 3, new byte[0], header("__connect.errors.topic", "gone"));
-    JsonNode preview = resend("\"to\": \"origin\", \"dry_run\": true");
+    assertThat(resend("\"to\": \"origin\"").at("/0/error").asText())
+        .contains("does not state the offset");
+    String toOrigin = "\"to\": \"origin\", \"send_outdated\": true";
+    JsonNode preview = resend(toOrigin + ", \"dry_run\": true");
     assertThat(preview.get(0).toString())
-        .endsWith("\"cause\":\"bad\",\"to\":{\"topic\":\"origin\",\"partition\":0}}");
+        .endsWith(
+            "\"cause\":\"bad\",\"result\":\"sent\",\"to\":{\"topic\":\"origin\",\"partition\":0}}");
     assertThat(preview.at("/1/error").asText()).contains("do not specify its source");
     assertThat(preview.at("/2/error").asText()).contains("source topic gone does not exist");
     assertThat(preview.at("/3/error").asText()).isEqualTo("dead-1 has no record at offset 3");
     assertThat(all("origin")).isEmpty();
 
-    assertThat(resend("\"to\": \"origin\"").at("/0/to/offset").asInt(-1)).isZero();
+    assertThat(resend(toOrigin).at("/0/to/offset").asInt(-1)).isZero();
+    assertThat(resend(toOrigin).at("/0/result").asText()).isEqualTo("already_sent");
     assertThat(all("origin&partition=0"))
         .singleElement()
         .asString()

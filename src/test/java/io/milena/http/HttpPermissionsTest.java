@@ -100,6 +100,7 @@ class HttpPermissionsTest {
       GET /records                                            | topic=guarded | | READ TOPIC
       POST /records:search                                    | topic=guarded | {"position": "guarded:0=0"} | READ TOPIC
       POST /records:resend                                    | | {"topic": "guarded", "records": [{"partition": 0, "offset": 0}], "to": "same"} | READ TOPIC, WRITE TOPIC
+      POST /dead-letters:status                               | | {"topic": "guarded", "records": [{"partition": 0, "offset": 0}]} | READ TOPIC
       GET /pipelines                                          | | | READ TOPIC connect-reports
       GET /pipelines:examples                                 | | | READ TOPIC connect-reports
       GET /pipelines/{name}                                   | | | READ TOPIC connect-reports, READ TOPIC connect-requests, WRITE TOPIC connect-requests
@@ -469,6 +470,7 @@ class HttpPermissionsTest {
   /** Obtains a receipt that has a reply address. It is authorized before it is found stale. */
   private static void takeRequest() throws Exception {
     TestWorker worker = new TestWorker(http, "workers", null);
+    worker.configure(admin, "share.auto.offset.reset", "latest");
     String take = "/jobs:take?group=workers&topic=guarded&timeout=0";
     worker.post(take, "");
     worker.post("/requests?topic=guarded&reply_topic=replies&timeout=1", "{}");

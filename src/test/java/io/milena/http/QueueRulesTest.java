@@ -177,6 +177,38 @@ class QueueRulesTest {
     assertThat(node.image().topic("__dlq.kafkas")).isNull();
   }
 
+  @Test
+  void concurrentRequestsSendALetterBackOnceAndNeverOverALaterJob() throws Exception {
+    TestWorker worker = queue("resent");
+    send(worker, "v1", "v2");
+    worker.decide("reject", worker.take(2), Map.of());
+    Await.until(() -> groups("describe", "resent").contains("2 dead-lettered"), "the letters");
+    String letters =
+        """
+        {"topic": "__dlq.resent", "to": "origin",
+         "records": [{"partition": 0, "offset": 0}, {"partition": 0, "offset": 1}]}\
+        """;
+
+    var requests =
+        IntStream.range(0, 6).mapToObj(_ -> worker.start("/records:resend", letters)).toList();
+
+    List<String> results = new ArrayList<>();
+    for (var request : requests) {
+      JsonNode records = Responses.JSON.readTree(request.get().body()).path("records");
+      assertThat(records.at("/0/result").asText()).as("%s", records).isEqualTo("outdated");
+      results.add(records.at("/1/result").asText());
+    }
+    assertThat(results).containsOnlyOnce("sent").doesNotContain("failed");
+    String status =
+        worker.post("/dead-letters:status", letters.replace("\"to\": \"origin\",", "")).body();
+    assertThat(Responses.JSON.readTree(status).findValuesAsText("status"))
+        .containsExactly("new", "sent");
+    assertThat(groups("dead-letters", "resent")).containsPattern("resent-0@1 +sent");
+    assertThat(groups("redrive", "resent", "--all", "--send-outdated", "--execute"))
+        .contains("resent as offset 3", "1 resent");
+    assertThat(values(worker.take(2))).containsExactly("v2", "v1");
+  }
+
   private static JsonNode awaitLetter(String topic) throws Exception {
     String path = "/records?topic=" + topic;
     Await.until(() -> http.get(path).body().contains("__dlq.errors.cause"), "a dead letter");

@@ -216,7 +216,7 @@ class ShareGroupOperationsTest {
         .alterShareGroupOffsets("bystander", Map.of(new TopicPartition("redriven", 0), 0L))
         .all()
         .get();
-    queue.produce(List.of(queue.job("k", "stale", "expires-at", "1000"), queue.job("k", "poison")));
+    queue.produce(List.of(queue.job("s", "stale", "expires-at", "1000"), queue.job("k", "poison")));
     try (var worker = queue.consumer(Map.of())) {
       process(worker, AcknowledgeType.REJECT);
       awaitJobs("redriven", "deadLettered=2");
@@ -245,7 +245,7 @@ class ShareGroupOperationsTest {
   void letterWithoutPayloadIsResentOnlyWhileItsOriginalExists() throws Exception {
     createDeadLetterTopic("dlq.bare");
     TestShareGroup queue = queue("bare", Map.of(DLQ_TOPIC, "dlq.bare"));
-    queue.produce(queue.jobs(3));
+    queue.produce(List.of(queue.job("a", "0"), queue.job("b", "1"), queue.job("c", "2")));
     try (var worker = queue.consumer(Map.of())) {
       assertThat(process(worker, AcknowledgeType.REJECT)).hasSize(3);
       awaitJobs("bare", "deadLettered=3", "lag=0");

@@ -15,12 +15,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic the topic from which the failed record was read
  * @param partition the source partition, or null if the headers do not specify it
+ * @param offset the offset of the failed record, or null if the headers do not specify it
+ * @param isVerbatim whether the framework always stores the exact bytes of the failed record
  * @param cause the exception's simple name and the first line of its message; null if both are
  *     missing
  * @param headers the record's remaining headers, in order
  */
 public record DeadLetter(
-    String topic, @Nullable Integer partition, @Nullable String cause, List<Header> headers) {
+    String topic,
+    @Nullable Integer partition,
+    @Nullable Long offset,
+    boolean isVerbatim,
+    @Nullable String cause,
+    List<Header> headers) {
 
   private static final int CAUSE_CHARACTERS_MAX = 500;
 
@@ -53,6 +60,7 @@ public record DeadLetter(
 
     final String topic;
     final String partition;
+    final String offset;
     final String exception;
     final String message;
 
@@ -62,12 +70,13 @@ public record DeadLetter(
     Dialect(String prefix, String origin, String exception, String message, String added) {
       this.topic = prefix + origin + "topic";
       this.partition = prefix + origin + "partition";
+      this.offset = prefix + origin + "offset";
       this.exception = prefix + exception;
       this.message = prefix + message;
       this.added = Pattern.compile(added);
     }
 
-    boolean hasBinaryPartition() {
+    boolean hasBinaryNumbers() {
       return this == SPRING || this == SPRING_RETRY || this == SPRING_CLOUD;
     }
   }
@@ -93,6 +102,8 @@ public record DeadLetter(
               new DeadLetter(
                   topic.isEmpty() || dialect != Dialect.SPRING_RETRY ? text(header.value()) : topic,
                   partition(dialect, last(origins, dialect.partition)),
+                  offset(dialect, last(origins, dialect.offset)),
+                  dialect == Dialect.CONNECT,
                   cause(dialect, all),
                   all.stream()
                       .filter(each -> !dialect.added.matcher(each.key()).matches())
@@ -104,11 +115,19 @@ public record DeadLetter(
   }
 
   private static @Nullable Integer partition(Dialect dialect, byte @Nullable [] value) {
-    if (dialect.hasBinaryPartition() && value != null && value.length == Integer.BYTES) {
+    if (dialect.hasBinaryNumbers() && value != null && value.length == Integer.BYTES) {
       int number = ByteBuffer.wrap(value).getInt();
       return number < 0 ? null : number;
     }
     return text(value).matches("\\d{1,9}") ? Integer.valueOf(text(value)) : null;
+  }
+
+  private static @Nullable Long offset(Dialect dialect, byte @Nullable [] value) {
+    if (dialect.hasBinaryNumbers() && value != null && value.length == Long.BYTES) {
+      long number = ByteBuffer.wrap(value).getLong();
+      return number < 0 || number == Long.MAX_VALUE ? null : number;
+    }
+    return text(value).matches("\\d{1,18}") ? Long.valueOf(text(value)) : null;
   }
 
   private static @Nullable String cause(Dialect dialect, List<Header> headers) {

@@ -5,28 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.milena.common.notation.DeadLetter;
 import io.milena.common.notation.Utf8;
 import io.milena.connect.pipeline.Causes;
-import java.util.List;
+import io.milena.share.Letter;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * A dead letter of a pipeline.
  *
  * @param record the record in the dead letter topic
- * @param origin the partition from which the failed record was read
- * @param offset the offset of the failed record in that partition
- * @param headers the failed record's original headers
+ * @param letter the failed record and its position
  */
-record DeadLetterRecord(
-    ConsumerRecord<byte[], byte[]> record,
-    TopicPartition origin,
-    long offset,
-    String cause,
-    List<Header> headers) {
+record DeadLetterRecord(ConsumerRecord<byte[], byte[]> record, Letter letter, String cause) {
 
   /**
    * Parses a dead letter. Returns empty if the record belongs to another pipeline or lacks
@@ -38,14 +31,16 @@ record DeadLetterRecord(
       return Optional.empty();
     }
     return DeadLetter.of(record.headers().toArray())
-        .map(letter ->
+        .map(origin ->
             new DeadLetterRecord(
                 record,
-                new TopicPartition(
-                    letter.topic(), Objects.requireNonNullElse(letter.partition(), 0)),
-                Long.parseLong(offset),
-                Utf8.printable(Causes.summary(header(record, "exception.stacktrace"))),
-                letter.headers()));
+                Letter.of(
+                    new TopicPartition(record.topic(), record.partition()),
+                    record.offset(),
+                    new SimpleRecord(record.timestamp(), record.key(), record.value()),
+                    origin,
+                    Objects.requireNonNullElse(origin.partition(), 0)),
+                Utf8.printable(Causes.summary(header(record, "exception.stacktrace")))));
   }
 
   private static String header(ConsumerRecord<byte[], byte[]> record, String name) {
@@ -59,11 +54,5 @@ record DeadLetterRecord(
    */
   String kind() {
     return cause.replaceAll("(?<!\\w)'[^']*'", "'*'").replaceAll("\\b\\d+\\b", "N");
-  }
-
-  /** Returns the original record, addressed to its source partition. */
-  ProducerRecord<byte[], byte[]> toOriginalRecord() {
-    return new ProducerRecord<>(
-        origin.topic(), origin.partition(), record.key(), record.value(), headers);
   }
 }

@@ -4,19 +4,16 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
+import io.milena.cli.Output;
 import io.milena.common.Ranges;
 import io.milena.connect.pipeline.message.PipelineStatus;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
+import io.milena.share.Redriver;
+import io.milena.share.cli.LetterSender;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -39,30 +36,6 @@ final class DeadLetters implements AutoCloseable {
   private final Map<TopicPartition, Long> starts;
   private final Map<TopicPartition, Long> ends;
 
-  private record Key(TopicPartition partition, ByteBuffer bytes) {}
-
-  /** Identifies a source record by its partition, its offset, and a digest of its key and value. */
-  private record Original(TopicPartition partition, long offset, ByteBuffer digest) {
-    static Original of(DeadLetterRecord letter) {
-      return of(letter.origin(), letter.offset(), letter.record());
-    }
-
-    static Original of(
-        TopicPartition partition, long offset, ConsumerRecord<byte[], byte[]> record) {
-      try {
-        MessageDigest digest = MessageDigest.getInstance("SHA-256");
-        for (byte[] part : Arrays.asList(record.key(), record.value())) {
-          digest.update(
-              ByteBuffer.allocate(Integer.BYTES).putInt(0, part == null ? -1 : part.length));
-          digest.update(part == null ? new byte[0] : part);
-        }
-        return new Original(partition, offset, ByteBuffer.wrap(digest.digest()));
-      } catch (NoSuchAlgorithmException impossible) {
-        throw new IllegalStateException(impossible);
-      }
-    }
-  }
-
   DeadLetters(Workers workers, PipelineStatus status) {
     connection = workers.connection();
     consumer = workers.consumer();
@@ -79,46 +52,21 @@ final class DeadLetters implements AutoCloseable {
     read(starts, ends, record -> DeadLetterRecord.of(record, pipeline).ifPresent(action));
   }
 
-  /**
-   * Returns a predicate that tests whether a chosen dead letter is outdated. That is the case if
-   * its source topic has a later record with the same key, or no longer contains the original
-   * record. In the latter case a later record may have been deleted too, or the dead letter may be
-   * forged.
-   */
-  Predicate<DeadLetterRecord> outdated(Predicate<DeadLetterRecord> chosen) {
-    Map<Key, Long> latest = new HashMap<>();
-    Set<Original> missing = new HashSet<>();
-    Map<TopicPartition, Long> from = new HashMap<>();
-    forEach(letter -> {
-      if (chosen.test(letter)) {
-        missing.add(Original.of(letter));
-        if (letter.record().key() != null) {
-          latest.merge(key(letter), letter.offset(), Math::max);
+  /** Sends the chosen dead letters back, and reports the outcome of each. */
+  void send(
+      Predicate<DeadLetterRecord> chosen,
+      Redriver.Options options,
+      Output output,
+      BiConsumer<DeadLetterRecord, Redriver.Outcome> listener) {
+    try (Admin admin = connection.admin();
+        var sender = new LetterSender<>(connection, admin, output, options, listener)) {
+      forEach(each -> {
+        if (chosen.test(each)) {
+          sender.add(each, each.letter());
         }
-        from.merge(letter.origin(), letter.offset(), Math::min);
-      }
-    });
-    consumer
-        .beginningOffsets(from.keySet())
-        .forEach((partition, start) -> from.merge(partition, start, Math::max));
-    read(
-        from,
-        consumer.endOffsets(from.keySet()),
-        record -> {
-          TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-          missing.remove(Original.of(partition, record.offset(), record));
-          if (record.key() != null) {
-            latest.replace(new Key(partition, ByteBuffer.wrap(record.key())), record.offset());
-          }
-        });
-    return letter ->
-        missing.contains(Original.of(letter))
-            || (letter.record().key() != null
-                && latest.getOrDefault(key(letter), -1L) > letter.offset());
-  }
-
-  private static Key key(DeadLetterRecord letter) {
-    return new Key(letter.origin(), ByteBuffer.wrap(letter.record().key()));
+      });
+      sender.flush();
+    }
   }
 
   long count(Predicate<DeadLetterRecord> filter) {
@@ -128,26 +76,17 @@ final class DeadLetters implements AutoCloseable {
   }
 
   /**
-   * Removes the chosen dead letters and resends those that also match {@code toSend}. Records can
-   * only be deleted from the start of a log, so the remaining dead letters are appended again
-   * first. An interruption can duplicate dead letters but never loses any.
+   * Removes the chosen dead letters. Records can only be deleted from the start of a log, so the
+   * remaining dead letters are appended again first. An interruption can duplicate dead letters but
+   * never loses any.
    */
-  void remove(Predicate<DeadLetterRecord> chosen, Predicate<DeadLetterRecord> toSend) {
+  void remove(Predicate<DeadLetterRecord> chosen) {
     AtomicReference<Exception> failure = new AtomicReference<>();
     org.apache.kafka.clients.producer.Callback noted =
         (_, thrown) -> failure.compareAndSet(null, thrown);
     deleteBefore(starts); // Deletes nothing, but checks the permission.
     requireUntouched();
     try (KafkaProducer<byte[], byte[]> producer = connection.producer(Map.of())) {
-      read(
-          starts,
-          ends,
-          record ->
-              DeadLetterRecord.of(record, pipeline)
-                  .filter(chosen)
-                  .filter(toSend)
-                  .ifPresent(letter -> producer.send(letter.toOriginalRecord(), noted)));
-      producer.flush();
       read(
           starts,
           ends,
@@ -168,7 +107,7 @@ final class DeadLetters implements AutoCloseable {
     }
     Exception failed = failure.get();
     if (failed != null) {
-      throw Failures.failed("send the dead letters (none were deleted)", failed);
+      throw Failures.failed("keep the other dead letters (none were deleted)", failed);
     }
     requireUntouched();
     deleteBefore(ends);

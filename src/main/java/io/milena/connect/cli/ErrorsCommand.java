@@ -11,8 +11,11 @@ import io.milena.cli.schemas.Decoding;
 import io.milena.common.notation.Utf8;
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.share.Redriver;
+import io.milena.share.Redriver.Result;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +23,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -73,6 +75,11 @@ final class ErrorsCommand implements Callable<Integer> {
               + " same key.")
   private @Nullable Outdated outdated;
 
+  @Option(
+      names = "--send-unconfirmed",
+      description = "With --retry, also send those that an interrupted request may have sent.")
+  private boolean sendsUnconfirmed;
+
   @Option(names = "--drop", description = "Delete them.")
   private boolean isDrop;
 
@@ -92,8 +99,10 @@ final class ErrorsCommand implements Callable<Integer> {
               .formatted(name, name));
     }
     try (DeadLetters letters = new DeadLetters(workers, pipeline)) {
-      if (isRetry || isDrop) {
-        remove(letters);
+      if (isRetry) {
+        retry(letters);
+      } else if (isDrop) {
+        drop(letters);
       } else {
         show(byCause(letters));
       }
@@ -105,32 +114,87 @@ final class ErrorsCommand implements Callable<Integer> {
     return letter.cause().contains(text);
   }
 
-  private void remove(DeadLetters letters) {
-    Predicate<DeadLetterRecord> toSend =
-        isDrop || outdated == Outdated.SEND
-            ? _ -> isRetry
-            : letters.outdated(this::isChosen).negate();
-    long sent = letters.count(toSend.and(this::isChosen));
-    long dropped = letters.count(this::isChosen) - sent;
-    if (isRetry && outdated == null && dropped > 0) {
-      Set<String> topics = new TreeSet<>();
-      letters.forEach(letter -> {
-        if (isChosen(letter) && !toSend.test(letter)) {
-          topics.add(letter.origin().topic());
-        }
-      });
+  private void drop(DeadLetters letters) {
+    long dropped = letters.count(this::isChosen);
+    if (dropped > 0) {
+      letters.remove(this::isChosen);
+    }
+    print(0, dropped, 0);
+  }
+
+  private void retry(DeadLetters letters) {
+    if (outdated == null) {
+      rejectOutdated(letters);
+    }
+    Map<Result, Long> counts = new EnumMap<>(Result.class);
+    Map<String, String> errorsByPosition = new LinkedHashMap<>();
+    letters.send(
+        this::isChosen,
+        new Redriver.Options(false, outdated == Outdated.SEND, sendsUnconfirmed),
+        output,
+        (letter, outcome) -> {
+          Result result = outcome.result();
+          if (result == Result.SENT
+              || result == Result.ALREADY_SENT
+              || (result == Result.OUTDATED && outdated == Outdated.DROP)) {
+            counts.merge(result, 1L, Long::sum);
+          } else {
+            errorsByPosition.put(positionOf(letter), String.valueOf(outcome.error()));
+          }
+        });
+    print(
+        counts.getOrDefault(Result.SENT, 0L),
+        counts.getOrDefault(Result.OUTDATED, 0L),
+        counts.getOrDefault(Result.ALREADY_SENT, 0L));
+    if (!counts.isEmpty()) {
+      letters.remove(each -> isChosen(each) && !errorsByPosition.containsKey(positionOf(each)));
+    }
+    if (!errorsByPosition.isEmpty()) {
+      throw new CliException(
+          ExitCode.FAILURE,
+          "%d dead letters remain; the first, because %s"
+              .formatted(errorsByPosition.size(), errorsByPosition.values().iterator().next()));
+    }
+  }
+
+  private static String positionOf(DeadLetterRecord letter) {
+    return letter.record().partition() + ":" + letter.record().offset();
+  }
+
+  /** Fails before anything is sent if the user has to decide about outdated letters. */
+  private void rejectOutdated(DeadLetters letters) {
+    Set<String> topics = new TreeSet<>();
+    AtomicLong count = new AtomicLong();
+    letters.send(
+        this::isChosen,
+        new Redriver.Options(true, false, sendsUnconfirmed),
+        output,
+        (each, outcome) -> {
+          if (outcome.result() == Result.OUTDATED) {
+            count.incrementAndGet();
+            topics.add(each.letter().source().topic());
+          }
+        });
+    if (count.get() > 0) {
       throw new CliException(
           ExitCode.CONFLICT,
           "%d of %d dead letters would overwrite a later record with the same key, or their original records are no longer in %s: use '--outdated drop' for table rows, or '--outdated send' for events"
-              .formatted(dropped, sent + dropped, topics));
+              .formatted(count.get(), letters.count(this::isChosen), topics));
     }
-    if (sent + dropped > 0) {
-      letters.remove(this::isChosen, toSend);
-    }
+  }
+
+  private void print(long sent, long dropped, long alreadySent) {
     if (output.isJson()) {
-      output.json(Output.object().put("sent", sent).put("dropped", dropped));
+      output.json(
+          Output.object()
+              .put("sent", sent)
+              .put("dropped", dropped)
+              .put("alreadySent", alreadySent));
     } else {
-      output.line("%d sent again, %d dropped".formatted(sent, dropped));
+      output.line(
+          "%d sent again, %d dropped%s"
+              .formatted(
+                  sent, dropped, alreadySent == 0 ? "" : ", " + alreadySent + " sent before"));
     }
   }
 
@@ -165,9 +229,9 @@ final class ErrorsCommand implements Callable<Integer> {
             .put("count", cause.count)
             .put("cause", first.cause())
             .putObject("first")
-            .put("topic", first.origin().topic())
-            .put("partition", first.origin().partition())
-            .put("offset", first.offset())
+            .put("topic", first.letter().source().topic())
+            .put("partition", first.letter().source().partition())
+            .put("offset", first.letter().offset())
             .put("timestamp", first.record().timestamp())
             .put("key", shown(record.key()))
             .put("value", shown(record.value()));
@@ -182,8 +246,8 @@ final class ErrorsCommand implements Callable<Integer> {
       output.line(
           "    first  offset %d of %s, %s"
               .formatted(
-                  first.offset(),
-                  first.origin(),
+                  first.letter().offset(),
+                  first.letter().source(),
                   Instant.ofEpochMilli(first.record().timestamp())));
       output.line("    key    " + shown(record.key()));
       output.line("    value  " + shown(record.value()));
@@ -194,7 +258,7 @@ final class ErrorsCommand implements Callable<Integer> {
   /** Returns the letter's record with Avro, Protobuf and JSON Schema payloads as JSON. */
   private ConsumerRecord<byte[], byte[]> decoded(DeadLetterRecord letter) {
     // A dead letter that cannot be decoded is printed raw. Its cause usually explains why.
-    return new Decoding(workers.connection(), letter.origin().topic(), _ -> {})
+    return new Decoding(workers.connection(), letter.letter().source().topic(), _ -> {})
         .apply(letter.record());
   }
 

@@ -8,7 +8,7 @@ import org.apache.kafka.common.record.internal.Record;
 
 /** A blocking reader of a partition's records. */
 @FunctionalInterface
-interface RecordLog {
+public interface RecordLog {
 
   /**
    * The progress of a read.

@@ -93,6 +93,9 @@ public final class PrivateApiKeys {
   /** Unblocks a key of a share-partition that the node leads, for the CLI. */
   public static final short UNBLOCK_KEY = 0x4D2A;
 
+  /** Reads or changes the record of which dead letters have been sent back, for the CLI. */
+  public static final short RESEND_MARKS = 0x4D2B;
+
   /** Relays HTTP requests to a SQL server that polls; see the package {@code sql.http}. */
   public static final short SQL_RELAY = 0x4D30;
 

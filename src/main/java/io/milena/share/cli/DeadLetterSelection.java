@@ -16,6 +16,7 @@ import io.milena.common.notation.StartOffset;
 import io.milena.common.notation.Utf8;
 import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.config.GroupConfigDefinitions;
+import io.milena.share.Letter;
 import io.milena.share.ShareDeadLetter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,6 +82,11 @@ final class DeadLetterSelection {
     /** Returns the value by which {@code --letter} selects this letter. */
     String id() {
       return record.partition() + ":" + record.offset();
+    }
+
+    Letter toSend() {
+      return Letter.of(
+          new TopicPartition(record.topic(), record.partition()), record.offset(), letter);
     }
 
     String origin() {

@@ -9,9 +9,15 @@ import io.milena.cli.Table;
 import io.milena.cli.groups.GroupReports;
 import io.milena.cli.schemas.Decoding;
 import io.milena.common.notation.Utf8;
+import io.milena.share.Redriver;
+import io.milena.share.ResendState;
 import io.milena.share.cli.DeadLetterSelection.Selected;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
@@ -50,16 +56,21 @@ public final class DeadLettersCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
 
   private final Table table =
-      new Table("LETTER", "AGE", "JOB", "ATTEMPTS", "CAUSE", "KEY", "VALUE");
+      new Table("LETTER", "AGE", "JOB", "STATUS", "ATTEMPTS", "CAUSE", "KEY", "VALUE");
   private final ArrayNode report = Output.array();
   private final Map<String, Decoding> decodings = new HashMap<>();
+  private final List<Selected> shown = new ArrayList<>();
   private long count;
 
   @Override
   public Integer call() {
     Set<String> missing;
-    try (Admin admin = connection.admin()) {
+    try (Admin admin = connection.admin();
+        SourcePartitions partitions = new SourcePartitions(connection, admin, output)) {
       missing = selection.forEach(connection, admin, output, this::add);
+      Iterator<Optional<ResendState>> states =
+          Redriver.states(shown.stream().map(Selected::toSend).toList(), partitions).iterator();
+      shown.forEach(each -> show(each, states.next().map(ResendState::label).orElse(null)));
     }
     if (count == 0 && !output.isJson()) {
       output.note("no dead letters");
@@ -76,9 +87,12 @@ public final class DeadLettersCommand implements Callable<Integer> {
   }
 
   private void add(Selected each) {
-    if (++count > countMax) {
-      return;
+    if (++count <= countMax) {
+      shown.add(each);
     }
+  }
+
+  private void show(Selected each, @Nullable String status) {
     ConsumerRecord<byte[], byte[]> decoded =
         decodings
             .computeIfAbsent(
@@ -87,6 +101,7 @@ public final class DeadLettersCommand implements Callable<Integer> {
     boolean hasPayload = each.letter().hasPayload();
     ObjectNode json =
         each.json()
+            .put("status", status)
             .put("hasPayload", hasPayload)
             .put("key", text(decoded.key()))
             .put("value", text(decoded.value()));
@@ -100,6 +115,7 @@ public final class DeadLettersCommand implements Callable<Integer> {
         each.id(),
         GroupReports.age(each.record().timestamp()),
         each.origin(),
+        cell(status),
         each.letter().deliveryCount(),
         cell(each.reason()),
         cell(text(decoded.key())),

@@ -10,8 +10,7 @@ import io.milena.cli.groups.ShareGroups;
 import io.milena.common.notation.Utf8;
 import io.milena.share.Redriver;
 import io.milena.share.cli.DeadLetterSelection.Selected;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.admin.Admin;
@@ -27,7 +26,7 @@ import picocli.CommandLine.Option;
     description = {
       "Resend failed jobs to a share group. This is a dry run unless you add --execute.",
       "Each job is appended to its source partition. Other share groups skip the copy, but consumer"
-          + " groups receive it. The dead letters remain, so selecting one twice resends it twice."
+          + " groups receive it. No job is resent twice, or after a later job with its key."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -37,21 +36,23 @@ import picocli.CommandLine.Option;
     })
 public final class RedriveCommand implements Callable<Integer> {
 
-  /** The size of the letters that are held in memory at once. */
-  private static final int CHUNK_BYTES = 4 * 1024 * 1024;
-
-  /** The estimated size of a letter without its key and value. */
-  private static final int LETTER_BYTES = 1024;
-
   /** The number of letters whose outcome is listed. All of them are counted. */
   private static final int LISTED_MAX = 1_000;
 
   @Mixin private DeadLetterSelection selection = new DeadLetterSelection();
 
-  @Option(
-      names = "--all",
-      description = "Select all dead letters, including any that were resent before.")
+  @Option(names = "--all", description = "Select all dead letters.")
   private boolean isAll;
+
+  @Option(
+      names = "--send-outdated",
+      description = "Resend a job even if its source has a later job with the same key.")
+  private boolean sendsOutdated;
+
+  @Option(
+      names = "--send-unconfirmed",
+      description = "Resend a job even if an interrupted request may have resent it.")
+  private boolean sendsUnconfirmed;
 
   @Option(names = "--execute", description = "Resend the jobs instead of only showing them.")
   private boolean isExecuted;
@@ -59,10 +60,10 @@ public final class RedriveCommand implements Callable<Integer> {
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
-  private final List<Selected> chunk = new ArrayList<>();
   private final Table table = new Table("LETTER", "JOB", "RESULT");
   private final ArrayNode rows = Output.array();
-  private long chunkBytes;
+  private final Set<Redriver.Result> results = EnumSet.noneOf(Redriver.Result.class);
+  private long alreadyResent;
   private long resent;
   private long failed;
 
@@ -72,13 +73,16 @@ public final class RedriveCommand implements Callable<Integer> {
       throw CliException.usage(
           "specify either --all, or which letters to resend with --letter, --from or --cause");
     }
+    var options = new Redriver.Options(!isExecuted, sendsOutdated, sendsUnconfirmed);
     Set<String> missing;
     try (Admin admin = connection.admin();
-        SourcePartitions partitions = new SourcePartitions(connection, admin, output)) {
+        LetterSender<Selected> sender =
+            new LetterSender<>(connection, admin, output, options, this::note)) {
       var _ = ShareGroups.require(admin, selection.group());
       try {
-        missing = selection.forEach(connection, admin, output, each -> add(each, partitions));
-        send(partitions);
+        missing =
+            selection.forEach(connection, admin, output, each -> sender.add(each, each.toSend()));
+        sender.flush();
       } finally {
         print(); // Even after a failure, the user must learn what has been resent.
       }
@@ -93,41 +97,23 @@ public final class RedriveCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void add(Selected each, SourcePartitions partitions) {
-    chunk.add(each);
-    chunkBytes +=
-        LETTER_BYTES + each.record().serializedKeySize() + each.record().serializedValueSize();
-    if (chunkBytes >= CHUNK_BYTES) {
-      send(partitions);
-    }
-  }
-
-  private void send(SourcePartitions partitions) {
-    List<Redriver.Outcome> outcomes =
-        Redriver.resend(
-            chunk.stream().map(Selected::letter).toList(),
-            partitions,
-            !isExecuted,
-            System.currentTimeMillis());
-    for (int i = 0; i < chunk.size(); i++) {
-      note(chunk.get(i), outcomes.get(i));
-    }
-    chunk.clear();
-    chunkBytes = 0;
-    partitions.disconnect();
-  }
-
   /**
    * Counts an outcome. Successes and failures have separate limits, so that neither hides the
    * other.
    */
   private void note(Selected each, Redriver.Outcome outcome) {
+    results.add(outcome.result());
+    if (outcome.result() == Redriver.Result.ALREADY_SENT) {
+      alreadyResent++;
+      return;
+    }
     String error = outcome.error();
     if ((error == null ? ++resent : ++failed) > LISTED_MAX) {
       return;
     }
     rows.add(
         each.json()
+            .put("result", outcome.result().label())
             .put("newOffset", outcome.offset() < 0 ? null : outcome.offset())
             .put("error", error));
     String success = isExecuted ? "resent as offset " + outcome.offset() : "would be resent";
@@ -142,12 +128,22 @@ public final class RedriveCommand implements Callable<Integer> {
               .put("group", selection.group())
               .put("executed", isExecuted)
               .put("resent", resent)
+              .put("alreadyResent", alreadyResent)
               .put("failed", failed)
               .set("letters", rows));
     } else if (!table.isEmpty()) {
       table.lines().forEach(output::line);
       output.line(
           "%d %s, %d failed".formatted(resent, isExecuted ? "resent" : "to resend", failed));
+    }
+    if (alreadyResent > 0) {
+      output.note("%d skipped, because they were resent before".formatted(alreadyResent));
+    }
+    if (results.contains(Redriver.Result.OUTDATED)) {
+      output.note("if the order of a key's jobs does not matter, add --send-outdated");
+    }
+    if (results.contains(Redriver.Result.UNCONFIRMED)) {
+      output.note("if an unconfirmed job has not run, add --send-unconfirmed after two minutes");
     }
     if (Math.max(resent, failed) > LISTED_MAX) {
       output.note("only the first %d successes and failures are listed".formatted(LISTED_MAX));

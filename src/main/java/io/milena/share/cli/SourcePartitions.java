@@ -12,6 +12,9 @@ import io.milena.common.notation.Utf8;
 import io.milena.network.peer.BlockingPeerConnection;
 import io.milena.share.Redrive;
 import io.milena.share.Redriver;
+import io.milena.share.ResendState;
+import io.milena.share.ResendStep;
+import io.milena.share.api.ResendMarksApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -22,8 +25,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -41,9 +44,10 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** Reads single records from the partitions of a share group, and appends redriven batches. */
+/** Gives a redrive access to partitions, with the permissions of the command's user. */
 final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
 
   /** A seek waits for the pending fetch, and a deleted offset must not skip to the log end. */
@@ -52,10 +56,15 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
           ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
           "10",
           ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
-          "earliest");
+          "earliest",
+          ConsumerConfig.ISOLATION_LEVEL_CONFIG,
+          "read_uncommitted");
 
   /** Offsets that are at most this far apart are read without a seek. */
   private static final int GAP_MAX = 500;
+
+  /** The number of offsets after which a scan checks whether it may stop. */
+  private static final int SCAN_STEP = 100_000;
 
   private final Connection connection;
   private final Admin admin;
@@ -77,23 +86,76 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
 
   @Override
   public Redriver.@Nullable SourceTopic topic(String name) {
-    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
     try {
       TopicDescription topic = describe(name);
-      Config config =
-          Failures.await(
-              admin.describeConfigs(List.of(resource)).values().get(resource),
-              "read the configuration of topic '" + name + "'");
-      return new Redriver.SourceTopic(
-          topic.topicId(),
-          topic.partitions().size(),
-          config.get(TopicConfig.CLEANUP_POLICY_CONFIG).value());
+      return new Redriver.SourceTopic(topic.topicId(), topic.partitions().size());
     } catch (CliException e) {
       if (Failures.isNotFound(e)) {
         return null;
       }
       throw new ApiException(e.getMessage(), e);
     }
+  }
+
+  @Override
+  public String cleanupPolicy(String topic) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    try {
+      return Failures.await(
+              admin.describeConfigs(List.of(resource)).values().get(resource),
+              "read the configuration of topic '" + topic + "'")
+          .get(TopicConfig.CLEANUP_POLICY_CONFIG)
+          .value();
+    } catch (CliException e) {
+      throw new ApiException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public List<ResendState> mark(ResendStep step) {
+    try {
+      return ResendMarksApi.RPC
+          .call(
+              connection.privateClient(),
+              leader(new TopicPartition(step.topic(), step.partition())),
+              step,
+              (int) connection.timeout().toMillis())
+          .before();
+    } catch (IOException e) {
+      throw new NetworkException(
+          "the record of resent letters is unavailable: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public long scan(TopicPartition partition, long fromOffset, Predicate<Redriver.Stored> reader) {
+    try {
+      long start = consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L);
+      long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
+      boolean[] needsMore = {true};
+      long offset = Math.max(start, fromOffset);
+      while (offset < end && needsMore[0]) {
+        long stepEnd = Math.min(end, offset + SCAN_STEP);
+        Ranges.read(
+            consumer,
+            partition,
+            offset,
+            stepEnd,
+            record -> needsMore[0] = reader.test(stored(record)));
+        offset = stepEnd;
+      }
+      return offset;
+    } catch (KafkaException e) {
+      throw new ApiException(e.getMessage(), e);
+    }
+  }
+
+  private static Redriver.Stored stored(ConsumerRecord<byte[], byte[]> record) {
+    return new Redriver.Stored(
+        record.offset(),
+        Utils.wrapNullable(record.key()),
+        record.headers().toArray(),
+        () -> Utils.wrapNullable(record.value()));
   }
 
   @Override
@@ -156,12 +218,9 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
   @Override
   public long append(TopicPartition partition, MemoryRecords batch) {
     int timeoutMs = (int) connection.timeout().toMillis();
+    BlockingPeerConnection leader =
+        leaders.computeIfAbsent(partition, it -> connect(it, timeoutMs));
     try {
-      BlockingPeerConnection leader = leaders.get(partition);
-      if (leader == null) {
-        leader = connection.privateClient().connect(leader(partition), timeoutMs);
-        leaders.put(partition, leader);
-      }
       ProduceRequestData request = Redrive.request(partition, batch, timeoutMs);
       return Redrive.baseOffset(
           (ProduceResponseData)
@@ -174,6 +233,15 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
                   BlockingPeerConnection.deadlineIn(timeoutMs)));
     } catch (IOException e) {
       throw new NetworkException(e.getMessage(), e);
+    }
+  }
+
+  /** Nothing has been sent if this fails, so the failure is not a retriable one. */
+  private BlockingPeerConnection connect(TopicPartition partition, int timeoutMs) {
+    try {
+      return connection.privateClient().connect(leader(partition), timeoutMs);
+    } catch (IOException e) {
+      throw new ApiException(e.getMessage(), e);
     }
   }
 

@@ -23,6 +23,7 @@ import io.milena.metadata.image.ReplicaSetImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.share.Unblock;
 import io.milena.share.api.BlockedKeys;
+import io.milena.share.api.ResendMarksApi;
 import io.milena.share.api.UnblockKeyApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -51,12 +52,15 @@ public final class BlockedKeyEndpoints {
   private final Feeds feeds;
   private final Bodies bodies;
   private final RecordEndpoints records;
+  private final ResendMarksApi marks;
 
-  public BlockedKeyEndpoints(HttpNode node, Feeds feeds, Bodies bodies, RecordEndpoints records) {
+  public BlockedKeyEndpoints(
+      HttpNode node, Feeds feeds, Bodies bodies, RecordEndpoints records, ResendMarksApi marks) {
     this.node = node;
     this.feeds = feeds;
     this.bodies = bodies;
     this.records = records;
+    this.marks = marks;
   }
 
   /** Returns the endpoints. */
@@ -115,7 +119,7 @@ public final class BlockedKeyEndpoints {
 
     var source =
         new RedrivePartitions(
-            exchange.apis(), feeds, node.metadata().image(), node.identity().staticConfig());
+            exchange.apis(), feeds, marks, node.metadata().image(), node.identity().staticConfig());
     // Reading the keys counts as a search, but the source opens the logs that it needs itself.
     return select(exchange, topic)
         .thenCompose(keys -> records.read(exchange, topic, _ -> false, _ -> list(keys, source)));

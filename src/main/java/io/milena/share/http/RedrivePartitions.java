@@ -5,12 +5,17 @@ import io.milena.http.KafkaApis;
 import io.milena.http.group.ShareGroups;
 import io.milena.http.records.FeedLog;
 import io.milena.http.stream.Feeds;
+import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.config.EffectiveConfigs;
+import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
 import io.milena.security.quota.QuotaType;
 import io.milena.share.Redrive;
 import io.milena.share.Redriver;
+import io.milena.share.ResendState;
+import io.milena.share.ResendStep;
+import io.milena.share.api.ResendMarksApi;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -20,10 +25,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.UnknownServerException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -37,21 +45,43 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives a redrive access to partitions on any node, with the permissions of an HTTP client. */
 record RedrivePartitions(
-    KafkaApis apis, Feeds feeds, MetadataImage image, Map<String, String> nodeConfig)
+    KafkaApis apis,
+    Feeds feeds,
+    ResendMarksApi marks,
+    MetadataImage image,
+    Map<String, String> nodeConfig)
     implements Redriver.Partitions {
 
   private static final int PRODUCE_TIMEOUT_MS = 30_000;
 
+  /** How long a check for later records may read, so that the client still gets a response. */
+  private static final long SCAN_NANOS_MAX = 20_000_000_000L;
+
+  private static final long SCAN_STEP_BYTES = 8 * 1024 * 1024;
+
   @Override
   public Redriver.@Nullable SourceTopic topic(String name) {
-    apis.client().require(AclOperation.WRITE, ResourceType.TOPIC, name);
+    apis.client().require(AclOperation.DESCRIBE, ResourceType.TOPIC, name);
     TopicImage topic = image.topic(name);
-    return topic == null
-        ? null
-        : new Redriver.SourceTopic(
-            topic.id(),
-            topic.partitions().size(),
-            topicValue(name, TopicConfig.CLEANUP_POLICY_CONFIG));
+    return topic == null ? null : new Redriver.SourceTopic(topic.id(), topic.partitions().size());
+  }
+
+  @Override
+  public String cleanupPolicy(String topic) {
+    return topicValue(topic, TopicConfig.CLEANUP_POLICY_CONFIG);
+  }
+
+  @Override
+  public List<ResendState> mark(ResendStep step) {
+    return await(marks.apply(apis.client(), step));
+  }
+
+  /** Returns whether a share group's letters of a source belong in a topic. */
+  boolean isDeadLetterTopicOf(String group, String source, String topic) {
+    Map<String, String> overrides =
+        image.overrides(new ConfigResource(ConfigResource.Type.GROUP, group));
+    return topic.equals(DeadLetterTopics.of(source))
+        || topic.equals(overrides.getOrDefault(GroupConfigDefinitions.DLQ_TOPIC, "").trim());
   }
 
   /** Returns whether share groups may write their dead letters to a topic. */
@@ -74,9 +104,7 @@ record RedrivePartitions(
   @Override
   public void read(
       TopicPartition partition, NavigableSet<Long> offsets, BiConsumer<Long, SimpleRecord> reader) {
-    apis.client().require(AclOperation.READ, ResourceType.TOPIC, partition.topic());
-    TopicImage topic = Objects.requireNonNull(image.topic(partition.topic()));
-    FeedLog log = await(FeedLog.of(apis, feeds, topic, List.of(partition), false)).getFirst();
+    FeedLog log = logOf(partition);
     try {
       log.readEach(
           new TreeSet<>(offsets.subSet(log.start(), log.end())),
@@ -84,6 +112,39 @@ record RedrivePartitions(
     } catch (HttpFailure unreadable) {
       throw new ApiException(unreadable.getMessage(), unreadable);
     }
+  }
+
+  private FeedLog logOf(TopicPartition partition) {
+    apis.client().require(AclOperation.READ, ResourceType.TOPIC, partition.topic());
+    TopicImage topic = Objects.requireNonNull(image.topic(partition.topic()));
+    return await(FeedLog.of(apis, feeds, topic, List.of(partition), false)).getFirst();
+  }
+
+  @Override
+  public long scan(TopicPartition partition, long fromOffset, Predicate<Redriver.Stored> reader) {
+    FeedLog log = logOf(partition);
+    long startNanos = apis.clock().monotonicNanos();
+    boolean[] needsMore = {true};
+    Predicate<Record> each =
+        record -> {
+          needsMore[0] =
+              reader.test(
+                  new Redriver.Stored(
+                      record.offset(), record.key(), record.headers(), record::value));
+          return needsMore[0];
+        };
+    long offset = Math.max(fromOffset, log.start());
+    try {
+      while (offset < log.end() && needsMore[0]) {
+        if (apis.clock().monotonicNanos() - startNanos > SCAN_NANOS_MAX) {
+          throw new ApiException("there are too many for one request: use the command line");
+        }
+        offset = log.read(offset, log.end(), SCAN_STEP_BYTES, each).reached();
+      }
+    } catch (HttpFailure unreadable) {
+      throw new ApiException(unreadable.getMessage(), unreadable);
+    }
+    return offset;
   }
 
   /** Copies a record, whose buffers would otherwise retain the whole chunk that was read. */
@@ -117,7 +178,7 @@ record RedrivePartitions(
       Throwable failure = Errors.maybeUnwrapException(wrapped);
       throw failure instanceof ApiException known
           ? known
-          : new ApiException(failure.getMessage(), failure);
+          : new UnknownServerException(failure.getMessage(), failure);
     }
   }
 }

@@ -13,42 +13,52 @@ import io.milena.http.produce.ProduceResult;
 import io.milena.http.produce.RecordProducer;
 import io.milena.http.records.FeedLog;
 import io.milena.http.records.RecordEndpoints;
-import io.milena.metadata.config.DeadLetterTopics;
 import io.milena.metadata.config.GroupConfigDefinitions;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.TopicImage;
+import io.milena.share.Letter;
 import io.milena.share.Redriver;
+import io.milena.share.ResendState;
 import io.milena.share.ShareDeadLetter;
 import io.milena.storage.batch.LogRecord;
 import io.milena.storage.batch.OversizedRecordException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A request to produce records again with the same keys, values and headers, but the current
- * timestamp. The records of a partition are sent in offset order, and a record that is listed twice
- * is sent once. The dead letter of a share group is {@linkplain Redriver redriven} to that group.
+ * timestamp, or to report whether that has happened. The records of a partition are sent in offset
+ * order, and a record that is listed twice is sent once. {@link Redriver} sends dead letters back.
  */
 final class Resend {
 
   /** The number of bytes to buffer before producing. */
-  private static final int PORTION_BYTES = 1024 * 1024;
+  private static final int PORTION_BYTES = 4 * 1024 * 1024;
+
+  /** The purpose of a request. */
+  enum Mode {
+    TO_SAME,
+    TO_ORIGIN,
+    STATUS
+  }
 
   private final TopicImage topic;
   private final Client client;
@@ -56,24 +66,31 @@ final class Resend {
   private final RecordProducer producer;
   private final RedrivePartitions redrivePartitions;
   private final Clock clock;
-  private final boolean isToOrigin;
-  private final boolean isDryRun;
+  private final Mode mode;
+  private final Redriver.Options options;
   private final ObjectNode response = Responses.object();
 
   /** The response entries of records that have not been read yet, by partition and offset. */
   private final Map<Integer, NavigableMap<Long, ObjectNode>> unread = new HashMap<>();
 
-  /** The records that were read but not yet produced, by target topic. */
-  private final Map<String, List<Copy>> portion = new HashMap<>();
+  /** The records that were read but not yet produced to their own partitions. */
+  private final List<Pending<NewRecord>> copies = new ArrayList<>();
 
-  /** The dead letters of share groups that were read but not yet redriven. */
-  private final List<Letter> letters = new ArrayList<>();
+  /** The dead letters that were read but not yet handled. */
+  private final List<Pending<Letter>> letters = new ArrayList<>();
 
   private long portionBytes;
 
-  private record Letter(ShareDeadLetter letter, ObjectNode outcome) {}
+  private record Pending<T>(T item, ObjectNode outcome) {}
 
-  private record Copy(TopicImage to, NewRecord record, ObjectNode outcome) {}
+  /** Returns the mode that the field {@code to} of a body requests. */
+  static Mode modeOf(JsonNode body) {
+    return switch (body.path("to").asText()) {
+      case "origin" -> Mode.TO_ORIGIN;
+      case "same" -> Mode.TO_SAME;
+      default -> throw HttpFailure.badRequest("to must be origin (for dead letters) or same");
+    };
+  }
 
   /**
    * Parses a request.
@@ -84,6 +101,7 @@ final class Resend {
    */
   Resend(
       TopicImage topic,
+      Mode mode,
       JsonNode body,
       Client client,
       MetadataImage image,
@@ -96,14 +114,13 @@ final class Resend {
     this.client = client;
     this.image = image;
     this.producer = producer;
-    this.isDryRun = body.path("dry_run").asBoolean();
-    this.isToOrigin =
-        switch (body.path("to").asText()) {
-          case "origin" -> true;
-          case "same" -> false;
-          default -> throw HttpFailure.badRequest("to must be origin (for dead letters) or same");
-        };
-    if (!isToOrigin) {
+    this.mode = mode;
+    this.options =
+        new Redriver.Options(
+            body.path("dry_run").asBoolean(),
+            body.path("send_outdated").asBoolean(),
+            body.path("send_unconfirmed").asBoolean());
+    if (mode == Mode.TO_SAME) {
       client.require(AclOperation.WRITE, ResourceType.TOPIC, topic.name());
     }
     if (!body.has("records")) {
@@ -180,140 +197,133 @@ final class Resend {
   }
 
   private void take(TopicPartition from, Record record, ObjectNode outcome) {
-    DeadLetter letter = DeadLetter.of(record.headers()).orElse(null);
-    if (letter != null && letter.cause() != null) {
-      outcome.put("cause", letter.cause());
+    DeadLetter origin = DeadLetter.of(record.headers()).orElse(null);
+    if (origin != null && origin.cause() != null && mode != Mode.STATUS) {
+      outcome.put("cause", origin.cause());
     }
-    if (!isToOrigin) {
-      add(topic.name(), copy(record, from.partition(), List.of(record.headers())), outcome);
-    } else if (redrivePartitions.isDeadLetterTopic(topic.name())) {
-      // The headers of another framework or group would bypass the checks of a redrive.
-      ShareDeadLetter.of(RedrivePartitions.copy(record))
-          .filter(ofGroup ->
-              deadLetterTopicOf(ofGroup.group()).equals(topic.name())
-                  || DeadLetterTopics.of(ofGroup.source().topic()).equals(topic.name()))
-          .ifPresentOrElse(
-              ofGroup -> addLetter(ofGroup, record, outcome),
-              () ->
-                  outcome.put(
-                      "error",
-                      "it is not a dead letter of a share group whose %s is %s"
-                          .formatted(GroupConfigDefinitions.DLQ_TOPIC, topic.name())));
-    } else if (letter != null) {
-      ShareDeadLetter.of(RedrivePartitions.copy(record))
-          .filter(ofGroup -> ofGroup.source().topic().equals(letter.topic()))
-          .ifPresentOrElse(
-              ofGroup -> addLetter(ofGroup, record, outcome),
-              () ->
-                  add(letter.topic(), copy(record, letter.partition(), letter.headers()), outcome));
+    SimpleRecord copy = RedrivePartitions.copy(record);
+    if (mode == Mode.TO_SAME) {
+      NewRecord same =
+          new NewRecord(from.partition(), null, copy.key(), copy.value(), List.of(copy.headers()));
+      copies.add(new Pending<>(same, outcome));
     } else {
-      outcome.put(
-          "error",
-          "its headers do not specify its source; Kafka Connect adds them with"
-              + " errors.deadletterqueue.context.headers.enable=true");
+      try {
+        letters.add(new Pending<>(letterOf(from, record.offset(), copy, origin), outcome));
+      } catch (ApiException unusable) {
+        outcome.put("error", unusable.getMessage());
+      }
     }
-  }
-
-  private String deadLetterTopicOf(String group) {
-    return image
-        .overrides(new ConfigResource(ConfigResource.Type.GROUP, group))
-        .getOrDefault(GroupConfigDefinitions.DLQ_TOPIC, "")
-        .trim();
-  }
-
-  private void addLetter(ShareDeadLetter letter, Record record, ObjectNode outcome) {
-    letters.add(new Letter(letter, outcome));
-    grow(LogRecord.heapBytes(record));
-  }
-
-  /** Copies a record, whose buffers would otherwise retain the whole chunk that was read. */
-  private static NewRecord copy(Record record, @Nullable Integer partition, List<Header> headers) {
-    return new NewRecord(
-        partition,
-        null,
-        Utils.wrapNullable(Utils.toNullableArray(record.key())),
-        Utils.wrapNullable(Utils.toNullableArray(record.value())),
-        headers);
-  }
-
-  private void add(String name, NewRecord record, ObjectNode outcome) {
-    TopicImage to = image.topic(name);
-    if (!Topic.isValid(name)) {
-      outcome.put("error", "invalid source topic name in the dead-letter headers");
-    } else if (!client.allows(AclOperation.WRITE, ResourceType.TOPIC, name)) {
-      outcome.put("error", client.principal() + " may not write to topic " + name);
-    } else if (to == null) {
-      outcome.put("error", "its source topic " + name + " does not exist: create it");
-    } else if (record.partition() != null && !to.has(record.partition())) {
-      outcome.put(
-          "error",
-          "its source partition %d does not exist in topic %s".formatted(record.partition(), name));
-    } else if (isDryRun) {
-      outcome.putObject("to").put("topic", name).put("partition", record.partition());
-    } else {
-      portion.computeIfAbsent(name, _ -> new ArrayList<>()).add(new Copy(to, record, outcome));
-      grow(record.sizeBytes());
-    }
-  }
-
-  private void grow(long sizeBytes) {
-    portionBytes += sizeBytes;
+    portionBytes += LogRecord.heapBytes(record);
     if (portionBytes >= PORTION_BYTES) {
       send();
     }
   }
 
-  private void redrive() {
-    List<Redriver.Outcome> results =
-        Redriver.resend(
-            letters.stream().map(Letter::letter).toList(),
-            redrivePartitions,
-            isDryRun,
-            clock.wallClockMs());
-    for (int i = 0; i < results.size(); i++) {
-      ShareDeadLetter letter = letters.get(i).letter();
-      ObjectNode outcome = letters.get(i).outcome();
-      Redriver.Outcome result = results.get(i);
-      if (result.error() != null) {
-        outcome.put("error", result.error());
-        continue;
-      }
-      ObjectNode to =
-          outcome
-              .putObject("to")
-              .put("topic", letter.source().topic())
-              .put("partition", letter.source().partition())
-              .put("group", letter.group());
-      if (!isDryRun) {
-        to.put("offset", result.offset());
-      }
+  /** Returns a record as a letter, or throws an {@link ApiException} if it cannot be sent back. */
+  private Letter letterOf(
+      TopicPartition from, long offset, SimpleRecord record, @Nullable DeadLetter origin) {
+    Optional<ShareDeadLetter> job = ShareDeadLetter.of(record);
+    if (redrivePartitions.isDeadLetterTopic(topic.name())) {
+      // The headers of another framework or group would bypass the checks of a redrive.
+      ShareDeadLetter own =
+          job.filter(each ->
+                  redrivePartitions.isDeadLetterTopicOf(
+                      each.group(), each.source().topic(), topic.name()))
+              .orElseThrow(() ->
+                  new ApiException(
+                      "it is not a dead letter of a share group whose %s is %s"
+                          .formatted(GroupConfigDefinitions.DLQ_TOPIC, topic.name())));
+      var _ = sourceTopic(own.source().topic());
+      return Letter.of(from, offset, own);
     }
-    letters.clear();
+    if (origin == null) {
+      throw new ApiException(
+          "its headers do not specify its source; Kafka Connect adds them with"
+              + " errors.deadletterqueue.context.headers.enable=true");
+    }
+    int count = sourceTopic(origin.topic()).map(each -> each.partitions().size()).orElse(0);
+    if (job.isPresent() && job.get().source().topic().equals(origin.topic())) {
+      return Letter.of(from, offset, job.get());
+    }
+    if (count == 0) {
+      throw new ApiException("its source topic " + origin.topic() + " does not exist: create it");
+    }
+    byte[] key = Utils.toNullableArray(record.key());
+    int byKey = key == null ? 0 : Utils.toPositive(Utils.murmur2(key)) % count;
+    return Letter.of(
+        from, offset, record, origin, Objects.requireNonNullElse(origin.partition(), byKey));
+  }
+
+  /** Looks up a source topic, after checking that the client may send letters to it. */
+  private Optional<TopicImage> sourceTopic(String name) {
+    if (!Topic.isValid(name)) {
+      throw new ApiException("invalid source topic name in the dead-letter headers");
+    }
+    AclOperation needed = mode == Mode.STATUS ? AclOperation.DESCRIBE : AclOperation.WRITE;
+    if (!client.allows(needed, ResourceType.TOPIC, name)) {
+      throw new ApiException(
+          "%s may not %s topic %s"
+              .formatted(client.principal(), mode == Mode.STATUS ? "describe" : "write to", name));
+    }
+    return Optional.ofNullable(image.topic(name));
   }
 
   private void send() {
-    redrive();
-    portion.forEach((name, copies) -> {
-      List<ProduceResult> receipts =
-          producer
-              .produce(copies.getFirst().to(), copies.stream().map(Copy::record).toList())
-              .toCompletableFuture()
-              .join();
-      for (int i = 0; i < copies.size(); i++) {
-        ProduceResult receipt = receipts.get(i);
-        ObjectNode outcome = copies.get(i).outcome();
-        if (receipt.error() == Errors.NONE) {
-          outcome
-              .putObject("to")
-              .put("topic", name)
-              .put("partition", receipt.partition())
-              .put("offset", receipt.offset());
-        } else {
-          outcome.put("error", "writing to topic " + name + ": " + receipt.message());
-        }
-      }
-    });
-    portion.clear();
+    List<Letter> read = letters.stream().map(Pending::item).toList();
+    if (mode == Mode.STATUS) {
+      Iterator<Optional<ResendState>> states = Redriver.states(read, redrivePartitions).iterator();
+      letters.forEach(
+          each -> states.next().ifPresent(state -> each.outcome().put("status", state.label())));
+    } else if (mode == Mode.TO_ORIGIN) {
+      Iterator<Redriver.Outcome> results =
+          Redriver.resend(read, redrivePartitions, options, clock.wallClockMs()).iterator();
+      letters.forEach(each -> report(each.item(), results.next(), each.outcome()));
+    } else if (!copies.isEmpty()) {
+      produceCopies();
+    }
+    letters.clear();
+    copies.clear();
     portionBytes = 0;
+  }
+
+  private void report(Letter letter, Redriver.Outcome result, ObjectNode outcome) {
+    outcome.put("result", result.result().label());
+    if (result.error() != null) {
+      outcome.put("error", result.error());
+      return;
+    }
+    ObjectNode to = destination(outcome, letter.source().topic(), letter.source().partition());
+    if (letter.job() != null) {
+      to.put("group", letter.group());
+    }
+    if (!options.isDryRun()) {
+      to.put("offset", result.offset());
+    }
+  }
+
+  private static ObjectNode destination(
+      ObjectNode outcome, String name, @Nullable Integer partition) {
+    return outcome.putObject("to").put("topic", name).put("partition", partition);
+  }
+
+  private void produceCopies() {
+    if (options.isDryRun()) {
+      copies.forEach(each -> destination(each.outcome(), topic.name(), each.item().partition()));
+      return;
+    }
+    List<ProduceResult> receipts =
+        producer
+            .produce(topic, copies.stream().map(Pending::item).toList())
+            .toCompletableFuture()
+            .join();
+    for (int i = 0; i < copies.size(); i++) {
+      ProduceResult receipt = receipts.get(i);
+      ObjectNode outcome = copies.get(i).outcome();
+      if (receipt.error() == Errors.NONE) {
+        destination(outcome, topic.name(), receipt.partition()).put("offset", receipt.offset());
+      } else {
+        outcome.put("error", "writing to topic " + topic.name() + ": " + receipt.message());
+      }
+    }
   }
 }

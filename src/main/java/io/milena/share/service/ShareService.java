@@ -20,6 +20,7 @@ import io.milena.share.actor.ShareEnvironment;
 import io.milena.share.actor.SharePartitions;
 import io.milena.share.api.DeadLetterWriter;
 import io.milena.share.api.ExpiredMembers;
+import io.milena.share.api.ResendMarksApi;
 import io.milena.share.api.ShareHandlers;
 import io.milena.share.api.ShareStatusApi;
 import io.milena.share.api.UnblockKeyApi;
@@ -58,6 +59,7 @@ public final class ShareService implements Feature.Service {
   private final SharePartitions partitions;
   private final ShareStatusApi status;
   private final ShareRelayApi relay;
+  private final ResendMarksApi resendMarks;
 
   ShareService(NodeServices node) {
     this.node = node;
@@ -97,6 +99,7 @@ public final class ShareService implements Feature.Service {
                 node.peers(),
                 node.blockingExecutor(),
                 node.clock()));
+    resendMarks = new ResendMarksApi(node.metadata()::image, state, node.clock());
     StateTaskRunner stateTasks = new StateTaskRunner(state, offsets, node.clock());
     node.groups()
         .runTasksWith(task ->
@@ -161,6 +164,7 @@ public final class ShareService implements Feature.Service {
         expiredMembers,
         status,
         new UnblockKeyApi(node.lookup(), partitions),
+        resendMarks,
         relay);
   }
 
@@ -178,9 +182,10 @@ public final class ShareService implements Feature.Service {
   public List<Endpoint> endpoints(HttpServices http) {
     List<Endpoint> endpoints = new ArrayList<>(new ShareEndpoints(http, relay).endpoints());
     endpoints.addAll(new RequestEndpoint(http).endpoints());
-    endpoints.add(new ResendEndpoint(http).endpoint());
+    endpoints.addAll(new ResendEndpoint(http, resendMarks).endpoints());
     endpoints.addAll(
-        new BlockedKeyEndpoints(http.node(), http.feeds(), http.bodies(), http.records())
+        new BlockedKeyEndpoints(
+                http.node(), http.feeds(), http.bodies(), http.records(), resendMarks)
             .endpoints());
     return endpoints;
   }

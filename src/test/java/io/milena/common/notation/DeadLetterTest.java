@@ -20,22 +20,25 @@ class DeadLetterTest {
 
   @Test
   void recognizesConnectStreamsAndSpringHeaders() {
-    DeadLetter expected = new DeadLetter("orders", 2, "Bad: no a.b", List.of(headers("own=1")));
+    DeadLetter expected =
+        new DeadLetter("orders", 2, 7L, false, "Bad: no a.b", List.of(headers("own=1")));
     assertThat(
             DeadLetter.of(
                 headers(
                     "own=1",
                     "__connect.errors.topic=orders",
                     "__connect.errors.partition=2",
+                    "__connect.errors.offset=7",
                     "__connect.errors.exception.class.name=x.Bad",
                     "__connect.errors.exception.message=no a.b\nat all")))
-        .contains(expected);
+        .contains(new DeadLetter("orders", 2, 7L, true, expected.cause(), expected.headers()));
     assertThat(
             DeadLetter.of(
                 headers(
                     "own=1",
                     "__streams.errors.topic=orders",
                     "__streams.errors.partition=2",
+                    "__streams.errors.offset=7",
                     "__streams.errors.exception=x.Bad: no a.b",
                     "__streams.errors.message=no a.b")))
         .contains(expected);
@@ -46,6 +49,7 @@ class DeadLetterTest {
                     "own=1",
                     "kafka_dlt-original-topic=orders",
                     "kafka_dlt-original-partition=\0\0\0\2",
+                    "kafka_dlt-original-offset=\0\0\0\0\0\0\0\7",
                     "kafka_dlt-exception-fqcn=x.Bad",
                     "kafka_dlt-exception-message=no a.b")))
         .contains(expected);
@@ -66,13 +70,19 @@ class DeadLetterTest {
                     "kafka_exception-fqcn=x.Bad",
                     "kafka_exception-message=no a.b")))
         .contains(
-            new DeadLetter("orders", 2, "Bad: no a.b", List.of(headers("kafka_correlationId=7"))));
+            new DeadLetter(
+                "orders",
+                2,
+                null,
+                false,
+                "Bad: no a.b",
+                List.of(headers("kafka_correlationId=7"))));
   }
 
   @Test
   void springCloudStreamAndSmallRyeHeadersAreRecognized() {
     DeadLetter expected =
-        new DeadLetter("orders", 2, "Bad: no", List.of(headers("x-original-uri=/")));
+        new DeadLetter("orders", 2, null, false, "Bad: no", List.of(headers("x-original-uri=/")));
     assertThat(
             DeadLetter.of(
                 headers(
@@ -98,7 +108,7 @@ class DeadLetterTest {
   @Test
   void onlyTheTopicIsNeeded() {
     assertThat(DeadLetter.of(headers("__streams.errors.topic=t", "__streams.errors.partition=-1")))
-        .contains(new DeadLetter("t", null, null, List.of()));
+        .contains(new DeadLetter("t", null, null, false, null, List.of()));
     assertThat(DeadLetter.of(headers("__streams.errors.topic", "__streams.errors.partition=1")))
         .isEmpty();
   }

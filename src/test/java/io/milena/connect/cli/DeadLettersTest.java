@@ -3,14 +3,16 @@ package io.milena.connect.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.cli.Output;
 import io.milena.connect.pipeline.message.PipelineHealth;
 import io.milena.connect.pipeline.message.PipelineStatus;
 import io.milena.node.TestNode;
+import io.milena.share.Redriver;
+import io.milena.share.Redriver.Result;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
@@ -41,15 +43,16 @@ class DeadLettersTest {
               PipelineHealth.UNKNOWN);
       try (DeadLetters first = new DeadLetters(workers, status);
           DeadLetters second = new DeadLetters(workers, status)) {
-        first.remove(_ -> true, _ -> true);
-        assertThatThrownBy(() -> second.remove(_ -> true, _ -> true))
+        first.remove(_ -> true);
+        assertThatThrownBy(() -> second.remove(_ -> true))
             .hasMessageContaining("removed concurrently");
       }
     }
   }
 
   @Test
-  void deadLetterThatDiffersFromSourceRecordIsOutdated(@TempDir Path directory) throws Exception {
+  void deadLetterThatDiffersFromSourceRecordIsOutdatedAndTheOtherIsSentOnce(@TempDir Path directory)
+      throws Exception {
     try (TestNode node = TestNode.start(directory, Map.of())) {
       try (KafkaProducer<String, String> producer = node.producer(Map.of())) {
         producer.send(new ProducerRecord<>("payments", "genuine")).get();
@@ -75,10 +78,17 @@ class DeadLettersTest {
                   "",
                   List.of(),
                   PipelineHealth.UNKNOWN))) {
-        Predicate<DeadLetterRecord> outdated = letters.outdated(_ -> true);
-        List<Boolean> verdicts = new ArrayList<>();
-        letters.forEach(letter -> verdicts.add(outdated.test(letter)));
-        assertThat(verdicts).containsExactly(false, true);
+        List<Result> results = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+          letters.send(
+              _ -> true,
+              new Redriver.Options(false, false, false),
+              new Output(),
+              (_, outcome) -> results.add(outcome.result()));
+        }
+        assertThat(results)
+            .containsExactly(
+                Result.SENT, Result.OUTDATED, Result.ALREADY_SENT, Result.ALREADY_SENT);
       }
     }
   }

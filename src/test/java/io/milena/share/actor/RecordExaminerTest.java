@@ -32,7 +32,8 @@ class RecordExaminerTest {
     examiner.update(config);
     var large = new SimpleRecord(new byte[RecordLimits.RECORD_BYTES_MAX + 1]);
 
-    try (BatchReader reader = BatchReader.open(Redrive.batchOf(List.of(large)).firstBatch())) {
+    try (BatchReader reader =
+        BatchReader.open(Redrive.batchOf(List.of(large), true).firstBatch())) {
       reader.advance();
       LogRecord job = reader.read();
 
