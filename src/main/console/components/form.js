@@ -81,15 +81,18 @@ function Dialog({ title, onClose, onSubmit, ...form }) {
 
 /**
  * A button that opens a {@link Form} in a dialog. If `onSubmit` returns a string, it is shown as a notification. `onOpen` is awaited first.
- * A read-only console shows the button only if `isReadOnly` is set.
+ * A read-only console shows the button only if `isReadOnly` is set. If a live update turns the button into another action, such as Pause into
+ * Resume, an open dialog keeps the action that the user chose.
  */
 export function Action({ label, variant, title = label, submit = label, onOpen, isReadOnly, ...form }) {
   const [isOpen, setOpen] = useState(false);
+  const chosen = useRef();
+  if (!isOpen || chosen.current.label === label) chosen.current = { label, dialog: { title, submit, ...form } };
   return (
     (isReadOnly || !session.read_only) &&
     html`
     <button class=${variant} onClick=${() => (onOpen ? onOpen().then(() => setOpen(true)) : setOpen(true))}>${label}</button>
-    ${isOpen && html`<${Dialog} title=${title} submit=${submit} ...${form} onClose=${() => setOpen(false)} />`}`
+    ${isOpen && html`<${Dialog} ...${chosen.current.dialog} onClose=${() => setOpen(false)} />`}`
   );
 }
 

@@ -27,17 +27,24 @@ const RESET = [
 ];
 
 function Reset({ resource, isQueue }) {
-  const reset = async ({ to, topic, partition }, dry_run) => {
-    if (partition && !topic) throw new Error('Specify the topic of this partition');
-    const selection = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
-    return (await requestJson('POST', `${resource}/offsets:reset`, { body: { to: withZone(to), dry_run, ...selection } })).offsets;
-  };
+  const reset = body => requestJson('POST', `${resource}/offsets:reset`, { body });
   const preview = {
-    run: fields => reset(fields, true),
-    show: rows => html`<${Table} label="New offsets" columns=${RESET} rows=${rows} id=${partitionName} />`,
+    run: async ({ to, topic, partition }) => {
+      if (partition && !topic) throw new Error('Specify the topic of this partition');
+      const selection = partition ? { partitions: [{ topic_name: topic, partition_id: Number(partition) }] } : topic && { topics: [topic] };
+      return reset({ to: withZone(to), dry_run: true, ...selection });
+    },
+    show: ({ offsets, time: at }) => html`
+      ${at && html`<p>The group continues with the first records at or after ${time(Date.parse(at))}.</p>`}
+      <${Table} label="New offsets" columns=${RESET} rows=${offsets} id=${partitionName} />`,
+  };
+  // The previewed offsets are sent, because a position such as -2m or latest has moved since.
+  const submit = async (_, previewed) => {
+    const offsets = previewed.offsets.map(({ topic_name, partition_id, offset }) => ({ topic_name, partition_id, offset }));
+    return `Reset ${count((await reset({ offsets })).offsets.length, 'offset')}`;
   };
   return html`
-    <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${async fields => `Reset ${count((await reset(fields, false)).length, 'offset')}`}>
+    <${Action} label="Reset offsets" isDangerous preview=${preview} onSubmit=${submit}>
       ${isQueue && html`<p>Every job from the new offset on runs again, even if it was completed.</p>`}
       <${Field} label="To" name="to" value="earliest" required hint="earliest, latest, an offset, or a time: -15m, -3d, 2026-01-31 12:00. The default time zone is ${ZONE}." />
       <div class="fields">

@@ -125,11 +125,16 @@ public final class DeliveryHeaders {
     if (text == null) {
       return 0;
     }
+    long ms;
     try {
-      return Math.max(1, isDigits(text) ? Long.parseLong(text) : instant(text).toEpochMilli());
+      ms = isDigits(text) ? Long.parseLong(text) : instant(text).toEpochMilli();
     } catch (IllegalArgumentException | ArithmeticException _) {
       throw invalid(name, TIME_FORMAT);
     }
+    if (isDigits(text) && TimeText.looksLikeSeconds(ms)) {
+      throw invalid(name, "epoch milliseconds, but seems to be in seconds");
+    }
+    return Math.max(1, ms);
   }
 
   private static Instant instant(String text) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.cli.schemas.Decoding;
+import io.milena.cli.topics.TopicsCommand;
 import io.milena.network.WireClient;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
@@ -13,8 +14,10 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -32,6 +35,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
 
 /** Tests the output and exit codes of the CLI against a running node. */
 @Timeout(120)
@@ -286,6 +291,41 @@ class CliOnNodeTest {
     assertThat(printed(0, "cluster config --all"))
         .contains("log.retention.bytes=5000000000 (set for all nodes)");
     printed(ExitCode.NOT_FOUND, "cluster config --node 9");
+  }
+
+  /** A terminal on which records arrive while the user reads the question. */
+  @Command
+  private record Terminal(String reply, List<String> questions, Runnable arrival)
+      implements RootCommand {
+    @Override
+    public CommandLine newCommandLine() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Optional<String> prompt(String text) {
+      questions.add(text);
+      arrival.run();
+      return Optional.of(reply);
+    }
+  }
+
+  @Test
+  void onlyTheRecordsThatTheUserConfirmedAreDeleted() {
+    printed(0, "topics create prompted --partitions 1");
+    printed(0, "produce prompted LINES");
+    List<String> questions = new ArrayList<>();
+    for (String reply : List.of("", "y")) {
+      new CommandLine(new Terminal(reply, questions, () -> printed(0, "produce prompted LINES")))
+          .addSubcommand(TopicsCommand.class)
+          .execute(
+              ("topics delete-records prompted --before 2100-01-01 --execute -b "
+                      + node.bootstrap())
+                  .split(" "));
+    }
+
+    assertThat(questions.getLast()).contains("6 offset(s)", "before 2100-01-01T00:00:00Z");
+    assertThat(printed(0, "topics delete-records prompted --before latest")).contains("0 6 9 3");
   }
 
   @Test

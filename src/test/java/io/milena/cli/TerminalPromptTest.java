@@ -33,7 +33,6 @@ class TerminalPromptTest {
   @ValueSource(
       strings = {
         "topics delete t",
-        "topics delete-records t --before latest --execute",
         "groups delete g",
         "users delete u",
         "schemas delete s",

@@ -136,14 +136,17 @@ class OperationsTest {
       textBlock =
           """
           consumer | t-0=5 t-1=3 |       | earliest                | t-0:5>2 t-1:3>0
-          consumer | t-0=5       |       | latest                  | t-0:5>10
+          consumer | t-0=5       |       | latest                  | t-0:5>10 t-1:null>5
           consumer | t-0=5       | t     | 4                       | t-0:5>4 t-1:null>4
           consumer | t-0=5 t-1=3 | t:1   | 1                       | t-1:3>1
           consumer | t-0=5       | t     | 7                       | t-0:5>7 t-1:null>5(7)
-          consumer | t-0=5       |       | 0                       | t-0:5>2(0)
+          consumer | t-0=5       |       | 0                       | t-0:5>2(0) t-1:null>0
           consumer | t-0=5       | t     | -6                      | t-0:5>4 t-1:null>0
           consumer | t-0=5       | t     | timestamp:4000000000006 | t-0:5>6 t-1:null>5
-          consumer | t-0=5       |       | -15m                    | t-0:5>2
+          consumer | t-0=5       |       | -15m                    | t-0:5>2 t-1:null>0
+          consumer | t-0=5       |       | -3M                     | invalid: M may mean months
+          consumer | t-0=5       |       | timestamp:1769860800    | invalid: timestamp:1769860800000
+          consumer | t-0=5       |       | 1769860800              | invalid: timestamp:1769860800000
           consumer | t-0=5       |       | 4000000000006           | invalid: timestamp:4000000000006
           consumer | t-0=5       |       | soon                    | invalid: 'soon' is not a valid start position
           consumer | t-0=5 t-1=3 | t     | by -1                   | t-0:5>4 t-1:3>2
@@ -176,6 +179,29 @@ class OperationsTest {
           .forEach(change -> stored.putAll(offsets(change.group(1) + "=" + change.group(2))));
       assertThat(stored(isShare, group)).as("after %s", edge).isEqualTo(stored);
     }
+  }
+
+  @Test
+  void resetAppliesTheOffsetsOfItsPreviewOrNothing() throws Exception {
+    String group = group(false, "t-0=5");
+    String path = groups + group + "/offsets:reset";
+    ObjectNode preview =
+        (ObjectNode)
+            Responses.JSON.readTree(
+                post(
+                    path,
+                    Responses.object().put("to", "timestamp:4000000000006").put("dry_run", true),
+                    JsonNode::toString));
+    assertThat(preview.path("time").asText()).isEqualTo("2096-10-02T07:06:40.006Z");
+    preview.retain("offsets");
+
+    ObjectNode deleted = preview.deepCopy();
+    ((ObjectNode) deleted.at("/offsets/0")).put("offset", 1);
+    assertThat(post(path, deleted, JsonNode::toString)).contains("nothing was reset");
+    assertThat(stored(false, group)).isEqualTo(offsets("t-0=5"));
+
+    post(path, preview, JsonNode::toString);
+    assertThat(stored(false, group)).isEqualTo(offsets("t-0=6 t-1=5"));
   }
 
   private static String reset(

@@ -50,6 +50,8 @@ class DeliveryHeadersTest {
   @ParameterizedTest
   @CsvSource({
     "deliver-at=tomorrow, deliver-at is invalid",
+    "deliver-at=1769860800, seems to be in seconds",
+    "expires-at=1769860800, seems to be in seconds",
     "deliver-after-ms=-1, deliver-after-ms is invalid",
     "expires-at=99999999999999999999, expires-at is invalid",
     "deliver-after-ms=999999999999, share.delay.max.ms",

@@ -4,6 +4,7 @@ import static org.apache.kafka.common.requests.ListOffsetsRequest.EARLIEST_TIMES
 import static org.apache.kafka.common.requests.ListOffsetsRequest.LATEST_TIMESTAMP;
 
 import io.milena.common.PartitionOrder;
+import io.milena.common.notation.InputException;
 import io.milena.common.notation.StartOffset;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * a dry run. An offset outside its partition is replaced by the closest valid one. If the offset of
  * any partition cannot be determined, nothing is changed.
  *
- * @param selection the partitions to reset, or null for all in which the group has an offset
+ * @param selection the partitions to reset, or null for all partitions of the topics in which the
+ *     group has an offset. A shift then omits the partitions without one.
  */
 public record GroupOffsetReset(
     String group, Target target, @Nullable List<Selection> selection, boolean isDryRun) {
@@ -37,6 +39,9 @@ public record GroupOffsetReset(
 
   /** A positive or negative shift from the current offsets, which every partition must have. */
   public record Shift(long by) implements Target {}
+
+  /** The offsets of an earlier dry run, which are applied exactly or not at all. */
+  public record Exactly(Map<TopicPartition, Long> offsets) implements Target {}
 
   /** One partition of a topic, or all its partitions if {@code partition} is null. */
   public record Selection(String topic, @Nullable Integer partition) {}
@@ -103,8 +108,14 @@ public record GroupOffsetReset(
 
   private Set<TopicPartition> partitions(GroupAccess access, Map<TopicPartition, Long> before) {
     Set<TopicPartition> partitions = new TreeSet<>(PartitionOrder.BY_TOPIC);
-    if (selection == null) {
+    if (selection == null && target instanceof Shift) {
       partitions.addAll(access.withoutDeletedTopics(before).keySet());
+    } else if (selection == null) {
+      access.withoutDeletedTopics(before).keySet().stream()
+          .map(TopicPartition::topic)
+          .distinct()
+          .forEach(topic ->
+              partitions.addAll(resolve(new Selection(topic, null), access.partitionCount(topic))));
     } else {
       selection.forEach(
           each -> partitions.addAll(resolve(each, access.partitionCount(each.topic()))));
@@ -156,10 +167,22 @@ public record GroupOffsetReset(
             case To(StartOffset position) ->
                 position.wanted(start, end, atTime.getOrDefault(partition, -1L));
             case Shift(long by) -> shifted(partition, before.get(partition), by);
+            case Exactly(var offsets) -> existing(partition, offsets, start, end);
           };
       changes.add(new Change(partition, before.get(partition), requested, start, end));
     }
     return changes;
+  }
+
+  private static long existing(
+      TopicPartition partition, Map<TopicPartition, Long> offsets, long start, long end) {
+    long offset = offsets.getOrDefault(partition, -1L);
+    if (offset < start || offset > end) {
+      throw new InputException(
+          "%s now has the offsets %d to %d, and not %d, so nothing was reset: preview the reset again"
+              .formatted(partition, start, end, offset));
+    }
+    return offset;
   }
 
   private long shifted(TopicPartition partition, @Nullable Long offset, long by) {

@@ -53,7 +53,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
 
   @Option(
       names = "--all-topics",
-      description = "All partitions for which the group has committed offsets.")
+      description = "All partitions of the topics for which the group has committed offsets.")
   private boolean isAllTopics;
 
   @Option(
@@ -143,11 +143,17 @@ final class ResetOffsetsCommand implements Callable<Integer> {
                     change.after()));
       }
     }
-    var report = Output.object().put("group", group).put("executed", isExecuted);
+    String time = position == null ? null : position.time();
+    var report = Output.object().put("group", group).put("executed", isExecuted).put("time", time);
     report.set("partitions", rows);
     output.either(table, report);
+    if (time != null) {
+      output.note("the new offsets are those of the first records at or after " + time);
+    }
     if (!isExecuted) {
-      output.note("dry run: add --execute to reset the offsets");
+      output.note(
+          "dry run: add --execute to reset the offsets"
+              + (time == null ? "" : ", and use '--to " + time + "' for exactly this time"));
     }
   }
 }

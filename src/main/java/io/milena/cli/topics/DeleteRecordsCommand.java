@@ -72,9 +72,6 @@ final class DeleteRecordsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (isExecuted) {
-      prompt.confirm("Delete these records of %s? This cannot be undone.".formatted(topic));
-    }
     try (Admin admin = connection.admin()) {
       List<TopicPartition> partitions = partitions(admin);
       GroupAccess access = new AdminGroupAccess(connection, admin, output);
@@ -91,6 +88,10 @@ final class DeleteRecordsCommand implements Callable<Integer> {
               position instanceof StartOffset.AtTime(long ms)
                   ? access.offsets(partitions, ms)
                   : Map.of());
+      if (isExecuted) {
+        // The offsets are fixed first, so that records that arrive during the prompt are kept.
+        prompt.confirm(question(partitions, starts, targets));
+      }
       Map<TopicPartition, CliException> failures = isExecuted ? delete(admin, targets) : Map.of();
       print(
           partitions.stream().filter(each -> !failures.containsKey(each)).toList(),
@@ -110,6 +111,22 @@ final class DeleteRecordsCommand implements Callable<Integer> {
       }
     }
     return ExitCode.OK;
+  }
+
+  private String question(
+      List<TopicPartition> partitions,
+      Map<TopicPartition, Long> starts,
+      Map<TopicPartition, Long> targets) {
+    long count =
+        partitions.stream()
+            .mapToLong(each -> targets.getOrDefault(each, 0L) - starts.getOrDefault(each, 0L))
+            .sum();
+    return "Delete %d offset(s) in %d partition(s) of %s%s? This cannot be undone."
+        .formatted(
+            count,
+            partitions.size(),
+            topic,
+            position.time() == null ? "" : ", before " + position.time());
   }
 
   private List<TopicPartition> partitions(Admin admin) {
@@ -164,7 +181,9 @@ final class DeleteRecordsCommand implements Callable<Integer> {
       Map<TopicPartition, Long> starts,
       Map<TopicPartition, Long> targets) {
     Table table = new Table("PARTITION", "OLD START", "NEW START", "OFFSETS");
-    ObjectNode report = Output.object().put("topic", topic).put("executed", isExecuted);
+    String time = position.time();
+    ObjectNode report =
+        Output.object().put("topic", topic).put("executed", isExecuted).put("time", time);
     ArrayNode rows = report.putArray("partitions");
     for (TopicPartition each : partitions) {
       long before = starts.getOrDefault(each, 0L);
@@ -173,8 +192,13 @@ final class DeleteRecordsCommand implements Callable<Integer> {
       rows.addObject().put("partition", each.partition()).put("before", before).put("after", after);
     }
     output.either(table, report);
+    if (time != null) {
+      output.note("each partition keeps its records from the first one at or after " + time);
+    }
     if (!isExecuted) {
-      output.note("dry run: add --execute to delete the records");
+      output.note(
+          "dry run: add --execute to delete the records"
+              + (time == null ? "" : ", and use '--before " + time + "' for exactly this time"));
     }
   }
 }

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A user-specified position in a topic's partitions. {@code consume}, {@code groups reset-offsets},
@@ -36,8 +37,8 @@ public sealed interface StartOffset {
   /** The prefix of a time. Epoch milliseconds require it, because a bare number is an offset. */
   String TIMESTAMP = "timestamp:";
 
-  /** The value from which an out-of-range offset is assumed to be a timestamp (1973 or later). */
-  long TIMESTAMP_MIN_MS = 100_000_000_000L;
+  /** The value from which an out-of-range offset is assumed to be a timestamp, in any unit. */
+  long TIMESTAMP_MIN_MS = TimeText.SECONDS_MIN;
 
   /** The log start offset. */
   record Earliest() implements StartOffset {}
@@ -58,24 +59,25 @@ public sealed interface StartOffset {
    * Parses a position.
    *
    * @param nowMs the reference time for relative times such as {@code -15m}
-   * @throws InputException if the text does not match {@link #SYNTAX}
+   * @throws InputException if the text does not match {@link #SYNTAX}, or is an ambiguous time
    */
   static StartOffset parse(String text, long nowMs) {
-    String word = text.strip().toLowerCase(Locale.ROOT);
+    String typed = text.strip();
+    String word = typed.toLowerCase(Locale.ROOT);
     try {
       return switch (word) {
         case "earliest", "beginning", "start" -> new Earliest();
         case "latest", "end" -> new Latest();
         default ->
             word.startsWith(TIMESTAMP)
-                ? new AtTime(TimeText.parse(word.substring(TIMESTAMP.length()), nowMs, true))
+                ? new AtTime(TimeText.parse(typed.substring(TIMESTAMP.length()), nowMs, true))
                 : word.matches("-\\d+")
                     ? new BeforeEnd(Long.parseLong(word.substring(1)))
                     : word.matches("\\d+")
                         ? new At(Long.parseLong(word))
-                        : new AtTime(TimeText.parse(word, nowMs, false));
+                        : new AtTime(TimeText.parse(typed, nowMs, false));
       };
-    } catch (IllegalArgumentException | InputException _) {
+    } catch (IllegalArgumentException _) {
       throw new InputException(
           "'%s' is not a valid start position: specify %s".formatted(Excerpts.of(text), SYNTAX));
     }
@@ -99,9 +101,14 @@ public sealed interface StartOffset {
                   offset,
                   Collections.max(reached),
                   TIMESTAMP,
-                  offset,
-                  Instant.ofEpochMilli(offset)));
+                  TimeText.probableMs(offset),
+                  Instant.ofEpochMilli(TimeText.probableMs(offset))));
     }
+  }
+
+  /** Returns the time of this position in ISO 8601, or null if it is not a time. */
+  default @Nullable String time() {
+    return this instanceof AtTime(long ms) ? Instant.ofEpochMilli(ms).toString() : null;
   }
 
   /**

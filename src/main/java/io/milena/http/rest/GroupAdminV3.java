@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.broker.operations.GroupOffsetReset;
 import io.milena.broker.operations.GroupOffsetReset.Selection;
+import io.milena.common.PartitionOrder;
 import io.milena.common.notation.StartOffset;
 import io.milena.http.Blocking;
 import io.milena.http.Bodies;
@@ -19,7 +20,11 @@ import io.milena.http.group.Groups;
 import io.milena.http.group.NodeGroupAccess;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
@@ -66,10 +71,24 @@ public final class GroupAdminV3 {
                 target(body),
                 selection(exchange.client(), body),
                 body.path("dry_run").asBoolean()))
-        .thenCompose(reset -> Blocking.run(() -> response(group, reset.run(access))));
+        .thenCompose(reset -> Blocking.run(() -> response(reset, reset.run(access))));
   }
 
   private GroupOffsetReset.Target target(JsonNode body) {
+    if (body.has("offsets")) {
+      if (Stream.of("to", "shift_by", "topics", "partitions").anyMatch(body::has)) {
+        throw HttpFailure.badRequest(
+            "offsets cannot be combined with to, shift_by, topics or partitions");
+      }
+      Map<TopicPartition, Long> offsets = new TreeMap<>(PartitionOrder.BY_TOPIC);
+      for (JsonNode each : body.path("offsets")) {
+        offsets.put(
+            new TopicPartition(
+                each.path("topic_name").asText(), each.path("partition_id").asInt(-1)),
+            each.path("offset").asLong(-1));
+      }
+      return new GroupOffsetReset.Exactly(offsets);
+    }
     if (body.has("to") == body.has("shift_by")) {
       throw HttpFailure.badRequest(
           "specify either a position, {\"to\": \"earliest\"}, or a shift, {\"shift_by\": -100}");
@@ -80,21 +99,27 @@ public final class GroupAdminV3 {
         : new GroupOffsetReset.Shift(body.path("shift_by").asLong());
   }
 
-  /** Returns the requested partitions, or null for all those with committed offsets. */
+  /**
+   * Returns the requested partitions, or null for all those of the topics with committed offsets.
+   */
   private static @Nullable List<Selection> selection(Client client, JsonNode body) {
     List<Selection> selection = new ArrayList<>();
     body.path("topics").forEach(name -> selection.add(new Selection(name.asText(), null)));
-    for (JsonNode each : body.path("partitions")) {
+    for (JsonNode each : body.path(body.has("offsets") ? "offsets" : "partitions")) {
       selection.add(
           new Selection(each.path("topic_name").asText(), each.path("partition_id").asInt(-1)));
     }
     // This precedes the lookup of the topics, which would reveal whether they exist.
     selection.forEach(each -> client.require(AclOperation.READ, ResourceType.TOPIC, each.topic()));
-    return body.has("topics") || body.has("partitions") ? selection : null;
+    return Stream.of("topics", "partitions", "offsets").anyMatch(body::has) ? selection : null;
   }
 
-  private static HttpResponse response(String group, List<GroupOffsetReset.Change> changes) {
-    ObjectNode response = Responses.object().put("consumer_group_id", group);
+  private static HttpResponse response(
+      GroupOffsetReset reset, List<GroupOffsetReset.Change> changes) {
+    ObjectNode response = Responses.object().put("consumer_group_id", reset.group());
+    if (reset.target() instanceof GroupOffsetReset.To(StartOffset.AtTime position)) {
+      response.put("time", position.time());
+    }
     ArrayNode rows = response.putArray("offsets");
     for (GroupOffsetReset.Change change : changes) {
       ObjectNode row =

@@ -39,6 +39,7 @@ class StartOffsetTest {
     "-15m, 2026-11-21T11:45:00Z",
     "-250ms, 2026-11-21T11:59:59.750Z",
     "-7d, 2026-11-14T12:00:00Z",
+    "-1D2H3MIN, 2026-11-20T09:57:00Z",
     // Times before the epoch are clamped to it, because negative timestamps have special meanings
     // in ListOffsets.
     "1969-12-31, 1970-01-01T00:00:00Z",
@@ -79,6 +80,20 @@ class StartOffsetTest {
         .isInstanceOf(InputException.class)
         .hasMessageContaining("'" + text + "'")
         .hasMessageContaining(StartOffset.SYNTAX);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-3M, M may mean months",
+    "timestamp:-1M15d, M may mean months",
+    "timestamp:1769860800, timestamp:1769860800000",
+    "timestamp:1769860800000000, 2026-01-31T12:00:00Z",
+    "timestamp:1769860800000000000, 2026-01-31T12:00:00Z"
+  })
+  void rejectsAmbiguousTimeAndSuggestsWhatWasMeant(String text, String advice) {
+    assertThatThrownBy(() -> parse(text))
+        .isInstanceOf(InputException.class)
+        .hasMessageContaining(advice);
   }
 
   @Test
