@@ -24,6 +24,8 @@ export class Search {
   unsearched = 0;
   /** The partitions that were not searched because they had no leader. */
   unavailablePartitions = [];
+  /** Why conditions of the filter could not be applied to some of the searched records. */
+  incomparable = [];
   failure = null;
   #end = null;
   #absentFields = null;
@@ -111,7 +113,8 @@ export class Search {
     const page = await (position?.length > HEADER_MAX
       ? requestJson('POST', '/records:search', { ...options, body: { position } })
       : requestJson('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } }));
-    const { absent_fields = [] } = page;
+    const { absent_fields = [], incomparable = [] } = page;
+    this.incomparable = [...new Set([...this.incomparable, ...incomparable])];
     this.#absentFields = (this.#absentFields ?? absent_fields).filter(field => absent_fields.includes(field));
     return page;
   }

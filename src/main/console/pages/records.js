@@ -133,6 +133,7 @@ function SearchResults({ topic, criteria, query, view }) {
     <${Failure} of=${search.failure} />
     <${UnavailablePartitions} of=${unavailablePartitions} />
     ${search.searched > 0 && absentFields.map(field => html`<p class="notice warning" role="status">No searched record has the field <code>${field}</code>.</p>`)}
+    ${search.incomparable.map(reason => html`<p class="notice warning" role="status">Records were left out, because ${reason}.</p>`)}
     ${
       records.length > 0 &&
       html`

@@ -18,6 +18,8 @@ public enum FailureCause {
   INVALID_HEADER,
   /** The group's settings depend on a part of the record that is too large to be read. */
   TOO_LARGE,
+  /** The group's filter cannot be applied to the record. */
+  FILTER_ERROR,
   /** Retention or DeleteRecords removed the record before it was processed. */
   DELETED,
   /** The record failed under a leader of a release that did not store causes. */

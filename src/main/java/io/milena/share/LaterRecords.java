@@ -24,7 +24,7 @@ final class LaterRecords {
   private final NavigableMap<Long, List<Letter>> unread = new TreeMap<>();
 
   /** The hash of the key of each letter whose record was found, or 0 if it has no key. */
-  private final Map<Letter, Long> found = new IdentityHashMap<>();
+  private final IdentityHashMap<Letter, Long> found = new IdentityHashMap<>();
 
   /** The latest offset of each of those keys. Equal hashes can only hold back a letter. */
   private final Map<Long, Long> latest = new HashMap<>();
@@ -72,7 +72,7 @@ final class LaterRecords {
     }
     unread.headMap(record.offset(), true).clear();
     // The copy of a job that failed in another group too is no news to this one.
-    if (group.isEmpty() || !Redrive.isForOtherGroup(record.headers(), group)) {
+    if (group.isEmpty() || !Redrive.isForOtherGroup(record.headers().get(), group)) {
       latest.replace(hash, record.offset());
     }
     return needsMore();

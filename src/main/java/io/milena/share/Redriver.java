@@ -104,7 +104,7 @@ public final class Redriver {
   public record Stored(
       long offset,
       @Nullable ByteBuffer key,
-      Header[] headers,
+      Supplier<Header[]> headers,
       Supplier<@Nullable ByteBuffer> value) {}
 
   /**
@@ -168,10 +168,10 @@ public final class Redriver {
   /** The letters that have no outcome and are not in the batch, in the order of their records. */
   private final Deque<Letter> waiting = new ArrayDeque<>();
 
-  private final Map<Letter, Outcome> outcomes;
+  private final IdentityHashMap<Letter, Outcome> outcomes;
 
   /** The further letters of a record, each with the one that is sent for it. */
-  private final Map<Letter, Letter> duplicates = new IdentityHashMap<>();
+  private final IdentityHashMap<Letter, Letter> duplicates = new IdentityHashMap<>();
 
   private final List<Letter> batch = new ArrayList<>();
   private final List<SimpleRecord> copies = new ArrayList<>();
@@ -186,7 +186,7 @@ public final class Redriver {
       Origin origin,
       Options options,
       long nowMs,
-      Map<Letter, Outcome> outcomes) {
+      IdentityHashMap<Letter, Outcome> outcomes) {
     this.partitions = partitions;
     this.origin = origin;
     this.options = options;
@@ -201,7 +201,7 @@ public final class Redriver {
    */
   public static List<Outcome> resend(
       List<Letter> letters, Partitions partitions, Options options, long nowMs) {
-    Map<Letter, Outcome> outcomes = new IdentityHashMap<>();
+    IdentityHashMap<Letter, Outcome> outcomes = new IdentityHashMap<>();
     Map<String, Set<TopicPartition>> consumedByGroup = new HashMap<>();
     byOrigin(letters)
         .forEach((origin, own) ->
@@ -211,7 +211,7 @@ public final class Redriver {
 
   /** Returns for each letter whether it has been sent back, or empty if that is unknown. */
   public static List<Optional<ResendState>> states(List<Letter> letters, Partitions partitions) {
-    Map<Letter, ResendState> states = new IdentityHashMap<>();
+    IdentityHashMap<Letter, ResendState> states = new IdentityHashMap<>();
     byOrigin(letters)
         .forEach((origin, own) -> {
           try {

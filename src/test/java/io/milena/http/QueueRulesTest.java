@@ -209,6 +209,24 @@ class QueueRulesTest {
     assertThat(values(worker.take(2))).containsExactly("v2", "v1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "key"})
+  void jobThatTheFilterCannotTestBecomesADeadLetter(String order) throws Exception {
+    String name = "untestable-" + order;
+    TestWorker worker = queue(name, "share.filter", "field.n > 1", "share.order", order);
+    send(worker, "\0\0\0\0\1\4", "{\"n\": 1}", "{\"n\": \"soon\"}", "{\"n\": 2}");
+
+    assertThat(values(worker.take(1))).containsExactly("{\"n\": 2}");
+
+    Await.until(
+        () -> groups("describe", name).contains("2 dead-lettered, 0 discarded, 1 filtered"),
+        "the counts");
+    assertThat(groups("dead-letters", name, "-O", "json"))
+        .contains("filter-error", "not a JSON object", "n is not a number");
+    assertThat(http.get("/records?field=n%3E1&topic=" + name).body())
+        .contains("\"incomparable\":[\"the field n is not a number");
+  }
+
   private static JsonNode awaitLetter(String topic) throws Exception {
     String path = "/records?topic=" + topic;
     Await.until(() -> http.get(path).body().contains("__dlq.errors.cause"), "a dead letter");

@@ -92,7 +92,7 @@ class RedriverTest {
       originals
           .tailMap(from)
           .forEach((offset, it) ->
-              reader.test(new Redriver.Stored(offset, it.key(), it.headers(), it::value)));
+              reader.test(new Redriver.Stored(offset, it.key(), it::headers, it::value)));
       return originals.isEmpty() ? from : originals.lastKey() + 1;
     }
 

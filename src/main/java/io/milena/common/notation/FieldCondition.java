@@ -84,17 +84,61 @@ public record FieldCondition(
     }
   }
 
-  /** Checks a value without building a tree, and stops reading at the first match. */
+  /** The result of testing a value, from the weakest to the strongest. */
+  public enum Verdict {
+    /** The field is missing, null or different. */
+    NO_MATCH,
+    /** The value is not a JSON object or array, so its fields cannot be read. */
+    NOT_JSON,
+    /** The field cannot be ordered against the operand, as a date cannot against a number. */
+    INCOMPARABLE,
+    MATCH;
+
+    private static Verdict of(boolean isMatch) {
+      return isMatch ? MATCH : NO_MATCH;
+    }
+
+    private Verdict or(Verdict other) {
+      return compareTo(other) >= 0 ? this : other;
+    }
+  }
+
+  /** Returns whether the {@link #test} of a value is a match. */
   public boolean matches(@Nullable ByteBuffer value) {
-    if (value == null) {
-      return false;
+    return test(value) == Verdict.MATCH;
+  }
+
+  /** Checks a value without building a tree, and stops reading at the first match. */
+  public Verdict test(@Nullable ByteBuffer value) {
+    if (value == null || !value.hasRemaining()) {
+      return Verdict.NO_MATCH;
     }
     try (JsonParser json =
         StrictJson.factoryFor(JSON, value.remaining()).createParser(Utils.toArray(value))) {
-      return json.nextToken() != null && matches(json, path.isEmpty() ? 1 : 0);
+      JsonToken first = json.nextToken();
+      // A few bytes of a binary format can happen to be a JSON number.
+      if (first == null
+          || !(path.isEmpty() || first.isStructStart() || first == JsonToken.VALUE_NULL)) {
+        return Verdict.NOT_JSON;
+      }
+      return test(json, path.isEmpty() ? 1 : 0);
     } catch (IOException _) {
-      return false; // A value that is not JSON has no fields.
+      return Verdict.NOT_JSON;
     }
+  }
+
+  /** Returns whether the operator is one that can make a field {@link Verdict#INCOMPARABLE}. */
+  public boolean isOrdering() {
+    return operator != Operator.EXISTS
+        && operator != Operator.EQUAL
+        && operator != Operator.NOT_EQUAL;
+  }
+
+  /** Explains {@link Verdict#INCOMPARABLE}, without quoting the record. */
+  public String whyIncomparable() {
+    String kind = number != null ? "a number" : time != null ? "a date or time" : "text";
+    return "the field %s is not %s, so it cannot be compared with %s"
+        .formatted(Excerpts.of(path), kind, Excerpts.of(text));
   }
 
   /** Returns the same condition on another path. */
@@ -114,7 +158,7 @@ public record FieldCondition(
   public @Nullable ByteBuffer find(@Nullable ByteBuffer value) {
     byte[] bytes = value == null ? new byte[0] : Utils.toArray(value);
     try (JsonParser json = StrictJson.parser(bytes)) {
-      return json.nextToken() != null && matches(json, path.isEmpty() ? 1 : 0)
+      return json.nextToken() != null && test(json, path.isEmpty() ? 1 : 0) == Verdict.MATCH
           ? StrictJson.raw(json, bytes)
           : null;
     } catch (IOException | InputException _) {
@@ -126,34 +170,38 @@ public record FieldCondition(
    * @param json positioned at a value; at its end afterwards, unless the condition matches
    * @param at index in the path of the next name; beyond the path once the field is reached
    */
-  private boolean matches(JsonParser json, int at) throws IOException {
+  private Verdict test(JsonParser json, int at) throws IOException {
     boolean isReached = at > path.length();
     JsonToken token = json.currentToken();
     boolean isNotNull = operator == Operator.NOT_EQUAL && text.equals("null");
     if (isReached && (operator == Operator.EXISTS || (isNotNull && token.isStructStart()))) {
-      return true;
+      return Verdict.MATCH;
     }
+    Verdict verdict = Verdict.NO_MATCH;
     if (token == JsonToken.START_OBJECT) {
       for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
         json.nextToken();
         int next = after(name, at);
         if (next == at) {
           json.skipChildren();
-        } else if (matches(json, next)) {
-          return true;
+          continue;
+        }
+        verdict = verdict.or(test(json, next));
+        if (verdict == Verdict.MATCH) {
+          return verdict;
         }
       }
-      return false;
+      return isReached && isOrdering() ? Verdict.INCOMPARABLE : verdict;
     }
     if (token == JsonToken.START_ARRAY) {
-      for (int index = 0; json.nextToken() != JsonToken.END_ARRAY; index++) {
-        if (matches(json, after(Integer.toString(index), at))) {
-          return true;
-        }
+      for (int index = 0;
+          verdict != Verdict.MATCH && json.nextToken() != JsonToken.END_ARRAY;
+          index++) {
+        verdict = verdict.or(test(json, after(Integer.toString(index), at)));
       }
-      return false;
+      return verdict;
     }
-    return isReached && compare(token, json.getText());
+    return isReached ? compare(token, json.getText()) : verdict;
   }
 
   /**
@@ -166,25 +214,28 @@ public record FieldCondition(
         : at;
   }
 
-  private boolean compare(JsonToken token, String present) {
+  private Verdict compare(JsonToken token, String present) {
     if (pattern != null) {
-      return pattern.test(present);
+      return Verdict.of(pattern.test(present));
     }
     if (operator == Operator.EQUAL || operator == Operator.NOT_EQUAL) {
       // The string "007" is not the number 7, so only ordering treats strings as numbers.
       boolean isByValue = token.isNumeric() || time != null;
       boolean isEqual =
           present.equals(text) || (isByValue && Integer.valueOf(0).equals(order(token, present)));
-      return isEqual == (operator == Operator.EQUAL);
+      return Verdict.of(isEqual == (operator == Operator.EQUAL));
     }
     Integer order = order(token, present);
-    return order != null
-        && switch (operator) {
+    if (order == null) {
+      return token == JsonToken.VALUE_NULL ? Verdict.NO_MATCH : Verdict.INCOMPARABLE;
+    }
+    return Verdict.of(
+        switch (operator) {
           case LESS -> order < 0;
           case AT_MOST -> order <= 0;
           case GREATER -> order > 0;
           default -> order >= 0;
-        };
+        });
   }
 
   /** Compares the field with the operand; returns null if they are not comparable. */

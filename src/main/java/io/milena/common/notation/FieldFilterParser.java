@@ -110,8 +110,7 @@ public final class FieldFilterParser {
       throw invalid("'or', wildcards and lists are not supported; quote a literal value");
     }
     FieldCondition condition = new FieldCondition(path, operator, value);
-    boolean isOrdering = operator != Operator.EQUAL && operator != Operator.NOT_EQUAL;
-    if (isOrdering && condition.number() == null && condition.time() == null) {
+    if (condition.isOrdering() && condition.number() == null && condition.time() == null) {
       throw invalid(
           "'" + Excerpts.of(value) + "' is neither a number nor a date; quote it to compare text");
     }

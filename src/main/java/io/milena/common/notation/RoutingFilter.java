@@ -74,10 +74,31 @@ public final class RoutingFilter {
     return new RoutingFilter(alternatives);
   }
 
-  /** Returns whether all conditions of at least one alternative hold for the record. */
+  /**
+   * Returns whether all conditions of at least one alternative hold for the record.
+   *
+   * @throws InputException if that depends on a condition that cannot be applied to the record
+   */
   public boolean matches(Record record) {
-    return alternatives.stream()
-        .anyMatch(conditions -> conditions.stream().allMatch(each -> each.test(record)));
+    return anyIs(true, alternatives, all -> !anyIs(false, all, each -> each.test(record)));
+  }
+
+  /** Returns whether a test has a result for any item, which outweighs failures for the others. */
+  private static <T> boolean anyIs(boolean result, List<T> items, Predicate<T> test) {
+    InputException undecided = null;
+    for (T item : items) {
+      try {
+        if (test.test(item) == result) {
+          return true;
+        }
+      } catch (InputException inapplicable) {
+        undecided = inapplicable;
+      }
+    }
+    if (undecided != null) {
+      throw undecided;
+    }
+    return false;
   }
 
   private static Predicate<Record> condition(Matcher parts) {
@@ -86,7 +107,16 @@ public final class RoutingFilter {
     String path = parts.group("path");
     if (path != null) {
       FieldCondition field = fieldCondition(path, operator, value);
-      return record -> field.matches(record.value());
+      return record ->
+          switch (field.test(record.value())) {
+            case MATCH -> true;
+            case NO_MATCH -> false;
+            case INCOMPARABLE -> throw new InputException(field.whyIncomparable());
+            case NOT_JSON ->
+                throw new InputException(
+                    "the value is not a JSON object, so it has no field "
+                        + Excerpts.of(field.path()));
+          };
     }
     Predicate<String> isAccepted = operator == null ? _ -> true : comparison(operator, value);
     String header = parts.group("header");

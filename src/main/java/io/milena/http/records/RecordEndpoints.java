@@ -30,9 +30,11 @@ import io.milena.metadata.image.TopicImage;
 import io.milena.storage.batch.OversizedRecordException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -235,8 +237,12 @@ public final class RecordEndpoints {
       long all = scans.stream().mapToLong(Scan::remaining).sum();
       ObjectNode response = Responses.object();
       List<FieldCondition> absent = new ArrayList<>(filter.requiredFields());
+      Set<String> incomparable = new LinkedHashSet<>();
       List<byte[]> records =
-          new Search(scans, record -> accepts(record, decoding, absent), clock::monotonicNanos)
+          new Search(
+                  scans,
+                  record -> accepts(record, decoding, absent, incomparable),
+                  clock::monotonicNanos)
               .page(
                   limit,
                   (partition, record) ->
@@ -259,6 +265,9 @@ public final class RecordEndpoints {
       if (!absent.isEmpty()) {
         absent.stream().map(FieldCondition::path).forEach(response.putArray("absent_fields")::add);
       }
+      if (!incomparable.isEmpty()) {
+        incomparable.forEach(response.putArray("incomparable")::add);
+      }
       ArrayNode leftOut = response.putArray("unavailable_partitions");
       requested.stream()
           .filter(each -> !ends.containsKey(each))
@@ -269,12 +278,19 @@ public final class RecordEndpoints {
           .addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
 
-    /** Tests a record, and removes the fields that it has from {@code absent}. */
-    private boolean accepts(Record record, Decoding decoding, List<FieldCondition> absent) {
+    /**
+     * Tests a record, removes the fields that it has from {@code absent}, and adds the comparisons
+     * that fail for it to {@code incomparable}.
+     */
+    private boolean accepts(
+        Record record, Decoding decoding, List<FieldCondition> absent, Set<String> incomparable) {
       try (var _ = Rendering.reserve(record.sizeInBytes(), decoding.usesSchemas())) {
         DecodedRecord shown = decoding.show(record);
         try {
           absent.removeIf(shown::matches);
+          filter.orderings().stream()
+              .filter(shown::isIncomparable)
+              .forEach(each -> incomparable.add(each.whyIncomparable()));
         } catch (OversizedRecordException _) {
           absent.clear(); // The record may have any field.
         }

@@ -68,6 +68,11 @@ public final class DecodedRecord {
             && condition.matches(UTF_8.encode("{\"payload\":" + Utils.utf8(shown) + "}")));
   }
 
+  /** Returns whether the value has a field that a condition cannot compare. */
+  public boolean isIncomparable(FieldCondition condition) {
+    return asShown(condition).test(value().bytes()) == FieldCondition.Verdict.INCOMPARABLE;
+  }
+
   /** Returns a condition whose path is spelled as the value shows it. */
   FieldCondition asShown(FieldCondition condition) {
     DataDecoder.Schema schema = value().schema();

@@ -139,6 +139,11 @@ public final class RecordFilter {
     return fields.stream().map(FieldCondition::existence).distinct().toList();
   }
 
+  /** Returns the conditions that a field of another type can neither satisfy nor contradict. */
+  public List<FieldCondition> orderings() {
+    return fields.stream().filter(FieldCondition::isOrdering).toList();
+  }
+
   /**
    * Returns whether a record matches. The cheapest conditions are checked first. A record that is
    * too large to be checked matches, so that the reader learns of it.

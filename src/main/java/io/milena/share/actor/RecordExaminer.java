@@ -1,6 +1,7 @@
 package io.milena.share.actor;
 
 import io.milena.broker.coordinator.Moment;
+import io.milena.common.notation.InputException;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.config.group.ShareGroupConfig;
 import io.milena.replication.ReplicaView;
@@ -22,6 +23,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.record.internal.Record;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the filter and the other settings of a group to the content of records. Records are
@@ -38,6 +40,9 @@ final class RecordExaminer {
   private Predicate<Record> filter = _ -> true;
   private long retentionMs;
 
+  /** The latest record that the current filter was applied to, which need not be tested again. */
+  private long testedOffset = -1;
+
   RecordExaminer(
       SharePartition partition,
       BatchDecoder decoder,
@@ -52,17 +57,20 @@ final class RecordExaminer {
   /** Applies the current settings of the group and the topic. */
   void update(ShareGroupConfig current) {
     if (!current.filter().equals(config.filter())) {
+      testedOffset = -1;
       filter = current.filter().isEmpty() ? _ -> true : filters.apply(current.filter());
     }
     config = current;
     retentionMs = current.isDelayEnabled() ? topicRetentionMs.getAsLong() : -1;
   }
 
-  /** Returns false if the filter excludes a record. One that is too large to test fails instead. */
+  /** Returns false if the filter excludes a record. One that cannot be tested fails instead. */
   boolean matches(LogRecord record) {
     try {
-      return filter.test(record);
-    } catch (OversizedRecordException _) {
+      boolean isMatch = filter.test(record);
+      testedOffset = record.offset();
+      return isMatch;
+    } catch (OversizedRecordException | InputException _) {
       return true;
     }
   }
@@ -72,8 +80,8 @@ final class RecordExaminer {
     try {
       key = config.isOrderedByKey() ? record.key() : null;
       // A redriven record names its group in a header, which replaces the filter.
-      if (!record.isComplete() && !(isRedrive && record.hasKeyAndHeaders())) {
-        var _ = filter.test(record); // This throws if the filter needs a missing part.
+      if (record.offset() != testedOffset && !(isRedrive && record.hasKeyAndHeaders())) {
+        var _ = filter.test(record); // This throws if the filter cannot be applied.
       }
       boolean needsHeaders = config.isDelayEnabled() || config.isExpiryEnabled();
       return DeliveryHeaders.termsOf(
@@ -84,13 +92,18 @@ final class RecordExaminer {
           retentionMs,
           now.wallClockMs());
     } catch (OversizedRecordException oversized) {
-      return new DeliveryTerms(
-          key == null ? 0 : DeliveryHeaders.hash(key),
-          0,
-          0,
-          String.valueOf(oversized.getMessage()),
-          FailureCause.TOO_LARGE);
+      return failing(key, String.valueOf(oversized.getMessage()), FailureCause.TOO_LARGE);
+    } catch (InputException inapplicable) {
+      return failing(
+          key,
+          "share.filter cannot be applied: %s.".formatted(inapplicable.getMessage()),
+          FailureCause.FILTER_ERROR);
     }
+  }
+
+  private static DeliveryTerms failing(
+      @Nullable ByteBuffer key, String problem, FailureCause cause) {
+    return new DeliveryTerms(key == null ? 0 : DeliveryHeaders.hash(key), 0, 0, problem, cause);
   }
 
   /** Returns the acquired records without those that are now filtered, delayed or failed. */

@@ -154,7 +154,7 @@ final class SourcePartitions implements Redriver.Partitions, AutoCloseable {
     return new Redriver.Stored(
         record.offset(),
         Utils.wrapNullable(record.key()),
-        record.headers().toArray(),
+        record.headers()::toArray,
         () -> Utils.wrapNullable(record.value()));
   }
 

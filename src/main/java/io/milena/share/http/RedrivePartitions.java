@@ -130,7 +130,7 @@ record RedrivePartitions(
           needsMore[0] =
               reader.test(
                   new Redriver.Stored(
-                      record.offset(), record.key(), record.headers(), record::value));
+                      record.offset(), record.key(), record::headers, record::value));
           return needsMore[0];
         };
     long offset = Math.max(fromOffset, log.start());

@@ -22,7 +22,8 @@ final class FailureMarks {
           FailureCause.DISCONNECTED,
           FailureCause.EXPIRED,
           FailureCause.INVALID_HEADER,
-          FailureCause.TOO_LARGE);
+          FailureCause.TOO_LARGE,
+          FailureCause.FILTER_ERROR);
 
   private FailureMarks() {}
 

@@ -101,10 +101,40 @@ class RoutingFilterTest {
   }
 
   @Test
-  void recordWithoutKeyOrJsonMatchesNoConditionOnThem() {
+  void recordWithoutKeyOrFieldMatchesNoConditionOnThem() {
     assertThat(
-            RoutingFilter.parse("key != a or key = # or field.a != 1").matches(record(null, "{a")))
+            RoutingFilter.parse("key != a or key = # or field.a != 1").matches(record(null, "{}")))
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          field.a != 1                | {a                  | not a JSON object
+          field.a                     | 2                   | not a JSON object
+          field.a > 5                 | {"a": "2026-01-31"} | a is not a number
+          field.a > 5                 | {"a": {"b": 7}}     | a is not a number
+          field.a > 5                 | {"a": [1, "x"]}     | a is not a number
+          field.a < 2026-01-31        | {"a": 7}            | a is not a date or time
+          field.a > 5                 | {"a": ["x", 7]}     | true
+          field.a > 5                 | {"a": null}         | false
+          field.a = 5                 | {"a": "x"}          | false
+          field.a > 5 or key = k      | text                | true
+          field.a > 5 and key = other | text                | false
+          field.a > 5 and key = k     | text                | not a JSON object
+          key = other or field.a > 5  | text                | not a JSON object
+          """)
+  void failsOnlyIfTheResultDependsOnAConditionThatCannotBeApplied(
+      String filter, String value, String expected) {
+    String result;
+    try {
+      result = String.valueOf(RoutingFilter.parse(filter).matches(record("k", value)));
+    } catch (InputException inapplicable) {
+      result = inapplicable.getMessage();
+    }
+    assertThat(result).contains(expected);
   }
 
   private static Record record(String key, String value, Header... headers) {
