@@ -48,7 +48,10 @@ record PipelineFindings(WorkerGroup group) {
               "Its connector or a task has failed, and delivers no records until a retry succeeds.";
           case FAILED -> "A task has failed twice on the same record, and is no longer restarted.";
           case REJECTED -> "Its file has errors and was not applied.";
-          case RUNNING, PAUSED, STOPPED, WAITING -> "";
+          case STOPPED ->
+              "It copies nothing until it is resumed. A worker that dies during an edit leaves it"
+                  + " so.";
+          case RUNNING, PAUSED, WAITING -> "";
         };
     boolean hasFailed = pipeline.state() == PipelineStatus.State.FAILED;
     return cause.isEmpty()
@@ -59,8 +62,10 @@ record PipelineFindings(WorkerGroup group) {
                 pipeline,
                 (hasFailed ? "has " : "is ") + pipeline.state().name().toLowerCase(Locale.ROOT),
                 cause,
-                "To see the error, open the pipeline or run `%s`."
-                    .formatted(command("status " + pipeline.name()))));
+                pipeline.state() == PipelineStatus.State.STOPPED
+                    ? "Run `%s`.".formatted(command("resume " + pipeline.name()))
+                    : "To see the error, open the pipeline or run `%s`."
+                        .formatted(command("status " + pipeline.name()))));
   }
 
   private List<Finding> ofHealth(PipelineStatus pipeline) {

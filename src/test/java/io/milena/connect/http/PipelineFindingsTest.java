@@ -39,6 +39,22 @@ class PipelineFindingsTest {
   }
 
   @Test
+  void aStoppedPipelineIsReported() {
+    PipelineStatus stopped =
+        PipelineStatus.named("p")
+            .with(
+                List.of(
+                    new PipelineStatus.Part(
+                        "connector", "w", PipelineStatus.State.STOPPED, 0, 0, "")));
+
+    assertThat(
+            titles(
+                Overview.of(
+                    List.of(new WorkerReport("w", false, false, List.of(), List.of(stopped))))))
+        .containsExactly("Pipeline p is stopped");
+  }
+
+  @Test
   void aRunningPipelineIsReportedIfItsCopyOrItsDatabaseIsAtRisk() {
     assertThat(titles(running(0, new PipelineHealth(300, 1L << 30, List.of())))).isEmpty();
     assertThat(titles(running(1, new PipelineHealth(301, 2L << 30, List.of("it is old")))))

@@ -77,7 +77,7 @@ public final class SinkComparison implements AutoCloseable {
       results.add(
           Comparison.unknown(topics, name, invalidRecords + " of the records are not rows"));
     }
-    return results;
+    return List.copyOf(results);
   }
 
   /** Deletes the rows that {@link #run} has not found in the topics. */
