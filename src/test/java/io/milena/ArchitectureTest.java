@@ -358,7 +358,7 @@ class ArchitectureTest {
     classes()
         .that()
         .resideInAnyPackage(WORKER, "io.milena.connect.pipeline..")
-        // It asks the nodes for their HTTP addresses, as a client.
+        // It queries the nodes for their HTTP addresses, as a client.
         .and()
         .doNotHaveSimpleName("RegistryDiscovery")
         .should()

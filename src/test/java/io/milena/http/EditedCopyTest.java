@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that edited copies and downloads keep the bytes that nobody has edited. */
+/** Tests that edited copies and downloads keep the bytes that were not edited. */
 class EditedCopyTest {
   private static final String EVENTS =
       "syntax='proto3'; message Created { string note=1; } message Cancelled { string note=1;"
@@ -83,7 +83,7 @@ class EditedCopyTest {
     return records;
   }
 
-  /** Returns the copy's value in hexadecimal digits, or the message of the refusal. */
+  /** Returns the copy's value in hexadecimal digits, or the message of the error. */
   private static String edit(String topic, int id, String original, String headers, String edited)
       throws Exception {
     JsonNode receipt =

@@ -54,7 +54,7 @@ public final class ClusterRegistry {
     return known.isEmpty() ? rediscover() : known;
   }
 
-  /** Like {@link #urls}, but asks the cluster. The former URLs remain if it does not respond. */
+  /** Like {@link #urls}, but queries the cluster. The former URLs remain if it does not respond. */
   List<String> rediscover() {
     List<String> given = Pipeline.items(workerSettings, WorkerDirectory.SCHEMA_REGISTRY);
     List<String> found = given.isEmpty() ? discovery.get() : given;

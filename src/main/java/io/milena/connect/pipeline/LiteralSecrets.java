@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  */
 public final class LiteralSecrets {
 
-  /** What to write instead of a literal secret. */
+  /** The alternatives to a literal secret. */
   public static final String REMEDY =
       "write ${env:NAME} for a variable of the worker, or ${file:PATH:KEY} for a file on its"
           + " machine";

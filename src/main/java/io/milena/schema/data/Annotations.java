@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a schema states about a type apart from its values. These are the attributes of a Kafka
- * Connect schema, which each format stores in its own way.
+ * The facts that a schema states about a type apart from its values. These are the attributes of a
+ * Kafka Connect schema, which each format stores in its own way.
  *
  * @param name the name of the Connect schema, such as {@code io.debezium.time.MicroTime}
  * @param parameters the parameters of the Connect schema, in their order

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Converts values from one type to another. Fields are matched by name or alias, an absent field
  * gets its default, and numbers and times change their representation but never their value.
  *
- * @param dropsFields whether a field that the target lacks is dropped, as a reader's schema asks;
+ * @param dropsFields whether a field that the target lacks is dropped, as for a reader's schema;
  *     otherwise it is an error unless it is null
  * @param replacesNull whether null becomes the default of a type that is not optional
  */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A {@code BigDecimal}. It is stored as a JSON number, as the two's complement of its unscaled
  * value, or, together with its scale, as a struct or as Avro's {@code big-decimal}.
  *
- * @param precision the most digits that a value has, or 0 if the schema does not say
+ * @param precision the most digits that a value has, or 0 if the schema omits it
  * @param scale the number of digits after the point, or null if each value has its own
  */
 public record Decimal(int precision, @Nullable Integer scale) implements Logical {

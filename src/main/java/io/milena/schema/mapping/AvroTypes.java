@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives the type of an Avro schema. */
 final class AvroTypes {
-  /** The namespace of the records that stand for map entries and for structs without a name. */
+  /** The namespace of the records that represent map entries and structs without a name. */
   static final String NAMESPACE = "io.confluent.connect.avro";
 
   static final String MAP_ENTRY = "MapEntry";

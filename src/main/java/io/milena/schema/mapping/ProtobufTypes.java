@@ -63,7 +63,7 @@ final class ProtobufTypes {
     return all;
   }
 
-  /** Returns the type of a payload. A wrapper stands for its value. */
+  /** Returns the type of a payload. A wrapper represents its value. */
   DataType root(Descriptor message) {
     return isWrapper(message)
         ? scalar(message.getFields().getFirst(), Map.of())

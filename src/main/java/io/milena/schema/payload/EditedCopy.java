@@ -7,7 +7,7 @@ import org.apache.kafka.common.utils.Utils;
 
 /**
  * Encodes the edited text of a stored key or value so that nothing else changes: the copy has the
- * original's schema, Protobuf message and framing, and is refused if its text does not show all of
+ * original's schema, Protobuf message and framing, and is rejected if its text does not show all of
  * it.
  */
 public final class EditedCopy {

@@ -89,14 +89,14 @@ class SignedTokensTest {
         new SignedTokens(
             url,
             () -> {
-              throw new KafkaException(new IOException("Connection refused"));
+              throw new KafkaException(new IOException("Connection reset"));
             },
             clock);
 
     for (int i = 0; i < 100; i++) {
       assertThatThrownBy(() -> tokens.validate("forged"))
           .isInstanceOf(JwtValidatorException.class)
-          .hasMessageContainingAll(url, "Connection refused");
+          .hasMessageContainingAll(url, "Connection reset");
     }
 
     assertThat(Duration.ofNanos(nowNanos.get())).isEqualTo(Duration.ofSeconds(2));
