@@ -45,8 +45,8 @@ public record Finding(
     NODE,
     TOPIC,
     PIPELINE,
-    QUERY,
-    GROUP
+    GROUP,
+    QUERY
   }
 
   /** Returns a copy with the given start time. */
