@@ -288,6 +288,27 @@ class ConsoleIT {
   }
 
   @Test
+  void anOpenDialogKeepsItsActionWhenItsButtonChanges() throws Exception {
+    visitor.open("/groups");
+    visitor.evaluate(
+        """
+        (async () => {
+          const { html, render } = await import('./lib/html.js');
+          const { Action } = await import('./components/form.js');
+          const parent = document.body.appendChild(document.createElement('div'));
+          window.show = label =>
+            render(label && html`<${Action} label=${label} onSubmit=${() => `Did ${label}`} />`, parent);
+          show('Pause');
+        })()\
+        """);
+    visitor.openDialog("Pause");
+    visitor.evaluate("show('Resume')");
+    visitor.press("Pause");
+    visitor.sees("Did Pause", "Resume");
+    visitor.evaluate("show(null)");
+  }
+
+  @Test
   void deadLettersGoBackAfterAPreview() throws Exception {
     create("mails");
     create("mails-errors");

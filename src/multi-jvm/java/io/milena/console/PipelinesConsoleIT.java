@@ -2,7 +2,6 @@ package io.milena.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.cli.Commands;
 import io.milena.connect.FileWorker;
 import io.milena.node.TestNode;
 import java.nio.file.Path;
@@ -66,9 +65,6 @@ class PipelinesConsoleIT {
         visitor.sees("Records 2");
         visitor.press("Pause");
         visitor.sees("stops processing records");
-        // The open dialog must keep its action when the page's button becomes Resume.
-        Commands.run(0, "connect", "pause", "archive", "-b", node.bootstrap());
-        visitor.sees("State Paused", "stops processing records");
         visitor.press("Pause");
         visitor.sees("State Paused");
         visitor.press("Resume");

@@ -2,6 +2,7 @@ package io.milena.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.milena.share.TestShareGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.apache.kafka.clients.admin.ShareGroupDescription;
 import org.apache.kafka.clients.admin.ShareMemberDescription;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,9 @@ class ShareGroupFailoverTest {
             producer.send(new ProducerRecord<>(NAME, partition, null, "old")).get();
           }
         }
+        TestShareGroup.configure(
+            admin, ConfigResource.Type.GROUP, NAME, Map.of("share.auto.offset.reset", "latest"));
+        TestNode.awaitSameMetadata(nodes);
         consumer.subscribe(List.of(NAME));
         ShareGroupDescription before = awaitAssignment(admin, consumer, 3);
 
