@@ -97,7 +97,7 @@ function RecordDetails({ record, decoding }) {
         <${ProduceAgain} record=${raw} />
         <${Produce} label="Edit a copy" topic=${raw.topic} ...${result} />
         ${raw.key !== null && html`<${Tombstone} record=${raw} />`}
-        <a href=${path`#/topics/${raw.topic}/records?partition=${raw.partition}&from=${raw.offset}`}>Link to this record</a>
+        <a href=${path`#/topics/${raw.topic}/records?partition=${raw.partition}&from=${raw.offset}` + (raw.transaction ? '&uncommitted=true' : '')}>Link to this record</a>
       </div>
     </div>`;
 }

@@ -131,7 +131,7 @@ export class Search {
 /** Fetches one record without truncation, either raw or decoded as the parameters in `decoding` specify. */
 export async function fetchRecord({ topic, partition, offset }, decoding) {
   const { records, unavailable_partitions } = await requestJson('GET', '/records', {
-    query: { topic, partition, from: offset, direction: 'forward', limit: 1, ...decoding },
+    query: { topic, partition, from: offset, direction: 'forward', limit: 1, isolation: 'read_uncommitted', ...decoding },
   });
   if (unavailable_partitions.length) throw new Error(`Partition ${partition} currently has no leader`);
   if (records[0]?.offset !== offset) throw new Error('This record is no longer in the log');

@@ -108,7 +108,9 @@ function SearchResults({ topic, criteria, query, view }) {
       as,
     });
     if (records.some(record => record.transaction))
-      announce('The file includes aborted or pending records, marked in the field "transaction". Select "Committed only" to omit them.');
+      announce(
+        'The file includes aborted or pending records, marked in the field "transaction". Clear "Include uncommitted" to omit them.',
+      );
   };
   const more = () => {
     setPaused(true);
@@ -118,7 +120,7 @@ function SearchResults({ topic, criteria, query, view }) {
     <div class="toolbar">
       <${Badge} tone=${criteria.from || isPaused ? '' : 'good'}>${criteria.from ? 'oldest first' : isPaused ? 'paused' : 'live'}<//>
       <p class="muted grow">${describeProgress(search, records.length)}</p>
-      <${Switch} name="committed" query=${query}>Committed only<//>
+      <${Switch} name="uncommitted" query=${query}>Include uncommitted<//>
       <${ColumnChooser} records=${records} query=${query} />
       ${!criteria.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
       ${deadLetters.length > 0 && html`<${Resend} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
@@ -159,7 +161,7 @@ export default function Records({ name, query }) {
   const criteria = {
     ...Object.fromEntries(FIELDS.map(field => [field.name, query[field.name]])),
     from: withZone(query.from),
-    isolation: query.committed && 'read_committed',
+    isolation: query.uncommitted && 'read_uncommitted',
     decode: true,
   };
   return html`

@@ -47,6 +47,15 @@ public final class HttpFailure extends RuntimeException {
     return new HttpFailure(422, 42230, "in " + partition + ", " + cause.getMessage());
   }
 
+  /** Returns the failure of a reader whose next offsets, up to an exclusive end, were deleted. */
+  public static HttpFailure deleted(TopicPartition partition, long offset, long end) {
+    return new HttpFailure(
+        410,
+        41001,
+        "offsets %d to %d of %s were deleted before they were read: add gaps=skip to accept the loss"
+            .formatted(offset, end - 1, partition));
+  }
+
   /** Returns a 503 failure for a client that a {@link SharedBudget} has stopped. */
   public static HttpFailure overBudget(String rejection) {
     return new HttpFailure(503, 503, rejection + ": try again later, or use another node");

@@ -581,7 +581,7 @@ class ConsoleIT {
       transactional.initTransactions();
       transactional.beginTransaction();
       transactional.send(new ProducerRecord<>("catalogs", "large", large)).get();
-      visitor.open("/topics/catalogs/records", "large pending");
+      visitor.open("/topics/catalogs/records?uncommitted=true", "large pending");
       transactional.abortTransaction();
     }
     visitor.sees("large aborted");

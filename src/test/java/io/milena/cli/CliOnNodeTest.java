@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
@@ -230,6 +231,33 @@ class CliOnNodeTest {
     long startNanos = System.nanoTime();
     assertThat(run("consume idle --idle-timeout 1s --format ")).isEqualTo(ExitCode.OK);
     assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(1_000_000_000L);
+  }
+
+  @Test
+  void consumeReportsDeletedOffsetsInsteadOfPassingThem() {
+    printed(0, "topics create overtaken --partitions 1");
+    printed(0, "produce overtaken LINES");
+    printed(0, "consume overtaken --group slow --count 1 --format ");
+    printed(0, "topics delete-records overtaken --before 2 --execute");
+    assertThat(printed(ExitCode.FAILURE, "consume overtaken --group slow"))
+        .contains("offsets 1 to 1 of overtaken-0 were deleted", "auto.offset.reset=earliest");
+    assertThat(printed(0, "consume overtaken --group slow -X auto.offset.reset=earliest --format "))
+        .doesNotContain("no new records");
+    assertThat(printed(0, "consume overtaken --group slow")).contains("no new records");
+  }
+
+  @Test
+  void consumeOmitsAbortedRecordsByDefault() throws Exception {
+    printed(0, "topics create undone --partitions 1");
+    try (var producer = node.producer(Map.of("transactional.id", "undone"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("undone", "aborted")).get();
+      producer.abortTransaction();
+    }
+    assertThat(printed(0, "consume undone")).contains("no records");
+    assertThat(printed(0, "consume undone --isolation read_uncommitted --format "))
+        .doesNotContain("no records");
   }
 
   @Test

@@ -371,12 +371,13 @@ class BrowsingTest {
           transactional.commitTransaction();
         }
       }
-      assertThat(all("outcomes"))
+      assertThat(all("outcomes&isolation=read_uncommitted"))
           .hasSize(12)
           .allSatisfy(record ->
               assertThat(record.path("transaction").asText())
                   .isEqualTo(record.path("value").asText().replaceAll("plain|committed", "")));
-      String stream = "/stream?topics=outcomes&from=earliest&follow=false";
+      String stream =
+          "/stream?topics=outcomes&from=earliest&follow=false&isolation=read_uncommitted";
       List<String> lines = http.get(stream).body().lines().filter(l -> !l.isEmpty()).toList();
       assertThat(lines).hasSize(12);
       for (String line : lines) {

@@ -93,6 +93,10 @@ class IsolationTest {
       assertThat(values(http.get(stream + "read_uncommitted").body()))
           .containsExactly("1", "2", "3");
       assertThat(values(http.get(stream + "read_committed").body())).containsExactly("2");
+      for (String path :
+          List.of("/stream?topics=mixed&from=earliest&follow=false", "/records?topic=mixed")) {
+        assertThat(values(http.get(path).body())).as("by default").containsExactly("2");
+      }
 
       String v2 = "application/vnd.kafka.v2+json";
       String settingsOfOne = "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}";

@@ -22,9 +22,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -194,10 +196,7 @@ class SharedStreamsTest {
     create("committed", 1);
     send("committed", 0, 10);
     try (var consumer = node.consumer(Map.of("group.id", "elsewhere"))) {
-      consumer.commitSync(
-          Map.of(
-              new org.apache.kafka.common.TopicPartition("committed", 0),
-              new OffsetAndMetadata(7)));
+      consumer.commitSync(Map.of(new TopicPartition("committed", 0), new OffsetAndMetadata(7)));
     }
     String body =
         http.get("/stream?topics=committed&from=committed&group=elsewhere&share=false&follow=false")
@@ -245,6 +244,69 @@ class SharedStreamsTest {
     assertThat(http.get(stream).body().lines().toList())
         .hasSize(5)
         .allMatch(line -> line.matches(".*value-3[0-4].*"));
+  }
+
+  private static Long committed(String group, String topic) throws Exception {
+    try (var admin = node.admin()) {
+      OffsetAndMetadata offset =
+          admin
+              .listConsumerGroupOffsets(group)
+              .partitionsToOffsetAndMetadata()
+              .get()
+              .get(new TopicPartition(topic, 0));
+      return offset == null ? -1 : offset.offset();
+    }
+  }
+
+  @Test
+  void anEndlessStreamCommitsOnlyWhatItsReaderConfirms() throws Exception {
+    for (String topic : List.of("confirmed", "timed")) {
+      create(topic, 1);
+      send(topic, 0, 10);
+    }
+    String stream = "/stream?topics=confirmed&group=careful&from=earliest";
+    try (Reader careful = new Reader(stream)) {
+      Await.until(() -> careful.values.size() == 10, "all records are sent");
+      // This stream starts later, so its commit shows that the timer of the first one has run.
+      try (var _ = new Reader("/stream?topics=timed&group=hasty&from=earliest&commit=timer")) {
+        Await.until(() -> committed("hasty", "timed") == 10, "the timer commits");
+      }
+      assertThat(committed("careful", "confirmed")).isZero();
+
+      String position = "{\"group\": \"careful\", \"position\": \"confirmed:0=4\"}";
+      assertThat(http.send("POST", "/transactions", "application/json", position).statusCode())
+          .isEqualTo(200);
+      Await.until(() -> committed("careful", "confirmed") == 4, "the confirmation is committed");
+    }
+    try (Reader resumed = new Reader(stream + "&position=confirmed:0=7")) {
+      Await.until(() -> resumed.values.contains("value-9"), "the rest is sent");
+      assertThat(resumed.values).containsOnly("value-7", "value-8", "value-9");
+      Await.until(() -> committed("careful", "confirmed") == 7, "resuming confirms the position");
+    }
+  }
+
+  @Test
+  void deletedOffsetsEndAStreamUnlessItAcceptsTheLoss() throws Exception {
+    create("trimmed", 1);
+    send("trimmed", 0, 5);
+    TopicPartition partition = new TopicPartition("trimmed", 0);
+    try (var admin = node.admin()) {
+      admin
+          .alterConsumerGroupOffsets("late", Map.of(partition, new OffsetAndMetadata(0)))
+          .all()
+          .get();
+      admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(3))).all().get();
+    }
+    String stream = "/stream?topics=trimmed&follow=false&";
+    for (String start :
+        List.of("position=trimmed:0=0", "group=late&share=false&from=committed", "group=late")) {
+      assertThat(http.get(stream + start).body())
+          .contains("41001", "offsets 0 to 2 of trimmed-0 were deleted", "gaps=skip")
+          .doesNotContain("value-");
+      assertThat(http.get(stream + start + "&gaps=skip").body().lines()).hasSize(2);
+    }
+    assertThat(http.get(stream + "from=earliest").body().lines()).hasSize(2);
+    assertThat(http.get(stream + "gaps=yes").body()).contains("gaps must be fail or skip");
   }
 
   @Test

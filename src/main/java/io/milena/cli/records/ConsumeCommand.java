@@ -194,8 +194,8 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = "--isolation",
       paramLabel = "LEVEL",
       description =
-          "${COMPLETION-CANDIDATES}. Default: read_uncommitted, which includes the records of"
-              + " aborted and open transactions.")
+          "${COMPLETION-CANDIDATES}. Default: read_committed, which omits the records of"
+              + " aborted transactions, and stops at an open one.")
   private @Nullable Isolation isolation;
 
   @Option(
@@ -293,7 +293,7 @@ public final class ConsumeCommand implements Callable<Integer> {
 
   private void read(RecordFormat format, StartOffset start, OutputStream out, CountDownLatch isDone)
       throws IOException {
-    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings(start))) {
+    try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings())) {
       begin(consumer::wakeup, out, isDone);
       ConsumeLoop loop =
           new ConsumeLoop(
@@ -305,7 +305,8 @@ public final class ConsumeCommand implements Callable<Integer> {
               count,
               isFollowing || isTail || idleTimeout != null,
               idleTimeout);
-      long printed = group == null ? loop.read(topic, partitions, start) : loop.readInGroup(topic);
+      long printed =
+          group == null ? loop.read(topic, partitions, start) : loop.readInGroup(topic, start);
       if (printed == 0 && !output.isJson()) {
         output.note(
             group == null
@@ -327,16 +328,15 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
   }
 
-  private Map<String, String> settings(StartOffset start) {
+  private Map<String, String> settings() {
     Map<String, String> settings = new LinkedHashMap<>();
     settings.put(
         ConsumerConfig.ISOLATION_LEVEL_CONFIG,
-        Objects.requireNonNullElse(isolation, Isolation.READ_UNCOMMITTED).toString());
+        Objects.requireNonNullElse(isolation, Isolation.READ_COMMITTED).toString());
+    // With any other policy, the consumer would silently pass deleted offsets.
+    settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
-      settings.put(
-          ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
-          start instanceof StartOffset.Latest ? "latest" : "earliest");
     }
     return settings;
   }

@@ -19,7 +19,9 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.NoOffsetForPartitionException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
@@ -108,8 +110,12 @@ final class ConsumeLoop {
     return count;
   }
 
-  /** Reads as a member of the consumer's group and commits what was written. */
-  long readInGroup(String topic) throws IOException {
+  /**
+   * Reads as a member of the consumer's group and commits what was written.
+   *
+   * @param start the latest or earliest offset, for partitions without a committed one
+   */
+  long readInGroup(String topic, StartOffset start) throws IOException {
     Map<TopicPartition, Long> ends = new HashMap<>();
     if (isFollowing) { // the group continues with the partitions that have a leader
       ReadPlan.partitionsOf(consumer, connection, topic, List.of());
@@ -142,9 +148,19 @@ final class ConsumeLoop {
     boolean isAssigned = false;
     long deadline = System.nanoTime() + timeout.toNanos();
     try {
-      while (wantsMore()
-          && (isFollowing || !isAssigned || !ReadPlan.isAtEnd(consumer, ends, timeout))) {
-        poll(topic);
+      while (wantsMore()) {
+        try {
+          if (!isFollowing && isAssigned && ReadPlan.isAtEnd(consumer, ends, timeout)) {
+            break;
+          }
+          poll(topic);
+        } catch (NoOffsetForPartitionException uncommitted) {
+          if (start instanceof StartOffset.Latest) {
+            consumer.seekToEnd(uncommitted.partitions());
+          } else {
+            consumer.seekToBeginning(uncommitted.partitions());
+          }
+        }
         commit();
         isAssigned = !consumer.assignment().isEmpty();
         if (!isFollowing && !isAssigned && System.nanoTime() > deadline) {
@@ -167,13 +183,33 @@ final class ConsumeLoop {
   }
 
   private void poll(String topic) throws IOException {
-    ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+    ConsumerRecords<byte[], byte[]> records;
+    try {
+      records = consumer.poll(POLL_TIMEOUT);
+    } catch (OffsetOutOfRangeException outside) {
+      throw gap(outside.offsetOutOfRangePartitions().entrySet().iterator().next());
+    }
     write(records);
     if (!records.isEmpty()) {
       lastRecordNanos = System.nanoTime();
     } else if (!consumer.assignment().isEmpty()) {
       onEmptyPoll(topic);
     }
+  }
+
+  private CliException gap(Map.Entry<TopicPartition, Long> position) {
+    TopicPartition partition = position.getKey();
+    long offset = position.getValue();
+    long start = consumer.beginningOffsets(Set.of(partition), timeout).getOrDefault(partition, 0L);
+    return new CliException(
+        ExitCode.FAILURE,
+        (offset < start
+                ? "offsets %d to %d of %s were deleted before they were read"
+                    .formatted(offset, start - 1, partition)
+                : "%s ends before offset %d, because it was truncated or recreated"
+                    .formatted(partition, offset))
+            + ": add -X auto.offset.reset=earliest to accept that and continue at its first"
+            + " record");
   }
 
   /**

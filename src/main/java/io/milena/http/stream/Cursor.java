@@ -42,6 +42,9 @@ public final class Cursor {
   private final Runnable arrival;
   private long next;
 
+  /** The lowest position whose deletion fails a read. Below it, the cursor skips to the start. */
+  private long gapsReportedFrom = Long.MAX_VALUE;
+
   private volatile boolean fetching;
 
   /** The latest wait for tiered storage. */
@@ -82,6 +85,15 @@ public final class Cursor {
     this.arrival = arrival;
   }
 
+  /**
+   * Makes {@link #fill} fail instead of passing offsets that have been deleted.
+   *
+   * @param isZeroLogStart whether position 0 means the log start, wherever that is
+   */
+  void reportGaps(boolean isZeroLogStart) {
+    gapsReportedFrom = isZeroLogStart ? 1 : 0;
+  }
+
   public TopicPartition partition() {
     return feed.partition();
   }
@@ -118,13 +130,14 @@ public final class Cursor {
   public boolean needsFetch() {
     return feed instanceof RemoteFeed remote
         && arrived == null
-        && (needsStableRead() || remote.newestWith(next) == null);
+        && remote.newestWith(next, needsStableRead()) == null;
   }
 
   /**
    * Loads the next chunk of the log.
    *
    * @return false if there is nothing to read now
+   * @throws HttpFailure 410 after {@link #reportGaps}, if the next offset has been deleted
    */
   public boolean fill() throws IOException {
     while (true) {
@@ -138,6 +151,9 @@ public final class Cursor {
           };
       if (chunk == null) {
         return false;
+      }
+      if (chunk.from() > next && next >= gapsReportedFrom) {
+        throw HttpFailure.deleted(partition(), next, chunk.from());
       }
       next = Math.max(next, chunk.from());
       if (!isStable && hasTransactions(chunk)) {
@@ -183,8 +199,8 @@ public final class Cursor {
   private Feed.@Nullable Chunk fetchRemote(RemoteFeed remote) {
     Feed.Chunk known = arrived;
     arrived = null;
-    if (known == null && !isStable && !fetching) {
-      known = remote.newestWith(next);
+    if (known == null && !fetching) {
+      known = remote.newestWith(next, isStable);
     }
     if (known != null || fetching) {
       return known;

@@ -8,16 +8,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.ToLongFunction;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A stream's membership in a consumer group. It commits only the records that the connection
- * accepted some time ago, because more recent ones may not have reached a reader that has
- * disconnected. Those are redelivered to another member.
+ * A stream's membership in a consumer group. A record that the connection has accepted may never
+ * reach its reader, so the stream commits only its start, the position at which the reader has
+ * resumed, and the end of a complete response. With {@link StreamPlan#commitsOnTimer}, it also
+ * commits the records that the connection accepted some time ago.
  *
  * <p>All methods except those of {@link GroupMember.Listener} run inside the stream's stage.
  */
@@ -39,7 +41,8 @@ final class GroupStreamReader implements GroupMember.Listener {
 
   private final Groups groups;
   private final String group;
-  private final ToLongFunction<TopicPartition> uncommitted;
+  private final StreamPlan plan;
+  private final Function<TopicPartition, Uuid> topicIds;
   private final Stage stage;
   private @Nullable GroupMember member;
   private boolean isAssigned;
@@ -48,18 +51,25 @@ final class GroupStreamReader implements GroupMember.Listener {
   private Map<TopicPartition, Long> delivered = Map.of();
   private Map<TopicPartition, Long> settled = Map.of();
 
+  /** The IDs of the topics in the latest assignment. */
+  private Map<TopicPartition, Uuid> assignedIds = Map.of();
+
+  /** How far the previous assignment was sent, which a rebalance does not repeat. */
+  private Map<TopicPartition, Long> sentBefore = Map.of();
+
   /** The group's committed offsets, as far as they are known. */
   private Map<TopicPartition, Long> committed = Map.of();
 
   /**
-   * Creates a membership. {@code uncommitted} returns the start offset of a partition without a
-   * committed offset.
+   * Creates a membership.
+   *
+   * @param topicIds returns the current ID of a partition's topic, or {@link Uuid#ZERO_UUID}
    */
-  GroupStreamReader(
-      Groups groups, String group, ToLongFunction<TopicPartition> uncommitted, Stage stage) {
-    this.groups = groups;
-    this.group = group;
-    this.uncommitted = uncommitted;
+  GroupStreamReader(StreamPlan plan, Function<TopicPartition, Uuid> topicIds, Stage stage) {
+    this.groups = new Groups(plan.apis());
+    this.group = plan.group();
+    this.plan = plan;
+    this.topicIds = topicIds;
     this.stage = stage;
   }
 
@@ -110,10 +120,15 @@ final class GroupStreamReader implements GroupMember.Listener {
     return changed;
   }
 
-  /** Commits the positions that had been delivered at the previous call. Called periodically. */
+  /**
+   * Repeats a failed commit, and with timed commits, commits the positions that had been delivered
+   * at the previous call. Called periodically.
+   */
   void tick() {
     var _ = commit(settled);
-    settled = delivered;
+    if (plan.commitsOnTimer()) {
+      settled = delivered;
+    }
   }
 
   private CompletionStage<?> commit(Map<TopicPartition, Long> positions) {
@@ -162,33 +177,46 @@ final class GroupStreamReader implements GroupMember.Listener {
                     new HttpFailure(503, 503, "group " + group + ": " + failure.getMessage()));
                 return;
               }
-              Map<TopicPartition, Long> begin = new HashMap<>();
-              Map<TopicPartition, Long> before = new HashMap<>();
-              for (TopicPartition partition : partitions) {
-                Groups.Committed offset = known.get(partition);
-                if (offset == null) {
-                  begin.put(partition, uncommitted.applyAsLong(partition));
-                } else {
-                  begin.put(partition, offset.offset());
-                  before.put(partition, offset.offset());
-                }
-              }
-              take(begin, before, true);
+              begin(partitions, known);
             }));
   }
 
   /**
-   * Applies an assignment. The start offsets count as settled, so that they are committed even for
-   * partitions from which nothing is sent, and the next reader resumes there.
+   * Applies an assignment. Its start is committed even for partitions from which nothing is sent,
+   * so that the next reader resumes there.
    */
+  private void begin(List<TopicPartition> partitions, Map<TopicPartition, Groups.Committed> known) {
+    Map<TopicPartition, Uuid> ids = new HashMap<>();
+    Map<TopicPartition, Long> before = new HashMap<>();
+    Map<TopicPartition, Long> confirmed = new HashMap<>();
+    Map<TopicPartition, Long> first = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      Uuid id = topicIds.apply(partition);
+      Groups.Committed offset = known.get(partition);
+      long start = plan.begin(partition, id);
+      if (offset != null) {
+        before.put(partition, offset.offset());
+        start = Math.max(offset.offset(), plan.confirmed(partition, id));
+      }
+      long unsent =
+          id.equals(assignedIds.get(partition)) ? sentBefore.getOrDefault(partition, 0L) : 0;
+      ids.put(partition, id);
+      confirmed.put(partition, start);
+      first.put(partition, Math.max(start, unsent));
+    }
+    assignedIds = ids;
+    committed = before;
+    var _ = commit(confirmed);
+    take(first, confirmed, true);
+  }
+
   private void take(
-      Map<TopicPartition, Long> begin, Map<TopicPartition, Long> known, boolean assigned) {
+      Map<TopicPartition, Long> first, Map<TopicPartition, Long> confirmed, boolean assigned) {
     isAssigned = assigned;
-    assignment = begin;
-    sent = begin;
-    delivered = begin;
-    settled = begin;
-    committed = known;
+    assignment = first;
+    sent = first;
+    delivered = first;
+    settled = confirmed;
     stage.changed();
   }
 
@@ -196,7 +224,8 @@ final class GroupStreamReader implements GroupMember.Listener {
   public CompletionStage<?> revoked() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     stage.run(() -> {
-      CompletionStage<?> committing = commit(delivered);
+      CompletionStage<?> committing = commit(plan.commitsOnTimer() ? delivered : settled);
+      sentBefore = sent;
       take(Map.of(), Map.of(), false);
       committing.whenComplete((_, _) -> done.complete(null));
     });

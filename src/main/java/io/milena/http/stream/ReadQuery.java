@@ -26,7 +26,7 @@ public record ReadQuery(
    */
   public static ReadQuery of(Exchange exchange) {
     boolean committedOnly =
-        switch (exchange.query("isolation").orElse("read_uncommitted")) {
+        switch (exchange.query("isolation").orElse("read_committed")) {
           case "read_committed" -> true;
           case "read_uncommitted" -> false;
           default ->

@@ -9,7 +9,6 @@ import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
 import akka.stream.stage.TimerGraphStageLogic;
 import io.milena.http.HttpFailure;
-import io.milena.http.group.Groups;
 import io.milena.http.transport.HttpSocket;
 import io.milena.http.transport.ResponseMemory;
 import io.milena.http.view.DecodedRecord;
@@ -30,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
 import org.jspecify.annotations.Nullable;
@@ -169,6 +169,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private boolean hasStarted;
     private boolean introduced;
 
+    /** The failure that ends the stream once the records before it have been sent. */
+    private @Nullable HttpFailure gap;
+
     /** Whether only the final error remains to be sent. */
     private boolean isEnding;
 
@@ -208,9 +211,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       scheduleWithFixedDelay(COMMIT_TIMER, COMMIT, COMMIT);
       GroupStreamReader sharing =
           new GroupStreamReader(
-              new Groups(plan.apis()),
-              plan.group(),
-              this::uncommitted,
+              plan,
+              this::topicId,
               new GroupStreamReader.Stage() {
                 @Override
                 public void run(Runnable task) {
@@ -246,9 +248,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
                   sharing));
     }
 
-    private long uncommitted(TopicPartition partition) {
+    private Uuid topicId(TopicPartition partition) {
       TopicImage topic = context.node().metadata().image().topic(partition.topic());
-      return topic == null ? 0 : plan.begin(partition, topic.id());
+      return topic == null ? Uuid.ZERO_UUID : topic.id();
     }
 
     private void within(Runnable task) {
@@ -426,6 +428,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       PartitionReader reading =
           new PartitionReader(
               feed, first, plan.query().committedOnly(), end, newShare(), ready, wake);
+      if (!plan.skipsGaps()) {
+        reading.cursor.reportGaps(
+            shared == null && !plan.hasBegin(feed.partition(), feed.topicId()));
+      }
       feed.watch(reading);
       reading.run();
       return reading;
@@ -459,6 +465,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
         failStage(failure);
         return;
       }
+      if (gap != null && encoder.sizeBytes() == 0) {
+        end(gap);
+        return;
+      }
       scheduleRelease();
       if (encoder.sizeBytes() > 0) {
         sentSinceTick = true;
@@ -483,7 +493,10 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     /** Adds records to the output until it has a chunk, or there are no more. */
     private void encode() throws IOException {
       rejectedBytes = 0;
-      while (left > 0 && encoder.sizeBytes() < CHUNK_BYTES && (current != null || takeNext())) {
+      while (left > 0
+          && gap == null
+          && encoder.sizeBytes() < CHUNK_BYTES
+          && (current != null || takeNext())) {
         PartitionReader reading = Objects.requireNonNull(current);
         if (!reading.cursor.poll(plan.decoding().usesSchemas(), record -> offer(reading, record))) {
           putBack();
@@ -539,9 +552,13 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       if (readings.get(next.cursor.partition()) != next || next.isAtEnd()) {
         return false;
       }
-      if (next.cursor.fill()) {
-        current = next;
-        return true;
+      try {
+        if (next.cursor.fill()) {
+          current = next;
+          return true;
+        }
+      } catch (HttpFailure deleted) {
+        gap = deleted;
       }
       if (next.cursor.isFetching()) {
         fetching = next;

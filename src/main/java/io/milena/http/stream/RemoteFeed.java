@@ -24,7 +24,9 @@ final class RemoteFeed implements Feed {
   private final Set<Runnable> wakers = ConcurrentHashMap.newKeySet();
   private volatile long highWatermark = UNKNOWN;
   private volatile long lastStableOffset = UNKNOWN;
-  private volatile @Nullable Chunk newest;
+  private volatile @Nullable Newest newest;
+
+  private record Newest(Chunk chunk, boolean hasTransactions) {}
 
   RemoteFeed(Uuid topicId, TopicPartition partition, RemoteFeeds feeds) {
     this.topicId = topicId;
@@ -75,10 +77,18 @@ final class RemoteFeed implements Feed {
     feeds.later(task);
   }
 
-  /** Returns the latest chunk if it contains the offset, otherwise null. */
-  @Nullable Chunk newestWith(long offset) {
-    Chunk last = newest;
-    return last != null && last.from() <= offset && offset < last.end() ? last : null;
+  /**
+   * Returns the latest chunk if it contains the offset, otherwise null. That chunk lists no aborted
+   * transactions, so it serves a committed read only if it is stable and has no transaction.
+   */
+  @Nullable Chunk newestWith(long offset, boolean committedOnly) {
+    Newest last = newest;
+    if (last == null || offset < last.chunk().from() || offset >= last.chunk().end()) {
+      return null;
+    }
+    return committedOnly && (last.hasTransactions() || last.chunk().end() > lastStableOffset)
+        ? null
+        : last.chunk();
   }
 
   /**
@@ -104,14 +114,17 @@ final class RemoteFeed implements Feed {
   /** Caches the records that were fetched since the previous high watermark. */
   void take(long from, MemoryRecords records) {
     long end = from;
+    boolean hasTransactions = false;
     for (RecordBatch batch : records.batches()) {
       end = batch.nextOffset();
+      hasTransactions |= batch.isTransactional();
     }
     if (end > from && isWatched()) {
       // Copy, because the response buffer also holds other partitions.
       ByteBuffer copy =
           ByteBuffer.allocate(records.sizeInBytes()).put(records.buffer().duplicate()).flip();
-      newest = new Chunk(from, end, MemoryRecords.readableRecords(copy).batches(), List.of());
+      Chunk chunk = new Chunk(from, end, MemoryRecords.readableRecords(copy).batches(), List.of());
+      newest = new Newest(chunk, hasTransactions);
     }
   }
 }

@@ -7,6 +7,7 @@ import io.milena.metadata.image.TopicImage;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
@@ -19,12 +20,15 @@ import org.apache.kafka.common.Uuid;
  *     offsets do not apply to a recreated topic
  * @param begin the start offset of each partition that exists when the stream starts; a later
  *     partition is read from its first record
+ * @param resumed the partitions whose start offset is a position that the reader has sent
  * @param ends the end offset of each partition when the stream starts, unless it follows; later
  *     partitions are then not read
  * @param query selects the partitions and records
  * @param decoding the deserializers
  * @param limit the number of records after which the stream ends
  * @param group the group to join and commit for; empty for none
+ * @param commitsOnTimer whether records count as processed some time after they were sent
+ * @param skipsGaps whether the reader accepts the loss of records that were deleted unread
  * @param sessionTimeoutMs the time after which the group reassigns the partitions if this node
  *     fails
  * @param follow whether to wait for new records; otherwise the stream ends when its partitions, or
@@ -35,11 +39,14 @@ record StreamPlan(
     TopicSelection topics,
     Map<String, Uuid> topicIds,
     Map<TopicPartition, Long> begin,
+    Set<TopicPartition> resumed,
     Map<TopicPartition, Long> ends,
     ReadQuery query,
     Decoding decoding,
     OptionalLong limit,
     String group,
+    boolean commitsOnTimer,
+    boolean skipsGaps,
     int sessionTimeoutMs,
     boolean follow) {
 
@@ -53,6 +60,16 @@ record StreamPlan(
   /** Returns the start offset in a partition of the topic with this ID; 0 for the log start. */
   long begin(TopicPartition partition, Uuid topicId) {
     return isPlanned(partition, topicId) ? begin.getOrDefault(partition, 0L) : 0;
+  }
+
+  /** Returns whether {@link #begin} is a specific offset, as opposed to the log start. */
+  boolean hasBegin(TopicPartition partition, Uuid topicId) {
+    return isPlanned(partition, topicId) && begin.containsKey(partition);
+  }
+
+  /** Returns the offset that the reader has confirmed by resuming there, or else 0. */
+  long confirmed(TopicPartition partition, Uuid topicId) {
+    return resumed.contains(partition) ? begin(partition, topicId) : 0;
   }
 
   /** Returns the end offset in a partition of the topic with this ID. */

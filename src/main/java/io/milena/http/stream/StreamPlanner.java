@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -97,6 +98,11 @@ final class StreamPlanner {
     if (!topics.isOpen()) {
       query.requirePartitionsIn(there);
     }
+    boolean commitsOnTimer = selects(exchange, "commit", "timer", "confirmed");
+    if (commitsOnTimer && group.isEmpty()) {
+      throw HttpFailure.badRequest("commit=timer requires a group that the stream joins");
+    }
+    boolean skipsGaps = selects(exchange, "gaps", "skip", "fail");
     boolean committedOnly = query.committedOnly();
     boolean resumes = !query.position().isEmpty();
     Map<TopicPartition, Long> resumed = Positions.parse(query.position(), image::topic);
@@ -155,7 +161,7 @@ final class StreamPlanner {
             (first, lost) -> {
               begin.putAll(first);
               otherwise.rejectBeyondEnd(begin.values(), 0);
-              lost.forEach(partition -> begin.put(partition, 0L));
+              lost.forEach(begin::remove);
               return begin;
             })
         .thenCombine(
@@ -168,6 +174,7 @@ final class StreamPlanner {
                   there.stream()
                       .collect(Collectors.toUnmodifiableMap(TopicImage::name, TopicImage::id)),
                   Map.copyOf(first),
+                  Set.copyOf(resumed.keySet()),
                   Map.copyOf(ends),
                   query,
                   decoding,
@@ -175,6 +182,8 @@ final class StreamPlanner {
                       ? OptionalLong.of(exchange.queryLong("limit", 0, 1, Long.MAX_VALUE))
                       : OptionalLong.empty(),
                   group,
+                  commitsOnTimer,
+                  skipsGaps,
                   (int)
                       exchange.queryLong(
                           "session.timeout.ms",
@@ -183,6 +192,15 @@ final class StreamPlanner {
                           Integer.MAX_VALUE),
                   follow);
             });
+  }
+
+  /** Returns whether a parameter with two possible values has the one that is not its default. */
+  private static boolean selects(Exchange exchange, String name, String value, String preset) {
+    String given = exchange.query(name).orElse(preset);
+    if (!given.equals(value) && !given.equals(preset)) {
+      throw HttpFailure.badRequest("%s must be %s or %s".formatted(name, preset, value));
+    }
+    return given.equals(value);
   }
 
   /**
