@@ -2,6 +2,7 @@ package io.milena.feature;
 
 import io.milena.broker.group.GroupProtocol;
 import io.milena.broker.monitor.jmx.FeatureBeans;
+import io.milena.broker.retention.ReaderSource;
 import io.milena.http.port.HttpExtension;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
@@ -51,6 +52,11 @@ public interface Feature {
 
     /** Returns handlers for Kafka APIs. The node advertises them in ApiVersions. */
     default List<ApiHandler> kafkaApis() {
+      return List.of();
+    }
+
+    /** Returns the sources of the readers for which the built-in retention keeps records. */
+    default List<ReaderSource> readers() {
       return List.of();
     }
 

@@ -21,6 +21,7 @@ import io.milena.common.Durations;
 import io.milena.common.budget.HeapPart;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
+import io.milena.feature.RetentionService;
 import io.milena.http.HttpNode;
 import io.milena.http.transport.HttpQuotas;
 import io.milena.metadata.actor.RaftStorage;
@@ -303,6 +304,7 @@ final class NodeStarter {
     for (Feature feature : features) {
       created.add(stack.add(feature.getClass().getSimpleName(), feature.create(node)));
     }
+    created.add(stack.add("the built-in retention", new RetentionService(node, created)));
     created.add(
         stack.add(
             "the clock monitor",

@@ -37,6 +37,23 @@ public interface RemoteLogs {
   /** Returns the uploaded batches from an offset on, for a repair. This blocks on the store. */
   VerifiedBatches read(TierPointer pointer, long offset) throws IOException;
 
+  /**
+   * Returns the end of the oldest chunks whose records all have timestamps before a time, or the
+   * pointer's start offset if there are none. This may block on the store.
+   *
+   * @param bound the highest result that is wanted
+   */
+  long datedBefore(TierPointer pointer, long timeMs, long bound) throws IOException;
+
+  /**
+   * Returns an offset below which all records were uploaded before a time. This blocks on the
+   * store, and examines a limited number of objects.
+   *
+   * @param from an offset for which that is known already, and the lowest result
+   * @param bound the offset at which the search ends
+   */
+  long uploadedBefore(TierPointer pointer, long timeMs, long from, long bound) throws IOException;
+
   /** Deletes the records below an offset from the bucket, if the leader's topic is tiered. */
   CompletionStage<Void> deleteRecords(Replica replica, int leaderEpoch, long offset);
 }

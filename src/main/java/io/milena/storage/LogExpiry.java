@@ -27,8 +27,7 @@ final class LogExpiry {
       long expiryMs,
       long endOffset) {
     LogConfig config = log.config;
-    long retentionMs =
-        isUploaded ? config.localRetentionMs() : config.delete() ? config.retentionMs() : NO_LIMIT;
+    long retentionMs = isUploaded ? config.localRetentionMs() : config.explicitRetentionMs();
     long retentionBytes =
         isUploaded
             ? config.localRetentionBytes()

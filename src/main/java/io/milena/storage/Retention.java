@@ -74,6 +74,46 @@ public final class Retention {
         : Math.max(view.logStartOffset(), view.segments()[count].baseOffset());
   }
 
+  /**
+   * Returns the end of the oldest segments whose records all have timestamps before a time, or the
+   * log start offset if there are none.
+   *
+   * @param bound the highest result that is wanted
+   */
+  public static long datedBefore(LogView log, long timeMs, long bound) throws IOException {
+    return endOfOldest(log, Segment::largestTimestamp, timeMs, bound);
+  }
+
+  /**
+   * Like {@link #datedBefore}, by the time at which each file was last written. That is never
+   * earlier than the append of its records, but later on a replica that has copied them afterward.
+   */
+  public static long writtenBefore(LogView log, long timeMs, long bound) throws IOException {
+    return endOfOldest(log, Segment::modifiedMs, timeMs, bound);
+  }
+
+  private interface SegmentTime {
+    long of(Segment segment) throws IOException;
+  }
+
+  private static long endOfOldest(LogView log, SegmentTime time, long timeMs, long bound)
+      throws IOException {
+    long offset = log.logStartOffset();
+    if (log instanceof PublishedView view) {
+      Segment[] segments = view.segments();
+      for (int i = 0; i < segments.length; i++) {
+        long end = i == segments.length - 1 ? view.logEndOffset() : segments[i + 1].baseOffset();
+        if (end > offset) {
+          if (end > bound || time.of(segments[i]) >= timeMs) {
+            break;
+          }
+          offset = end;
+        }
+      }
+    }
+    return offset;
+  }
+
   /** See {@link ReplicatedLog#isExpiredBelow}. */
   static boolean allows(PublishedView view, LogConfig config, long offset, long nowMs) {
     if (!config.delete()) {

@@ -28,7 +28,6 @@ import io.milena.metadata.image.tier.TierImage;
 import io.milena.metadata.image.tier.TierState;
 import io.milena.network.handler.PrivateApi;
 import io.milena.security.Authorizer;
-import io.milena.storage.batch.LogConfig;
 import io.milena.tier.backup.BackupContext;
 import io.milena.tier.backup.BackupLeader;
 import io.milena.tier.backup.CompletePoints;
@@ -134,9 +133,7 @@ final class TierService implements Feature.Service {
             metadata,
             node.replicas(),
             (image, topic) ->
-                LogConfig.of(
-                    EffectiveConfigs.effectiveTopicConfig(
-                        image, node.identity().staticConfig(), topic)),
+                EffectiveConfigs.logConfig(image, node.identity().staticConfig(), topic),
             uploading,
             plan.tierRepairsMax(),
             pool("upload", PoolSize.UPLOADS.threads()),

@@ -8,6 +8,7 @@ import io.milena.broker.monitor.Backlog.Position;
 import io.milena.broker.monitor.Finding.Severity;
 import io.milena.broker.monitor.Finding.Subject;
 import io.milena.metadata.image.Mirror;
+import io.milena.storage.batch.LogConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stalledGroups tracks how long each group has been at its committed offsets
  * @param backlogs looks up the backlog at each position, and omits those that are unknown
- * @param topicSettings returns the effective value of a setting, given the topic and its name
+ * @param topicSettings returns the effective value of a setting, given the topic and its name. The
+ *     built-in {@code retention.ms} is null.
  */
 public record GroupDiagnosis(
     ClusterSnapshot snapshot,
@@ -306,7 +308,7 @@ public record GroupDiagnosis(
             .toList();
     List<Position> expiring =
         backlogs.apply(behind).entrySet().stream()
-            .filter(each -> isExpiring(each.getKey(), each.getValue()))
+            .filter(each -> isExpiring(group, each.getKey(), each.getValue()))
             .map(Map.Entry::getKey)
             .sorted(Comparator.comparing(each -> each.partition().toString()))
             .toList();
@@ -325,7 +327,7 @@ public record GroupDiagnosis(
         lastCommitMs(group));
   }
 
-  private boolean isExpiring(Position position, Backlog backlog) {
+  private boolean isExpiring(GroupStatus group, Position position, Backlog backlog) {
     String topic = position.partition().topic();
     String policy = topicSettings.apply(topic, TopicConfig.CLEANUP_POLICY_CONFIG);
     if (backlog.oldestMs() == Backlog.NONE
@@ -336,7 +338,14 @@ public record GroupDiagnosis(
     NodeReport.Partition led = Objects.requireNonNull(led(position));
     double unreadBytes = (double) led.sizeBytes() * led.lag(position.committed()) / led.lag(0);
     double ageMs = (double) snapshot.atMs() - backlog.oldestMs();
-    return isNearLimit(topic, TopicConfig.RETENTION_MS_CONFIG, ageMs)
+    // The built-in retention waits for a group until that has been inactive for as long.
+    double idleMs = (double) snapshot.atMs() - Math.max(group.sinceMs(), lastCommitMs(group));
+    boolean isAbandoned =
+        topicSettings.apply(topic, TopicConfig.RETENTION_MS_CONFIG) == null
+            && group.members().isEmpty()
+            && Math.min(ageMs, idleMs) >= RETENTION_USED_MAX * LogConfig.DEFAULTS.retentionMs();
+    return isAbandoned
+        || isNearLimit(topic, TopicConfig.RETENTION_MS_CONFIG, ageMs)
         || isNearLimit(topic, TopicConfig.RETENTION_BYTES_CONFIG, unreadBytes);
   }
 

@@ -2,6 +2,7 @@ package io.milena.broker.monitor;
 
 import io.milena.broker.group.GroupStatus;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The local state that a node reports to the node that is collecting a cluster overview.
@@ -10,6 +11,8 @@ import java.util.List;
  * @param partitions the partitions that it leads
  * @param groups the groups that it coordinates
  * @param isLoadingGroups whether some of its groups are still loading, and therefore missing
+ * @param holds the expired records that the partitions that it leads keep for their readers; null
+ *     in the report of release 0.5.0
  */
 public record NodeReport(
     Machine machine,
@@ -19,7 +22,8 @@ public record NodeReport(
     List<Partition> partitions,
     List<Traffic.Use> uses,
     List<GroupStatus> groups,
-    boolean isLoadingGroups) {
+    boolean isLoadingGroups,
+    @Nullable List<Hold> holds) {
 
   /**
    * The state of the node's process.

@@ -9,6 +9,7 @@ import io.milena.broker.monitor.ClusterEnvironment;
 import io.milena.broker.monitor.ClusterSnapshot;
 import io.milena.broker.monitor.Finding;
 import io.milena.broker.monitor.GroupDiagnosis;
+import io.milena.broker.monitor.HoldDiagnosis;
 import io.milena.broker.monitor.NodeDiagnosis;
 import io.milena.broker.monitor.NodeReport;
 import io.milena.broker.monitor.PartitionDiagnosis;
@@ -36,6 +37,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,6 +155,15 @@ public final class ViewContext implements AutoCloseable {
         snapshot.image(), node.identity().staticConfig(), topic, name);
   }
 
+  /** Like {@link #topicSetting}, but the built-in {@code retention.ms} is null. */
+  private @Nullable String chosenTopicSetting(String topic, String name) {
+    return name.equals(TopicConfig.RETENTION_MS_CONFIG)
+            && EffectiveConfigs.isRetentionBuiltIn(
+                snapshot.image(), node.identity().staticConfig(), topic)
+        ? null
+        : topicSetting(topic, name);
+  }
+
   /** Returns the name of the Kafka listener whose addresses are shown. */
   String listener() {
     return node.listener();
@@ -234,7 +245,7 @@ public final class ViewContext implements AutoCloseable {
   Optional<Finding> finding(GroupStatus group, Predicate<String> topics) {
     ShareGroupReport shareGroup = shareGroup(group, topics);
     return shareGroup == null
-        ? new GroupDiagnosis(snapshot, stalledGroups, this::backlogs, this::topicSetting)
+        ? new GroupDiagnosis(snapshot, stalledGroups, this::backlogs, this::chosenTopicSetting)
             .of(group, topics)
         : findings(group, shareGroup).stream().findFirst();
   }
@@ -280,6 +291,7 @@ public final class ViewContext implements AutoCloseable {
           .groups()
           .filter(group -> group.type() != GroupType.SHARE)
           .forEach(group -> finding(group, _ -> true).ifPresent(all::add));
+      all.addAll(HoldDiagnosis.of(snapshot));
       all.addAll(featureFindings.apply(this));
       findings = dated(all.stream());
     }

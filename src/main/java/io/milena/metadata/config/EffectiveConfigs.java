@@ -5,6 +5,7 @@ import io.milena.metadata.config.TopicConfigDefinitions.NodeSynonym;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.MetadataReplay;
 import io.milena.metadata.image.NodeImage;
+import io.milena.storage.batch.LogConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -66,6 +67,31 @@ public final class EffectiveConfigs {
       }
     }
     return effective;
+  }
+
+  /** Returns the configuration of a topic's logs on this node. */
+  public static LogConfig logConfig(
+      MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
+    Map<String, String> values = effectiveTopicConfig(image, staticNodeConfig, topic);
+    values.put(
+        LogConfig.RETENTION_BUILT_IN,
+        Boolean.toString(isRetentionBuiltIn(image, staticNodeConfig, topic)));
+    values.compute(
+        LogConfig.PRODUCER_EXPIRATION_CONFIG,
+        (name, _) -> effectiveNodeValue(image, staticNodeConfig, name));
+    return LogConfig.of(values);
+  }
+
+  /** Returns whether neither a topic nor this node sets {@code retention.ms} or a synonym. */
+  public static boolean isRetentionBuiltIn(
+      MetadataImage image, Map<String, String> staticNodeConfig, String topic) {
+    String name = TopicConfig.RETENTION_MS_CONFIG;
+    List<NodeSynonym> synonyms = TopicConfigDefinitions.SYNONYMS.getOrDefault(name, List.of());
+    return !image.overrides(MetadataReplay.topicResource(topic)).containsKey(name)
+        && nodeSources(image, staticNodeConfig).stream()
+            .filter(each -> each.source() != ConfigSource.DEFAULT_CONFIG)
+            .noneMatch(
+                each -> synonyms.stream().anyMatch(it -> each.values().containsKey(it.name())));
   }
 
   /** Returns the effective value of a topic configuration on this node, or null if it has none. */

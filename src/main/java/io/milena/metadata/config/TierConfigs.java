@@ -85,7 +85,7 @@ public final class TierConfigs {
       }
       if (!isTiered(image, topic)
           && servesFromBucket(image, topic)
-          && logConfig(
+          && EffectiveConfigs.logConfig(
                   with(image, MetadataReplay.topicResource(topic), overrides), nodeConfig, topic)
               .compact()) {
         throw new ConfigException(
@@ -101,7 +101,8 @@ public final class TierConfigs {
           });
     }
     LogConfig log =
-        logConfig(with(image, MetadataReplay.topicResource(topic), overrides), nodeConfig, topic);
+        EffectiveConfigs.logConfig(
+            with(image, MetadataReplay.topicResource(topic), overrides), nodeConfig, topic);
     if (log.compact() || Topic.isInternal(topic)) {
       throw new ConfigException(
           ENABLE,
@@ -137,8 +138,8 @@ public final class TierConfigs {
     MetadataImage changed = with(image, nodes, overrides);
     for (String topic : new TreeSet<>(image.topicsByName().keySet())) {
       if (servesFromBucket(image, topic)
-          && logConfig(changed, ofNode, topic).compact()
-          && !logConfig(image, ofNode, topic).compact()) {
+          && EffectiveConfigs.logConfig(changed, ofNode, topic).compact()
+          && !EffectiveConfigs.logConfig(image, ofNode, topic).compact()) {
         throw new ConfigException(
             "Topic %s keeps records in the bucket, and would inherit log.cleanup.policy=compact. Set cleanup.policy=delete on the topic first."
                 .formatted(topic));
@@ -155,11 +156,6 @@ public final class TierConfigs {
   private static MetadataImage with(
       MetadataImage image, ConfigResource resource, Map<String, String> overrides) {
     return image.withConfigs(image.configs().plus(resource, TreePMap.from(overrides)));
-  }
-
-  private static LogConfig logConfig(
-      MetadataImage image, Map<String, String> nodeConfig, String topic) {
-    return LogConfig.of(EffectiveConfigs.effectiveTopicConfig(image, nodeConfig, topic));
   }
 
   private static void checkLocalLimit(

@@ -123,6 +123,9 @@ public final class PrivateApiKeys {
   /** Prepares planned changes of the leaders on the node. */
   public static final short DRAIN_LEADERS = 0x4D52;
 
+  /** Returns the readers that the built-in retention waits for, and the age of local records. */
+  public static final short RETENTION = 0x4D54;
+
   /** Runs a phase of a restore point; see the package {@code tier.backup}. */
   public static final short TIER_CUT = 0x4D58;
 

@@ -8,6 +8,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.command.MetadataService.MetadataListener;
 import io.milena.metadata.command.TopicPartitions;
 import io.milena.metadata.image.TopicImage;
+import io.milena.replication.ExpiringLog;
 import io.milena.replication.RemoteLogs;
 import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
@@ -19,6 +20,7 @@ import io.milena.replication.actor.opening.LogOpener;
 import io.milena.replication.actor.proposals.IsrProposalContext;
 import io.milena.replication.actor.proposals.LogReports;
 import io.milena.replication.actor.replica.ReplicaCommand;
+import io.milena.replication.actor.replica.ReplicaExpiry;
 import io.milena.replication.actor.replica.ReplicaHandle;
 import io.milena.replication.actor.replica.ReplicaTier;
 import io.milena.replication.actor.scrub.CorruptionRepairs;
@@ -244,6 +246,11 @@ public final class LocalReplicas implements ReplicaDirectory {
   @Override
   public Collection<? extends Replica> all() {
     return assigned.all();
+  }
+
+  /** Returns all replicas as the built-in retention sees them. Thread-safe. */
+  public List<? extends ExpiringLog> expiring() {
+    return assigned.all().stream().map(ReplicaExpiry::new).toList();
   }
 
   /** Returns the path of the log directory that holds a partition's log, or null. Thread-safe. */

@@ -3,6 +3,7 @@ package io.milena.share.service;
 import akka.actor.typed.Props;
 import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.monitor.Finding;
+import io.milena.broker.retention.ReaderSource;
 import io.milena.common.budget.HeapPart;
 import io.milena.common.notation.RoutingFilter;
 import io.milena.feature.Feature;
@@ -38,7 +39,6 @@ import io.milena.share.state.ShareStateKind;
 import io.milena.share.state.ShareStateStore;
 import io.milena.share.state.api.ShareStateApi;
 import io.milena.share.state.api.ShareStateClient;
-import io.milena.storage.batch.LogConfig;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,11 +110,9 @@ public final class ShareService implements Feature.Service {
   }
 
   private static long retentionMs(NodeServices node, String topic) {
-    LogConfig log =
-        LogConfig.of(
-            EffectiveConfigs.effectiveTopicConfig(
-                node.metadata().image(), node.identity().staticConfig(), topic));
-    return log.delete() ? log.retentionMs() : -1;
+    return EffectiveConfigs.logConfig(
+            node.metadata().image(), node.identity().staticConfig(), topic)
+        .explicitRetentionMs();
   }
 
   /** Returns the store of share-partition state. */
@@ -152,6 +150,11 @@ public final class ShareService implements Feature.Service {
         status,
         new UnblockKeyApi(node.lookup(), partitions),
         relay);
+  }
+
+  @Override
+  public List<ReaderSource> readers() {
+    return List.of(new QueueReaders(state::summary, node.identity().staticConfig()));
   }
 
   @Override

@@ -18,6 +18,8 @@ import org.apache.kafka.common.record.TimestampType;
  *     segment rolls
  * @param indexIntervalBytes {@code index.interval.bytes}: log bytes between two index entries
  * @param retentionMs {@code retention.ms}; -1 for unlimited
+ * @param isRetentionBuiltIn whether no setting gives {@code retentionMs}. A log then does not apply
+ *     it on its own, because it counts from the append and waits for the readers.
  * @param retentionBytes {@code retention.bytes}; -1 for unlimited
  * @param localRetentionMs {@code local.retention.ms} of a tiered log, with -2 resolved
  * @param localRetentionBytes {@code local.retention.bytes} of a tiered log, with -2 resolved
@@ -54,6 +56,7 @@ public record LogConfig(
     int segmentIndexBytes,
     int indexIntervalBytes,
     long retentionMs,
+    boolean isRetentionBuiltIn,
     long retentionBytes,
     long localRetentionMs,
     long localRetentionBytes,
@@ -84,6 +87,9 @@ public record LogConfig(
 
   /** The name of the producer expiration setting, which applies to a node rather than a topic. */
   public static final String PRODUCER_EXPIRATION_CONFIG = "producer.id.expiration.ms";
+
+  /** The name under which {@link #of} receives {@link #isRetentionBuiltIn}. It is no setting. */
+  public static final String RETENTION_BUILT_IN = "internal.retention.built.in";
 
   /** The condition under which an append may be acknowledged. */
   public enum Durability {
@@ -125,6 +131,7 @@ public record LogConfig(
         intValue(values, TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, 10 * 1024 * 1024, 4),
         intValue(values, TopicConfig.INDEX_INTERVAL_BYTES_CONFIG, 4096, 0),
         retentionMs,
+        Boolean.parseBoolean(values.get(RETENTION_BUILT_IN)),
         retentionBytes,
         localLimit(values, TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, delete ? retentionMs : -1),
         localLimit(
@@ -160,6 +167,11 @@ public record LogConfig(
    */
   public long rollMs() {
     return compact ? Math.min(segmentMs, maxCompactionLagMs) : segmentMs;
+  }
+
+  /** Returns the age limit that a setting gives the records, or -1 if there is none. */
+  public long explicitRetentionMs() {
+    return delete && !isRetentionBuiltIn ? retentionMs : -1;
   }
 
   private static long localLimit(Map<String, String> values, String name, long totalLimit) {

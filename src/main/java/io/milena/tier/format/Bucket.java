@@ -359,6 +359,15 @@ public final class Bucket {
     });
   }
 
+  /** Returns when an object was stored, in milliseconds since the epoch, unless it is missing. */
+  public OptionalLong storedMs(ObjectId id) throws IOException {
+    try {
+      return OptionalLong.of(store.storedMs(ObjectKeys.of(id)));
+    } catch (NoSuchFileException _) {
+      return OptionalLong.empty();
+    }
+  }
+
   /** Reads a whole object, and returns whether it is unchanged. */
   public boolean isIntact(ObjectId id) throws IOException {
     String key = ObjectKeys.of(id);

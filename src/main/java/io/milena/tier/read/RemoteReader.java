@@ -382,6 +382,17 @@ public final class RemoteReader implements RemoteLogs {
   }
 
   @Override
+  public long datedBefore(TierPointer pointer, long timeMs, long bound) throws IOException {
+    return ChunkAges.datedBefore(bucket, pointer, timeMs, bound);
+  }
+
+  @Override
+  public long uploadedBefore(TierPointer pointer, long timeMs, long from, long bound)
+      throws IOException {
+    return ChunkAges.uploadedBefore(bucket, pointer, timeMs, from, bound);
+  }
+
+  @Override
   public CompletionStage<Void> deleteRecords(Replica replica, int leaderEpoch, long offset) {
     MetadataImage image = metadata.image();
     int partition = replica.partition().partition();

@@ -72,6 +72,11 @@ record DirectoryStore(Path root) implements ObjectStore {
   }
 
   @Override
+  public long storedMs(String key) throws IOException {
+    return Files.getLastModifiedTime(root.resolve(key)).toMillis();
+  }
+
+  @Override
   public Page list(String directory, boolean isRecursive, @Nullable String token)
       throws IOException {
     SortedMap<String, Long> sizes = new TreeMap<>();

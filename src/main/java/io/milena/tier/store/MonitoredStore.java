@@ -72,6 +72,13 @@ public final class MonitoredStore implements ObjectStore {
   }
 
   @Override
+  public long storedMs(String key) throws IOException {
+    List<Long> response = new ArrayList<>();
+    call(totals.gets(), 0, () -> response.add(store.storedMs(key)));
+    return response.getFirst();
+  }
+
+  @Override
   public Page list(String directory, boolean isRecursive, @Nullable String token)
       throws IOException {
     List<Page> response = new ArrayList<>();

@@ -37,6 +37,13 @@ public interface ObjectStore extends AutoCloseable {
   void get(String key, long position, long length, OutputStream target) throws IOException;
 
   /**
+   * Returns when an object was stored, by the store's clock, in milliseconds since the epoch.
+   *
+   * @throws NoSuchFileException if the object does not exist
+   */
+  long storedMs(String key) throws IOException;
+
+  /**
    * One response of a listing.
    *
    * @param sizes the sizes in bytes, by name relative to the directory

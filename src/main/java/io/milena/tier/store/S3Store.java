@@ -177,6 +177,13 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
+  public long storedMs(String key) throws IOException {
+    return call(key, s3 -> s3.headObject(head -> head.bucket(bucket).key(prefix + key)))
+        .lastModified()
+        .toEpochMilli();
+  }
+
+  @Override
   public Page list(String directory, boolean isRecursive, @Nullable String token)
       throws IOException {
     String start = prefix + directory;

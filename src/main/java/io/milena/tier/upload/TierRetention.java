@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Applies {@code retention.ms} and {@code retention.bytes} to both tiers of a log. Each offset
- * counts once: in the bucket if its upload is committed, and otherwise in the local log.
+ * Applies an explicit {@code retention.ms} and {@code retention.bytes} to both tiers of a log. Each
+ * offset counts once: in the bucket if its upload is committed, and otherwise in the local log.
  */
 final class TierRetention {
   private final LogConfig config;
@@ -80,11 +80,12 @@ final class TierRetention {
   }
 
   private boolean expire(long endOffset, long sizeBytes, long maxTimestampMs) {
+    long retentionMs = config.explicitRetentionMs();
     boolean isExpired =
-        config.delete()
-            && ((config.retentionMs() >= 0 && nowMs - maxTimestampMs > config.retentionMs())
-                || (config.retentionBytes() >= 0
-                    && remainingBytes - sizeBytes >= config.retentionBytes()));
+        (retentionMs >= 0 && nowMs - maxTimestampMs > retentionMs)
+            || (config.delete()
+                && config.retentionBytes() >= 0
+                && remainingBytes - sizeBytes >= config.retentionBytes());
     if (isExpired) {
       remainingBytes -= sizeBytes;
       startOffset = endOffset;

@@ -38,7 +38,8 @@ final class Reports {
         List.of(led),
         List.of(new Traffic.Use(WRITER, led.sizeBytes(), atMs)),
         List.of(groups),
-        true);
+        true,
+        List.of());
   }
 
   static ClusterSnapshot snapshot(

@@ -103,6 +103,16 @@ public final class MemoryStore implements ObjectStore {
     end(fault);
   }
 
+  /** This store has no clock, so its objects are as old as can be. */
+  @Override
+  public long storedMs(String key) throws IOException {
+    end(begin());
+    if (!objects.containsKey(key)) {
+      throw new NoSuchFileException(key);
+    }
+    return 0;
+  }
+
   @Override
   public Page list(String directory, boolean isRecursive, String token) throws IOException {
     end(begin());

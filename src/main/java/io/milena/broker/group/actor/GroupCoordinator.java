@@ -22,6 +22,7 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.group.GroupConfigLookup;
 import io.milena.replication.ReplicaDirectory;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -117,6 +118,11 @@ public final class GroupCoordinator {
   /** Returns whether any partition is still loading; see {@link Coordinator#isLoading}. */
   public boolean isLoading() {
     return coordinator.isLoading();
+  }
+
+  /** See {@link Coordinator#loadedEpochs}. */
+  public Map<Integer, Integer> loadedEpochs() {
+    return coordinator.loadedEpochs();
   }
 
   /** Returns new ListGroups entries for all groups that this node coordinates. */

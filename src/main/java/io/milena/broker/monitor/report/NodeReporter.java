@@ -4,6 +4,7 @@ import io.milena.broker.LeaderLookup;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.group.actor.GroupCoordinator;
 import io.milena.broker.monitor.ChangeTimes;
+import io.milena.broker.monitor.Hold;
 import io.milena.broker.monitor.NodeReport;
 import io.milena.broker.monitor.Sample;
 import io.milena.broker.nodes.LogDirectories;
@@ -56,6 +57,7 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
   private final long startedMs;
 
   private volatile List<Sample> history = List.of();
+  private volatile List<Hold> holds = List.of();
   private volatile long connections;
   private volatile ChangeTimes times;
 
@@ -87,6 +89,11 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
   /** Sets the source of the status of share groups. Must be called before requests are served. */
   public void readShareGroupsWith(ShareGroupReader reader) {
     shareGroups = reader;
+  }
+
+  /** Replaces the holds that the built-in retention has found on this node. */
+  public void publish(List<Hold> latest) {
+    holds = latest;
   }
 
   public ShareGroupReader shareGroups() {
@@ -163,7 +170,8 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
         led,
         lookup.traffic().uses(),
         groups.statuses(),
-        groups.isLoading());
+        groups.isLoading(),
+        holds);
   }
 
   /** Returns the groups that this node coordinates. */

@@ -8,11 +8,11 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
 import io.milena.replication.ReplicaConfig;
 import io.milena.replication.actor.ReplicaContext;
-import io.milena.storage.batch.LogConfig;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.kafka.common.config.TopicConfig;
 
 /** The settings of a node's partition replicas, from the node's configuration. */
@@ -68,18 +68,14 @@ public final class ReplicaSettings {
    */
   public static ReplicaConfig ofTopic(
       MetadataImage image, Map<String, String> staticConfig, String topic) {
-    Map<String, String> values = EffectiveConfigs.effectiveTopicConfig(image, staticConfig, topic);
-    Map<String, String> ofLog = new HashMap<>(values);
-    String expiration =
-        EffectiveConfigs.effectiveNodeValue(
-            image, staticConfig, LogConfig.PRODUCER_EXPIRATION_CONFIG);
-    if (expiration != null) {
-      ofLog.put(LogConfig.PRODUCER_EXPIRATION_CONFIG, expiration);
-    }
+    Function<String, String> value =
+        name ->
+            Objects.requireNonNull(
+                EffectiveConfigs.effectiveTopicValue(image, staticConfig, topic, name));
     return new ReplicaConfig(
-        LogConfig.of(ofLog),
-        Integer.parseInt(values.getOrDefault(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1").trim()),
-        Boolean.parseBoolean(values.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)),
+        EffectiveConfigs.logConfig(image, staticConfig, topic),
+        Integer.parseInt(value.apply(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).trim()),
+        Boolean.parseBoolean(value.apply(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)),
         image.topics().mirror(topic));
   }
 }

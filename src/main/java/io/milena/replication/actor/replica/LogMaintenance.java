@@ -13,6 +13,7 @@ import io.milena.storage.LogDirectory;
 import io.milena.storage.LogMove;
 import io.milena.storage.OldFiles;
 import io.milena.storage.PartitionLog;
+import io.milena.storage.Retention;
 import io.milena.storage.manifest.LogStep;
 import io.milena.storage.segment.LogFailedException;
 import java.io.IOException;
@@ -52,6 +53,7 @@ final class LogMaintenance {
   /** See {@link ServingReplica#isSlow}. */
   static boolean isSlow(ReplicaCommand.Maintenance command) {
     return command instanceof ReplicaCommand.Maintain
+        || command instanceof ReplicaCommand.Expire
         || command instanceof ReplicaCommand.FollowTierStart
         || command instanceof ReplicaCommand.DeleteTiered
         || command instanceof ReplicaCommand.Request;
@@ -61,6 +63,8 @@ final class LogMaintenance {
     return switch (command) {
       case ReplicaCommand.Maintain(var done) ->
           LogStep.withFinally(this::onMaintain, () -> done.complete(null));
+      case ReplicaCommand.Expire(int leaderEpoch, long offset, var done) ->
+          LogStep.withFinally(() -> onExpire(leaderEpoch, offset), () -> done.complete(null));
       case ReplicaCommand.FollowTierStart _ -> served.tryDeletion(this::followTierStart);
       case ReplicaCommand.DeleteTiered(long offset) ->
           log.advanceLogStartOffset(Math.min(offset, log.logEndOffset())).thenRun(served::publish);
@@ -85,6 +89,22 @@ final class LogMaintenance {
       case ReplicaCommand.DirectoryFailed(LogDirectory directory) ->
           throw LogFailedException.ofDirectory(log.directory(), directory.path());
     };
+  }
+
+  private LogStep<Void> onExpire(int leaderEpoch, long offset) {
+    if (!(core.roleState() instanceof Leading)
+        || core.view().leaderEpoch() != leaderEpoch
+        || !new ReplicaExpiry(served.handle).hasBuiltInRetention()
+        || served.handle.tierPointer().tiered()) {
+      return done();
+    }
+    long start = log.logStartOffset();
+    return served
+        .tryDeletion(() -> log.expireBelow(Math.min(offset, core.highWatermark())))
+        .thenRun(() ->
+            Retention.logDeletion(
+                served.partition(), start, log.logStartOffset(), ReplicaExpiry.LIMIT))
+        .then(this::onMaintain);
   }
 
   private LogStep<Void> onMaintain() {

@@ -285,6 +285,19 @@ public sealed interface ReplicaCommand {
     }
   }
 
+  /**
+   * Deletes the local records below an offset for the built-in retention, and then maintains the
+   * log, if this replica leads in the epoch.
+   *
+   * @param done as for {@link Maintain}
+   */
+  record Expire(int leaderEpoch, long offset, CompletableFuture<Void> done) implements Maintenance {
+    @Override
+    public void reject(TopicPartition partition) {
+      done.complete(null);
+    }
+  }
+
   /** Deletes the files of removed segments whose {@code file.delete.delay.ms} has elapsed. */
   record RemoveFiles() implements Maintenance {}
 
