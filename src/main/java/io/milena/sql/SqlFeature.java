@@ -3,6 +3,7 @@ package io.milena.sql;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.broker.monitor.Finding;
+import io.milena.broker.retention.ReaderSource;
 import io.milena.feature.Feature;
 import io.milena.feature.NodeServices;
 import io.milena.http.Endpoint;
@@ -12,6 +13,7 @@ import io.milena.network.handler.PrivateApi;
 import io.milena.sql.cli.SqlCommand;
 import io.milena.sql.http.QueryCollector;
 import io.milena.sql.http.QueryMonitor;
+import io.milena.sql.http.QueryReaders;
 import io.milena.sql.http.SqlEndpoints;
 import io.milena.sql.http.SqlRelayApi;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -32,6 +34,11 @@ public final class SqlFeature implements Feature {
     SqlRelayApi relay = new SqlRelayApi(node.clock());
     return new Service() {
       private volatile @Nullable QueryMonitor monitor;
+
+      @Override
+      public List<ReaderSource> readers() {
+        return List.of(new QueryReaders(node.replicas()));
+      }
 
       @Override
       public List<PrivateApi> privateApis() {

@@ -3,6 +3,8 @@ package io.milena.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.http.HttpClients;
+import io.milena.sql.catalog.Metastore;
+import io.milena.sql.http.QueryPositions;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -193,6 +195,43 @@ class BuiltInRetentionTest {
 
     admin.deleteShareGroups(List.of("workers")).all().get();
     awaitStart("jobs", RECORDS);
+  }
+
+  @Test
+  void waitsForAQueryUntilItIsTerminated() throws Exception {
+    fill("clicks", Map.of());
+    String service = "_milena-sql-default";
+    TestNode.createTopics(
+        admin,
+        nodes,
+        List.of(new NewTopic(service, 1, (short) 2).configs(Map.of("cleanup.policy", "compact"))));
+    String query =
+        """
+        {"uuid": "u", "topicIds": {"clicks": "%s"}, "startOffsets": {"clicks": [100]}}\
+        """
+            .formatted(nodes.getFirst().image().topic("clicks").id());
+    producer.send(new ProducerRecord<>(service, "query/TOTALS", query)).get();
+    age("", segmentsOf("clicks"));
+    awaitStart("clicks", SEGMENT_RECORDS);
+    awaitFinding("Query TOTALS holds back retention");
+
+    String positions = Metastore.toJson(new QueryPositions(Map.of("clicks", List.of(250L))));
+    producer.send(new ProducerRecord<>(service, "position/u", positions)).get();
+    awaitStart("clicks", 2 * SEGMENT_RECORDS);
+    producer.send(new ProducerRecord<>(service, "query/TOTALS", null)).get();
+    awaitStart("clicks", RECORDS);
+  }
+
+  @Test
+  void keepsTheDeadLettersOfQueriesAndPipelines() throws Exception {
+    for (String topic : List.of("a-sql-dead-letters", "copy-errors", "app-errors")) {
+      fill(topic, Map.of());
+      commit("connect-copy", topic, RECORDS);
+      age("", segmentsOf(topic));
+    }
+    awaitStart("app-errors", RECORDS);
+    awaitFinding("Topic a-sql-dead-letters keeps old dead letters");
+    awaitFinding("Topic copy-errors keeps old dead letters");
   }
 
   @Test

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -18,6 +19,9 @@ public final class ConnectorSettings {
 
   /** The setting that names a sink's dead-letter topic. */
   public static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
+
+  private static final String GROUP_PREFIX = "connect-";
+  private static final String DEAD_LETTERS_SUFFIX = "-errors";
 
   /** A placeholder for the bootstrap servers of the worker's own cluster. */
   static final String OWN_CLUSTER = "${worker:bootstrap.servers}";
@@ -62,7 +66,7 @@ public final class ConnectorSettings {
     Map<String, String> all = new TreeMap<>();
     String qualified = group.qualified(pipeline.name());
     if (pipeline.readsTopics() && !qualified.equals(pipeline.name())) {
-      all.put(GROUP, "connect-" + qualified);
+      all.put(GROUP, GROUP_PREFIX + qualified);
     }
     for (String converter : List.of("key.converter", "value.converter")) {
       // A converter that a file specifies does not inherit the worker's converter settings.
@@ -83,7 +87,7 @@ public final class ConnectorSettings {
     // Enable the dead-letter topic only with errors.tolerance=all. Otherwise Connect would write
     // the same record to it every time the task fails.
     if (pipeline.readsTopics() && "all".equalsIgnoreCase(specified.get("errors.tolerance"))) {
-      all.put(DEAD_LETTERS, qualified + "-errors");
+      all.put(DEAD_LETTERS, qualified + DEAD_LETTERS_SUFFIX);
       all.put("errors.deadletterqueue.topic.replication.factor", "-1");
       all.put("errors.deadletterqueue.context.headers.enable", "true");
     }
@@ -207,6 +211,13 @@ public final class ConnectorSettings {
 
   /** Returns the consumer group of a sink with the given settings. */
   public static String consumerGroup(Map<String, String> settings) {
-    return settings.getOrDefault(GROUP, "connect-" + settings.get("name"));
+    return settings.getOrDefault(GROUP, GROUP_PREFIX + settings.get("name"));
+  }
+
+  /** Returns the default dead-letter topic of the sink pipeline that has this default group. */
+  public static Optional<String> deadLetterTopicOf(String group) {
+    return group.startsWith(GROUP_PREFIX)
+        ? Optional.of(group.substring(GROUP_PREFIX.length()) + DEAD_LETTERS_SUFFIX)
+        : Optional.empty();
   }
 }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import io.milena.sql.http.QueryPositions;
 import io.milena.sql.http.SqlRelayApi;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.MaterializedTable;
@@ -39,8 +40,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores what users have defined in a compacted topic with one partition. A key is {@code
- * source/NAME}, {@code type/NAME}, {@code query/ID} or {@code server/ID}, and a value is JSON with
- * a {@code version}. The topic is created by the first write. This class is thread-safe.
+ * source/NAME}, {@code type/NAME}, {@code query/ID}, {@code position/UUID} or {@code server/ID},
+ * and a value is JSON with a {@code version}. The topic is created by the first write. This class
+ * is thread-safe.
  */
 public final class Metastore implements AutoCloseable {
 
@@ -180,6 +182,7 @@ public final class Metastore implements AutoCloseable {
           case TYPE -> parsed.types().put(name, JSON.treeToValue(value, StoredType.class));
           case QUERY -> parsed.queries().put(name, JSON.treeToValue(value, StoredQuery.class));
           case SERVER -> parsed.servers().put(name, JSON.treeToValue(value, StoredServer.class));
+          case QueryPositions.KEY -> {} // Only the nodes read them.
           default -> throw new IOException("its kind is unknown");
         }
       } catch (IOException | SqlException unreadable) {
@@ -209,6 +212,11 @@ public final class Metastore implements AutoCloseable {
   /** Stores a query, or removes it if {@code query} is null. */
   public void putQuery(String id, @Nullable StoredQuery query) {
     write(QUERY + id, query);
+  }
+
+  /** Stores the positions of a query, or removes them if {@code positions} is null. */
+  public void putPositions(StoredQuery query, @Nullable QueryPositions positions) {
+    write(QueryPositions.KEY + query.uuid(), positions);
   }
 
   /** Stores the process that uses a data directory. */

@@ -168,6 +168,7 @@ final class PersistentQueries implements AutoCloseable {
       if (QueryRun.isExactlyOnce(query)) {
         abortTransactions(query);
       }
+      metastore.putPositions(query, null);
     } catch (IOException | StatementException failure) {
       LOG.warn("Cannot clean up after query {}", query.id(), failure);
     }
@@ -259,6 +260,7 @@ final class PersistentQueries implements AutoCloseable {
       } else if (run.takeVerification()) {
         verify(run);
       }
+      run.publishPositions(metastore);
     } catch (IOException
         | RuntimeException
         | AssertionError

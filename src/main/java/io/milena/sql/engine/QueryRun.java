@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.milena.common.Backoff;
 import io.milena.common.Durations;
+import io.milena.sql.catalog.Metastore;
 import io.milena.sql.catalog.StoredQuery;
 import io.milena.sql.catalog.TopicCatalog;
 import io.milena.sql.embedded.EmbeddedFlink;
@@ -16,6 +17,7 @@ import io.milena.sql.flink.RunSettings;
 import io.milena.sql.flink.RunningJob;
 import io.milena.sql.flink.TableWriters;
 import io.milena.sql.flink.Tolerance;
+import io.milena.sql.http.QueryPositions;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.kafka.TableCache;
@@ -69,6 +71,9 @@ final class QueryRun {
   /** The interval at which the owner, the permissions and the topics of a job are checked. */
   private static final Duration VERIFY_INTERVAL = Duration.ofSeconds(5);
 
+  /** Retention keeps records for days, so a position that is an hour old delays it little. */
+  private static final Duration PUBLISH_INTERVAL = Duration.ofHours(1);
+
   private static final Pattern RESTORE_FAILURE =
       Pattern.compile(
           "CheckpointCoordinator\\.restoreSavepoint|Could not restore \\w+ state backend");
@@ -96,6 +101,9 @@ final class QueryRun {
 
   private RunDirectory directory;
   private @Nullable PromptCommits commits;
+  private @Nullable JobContext context;
+  private @Nullable QueryPositions published;
+  private long publishNanos;
   private @Nullable String reportedProblem;
   private int failures;
   private boolean acceptsDowntime;
@@ -250,6 +258,8 @@ final class QueryRun {
     checkpoints.prune(directory);
     RunningJob started = flink.submitPersistent(planned);
     job = started;
+    context = planned.context();
+    publishNanos = System.nanoTime();
     Duration delay = duration(Setting.COMMIT_INTERVAL);
     commits =
         delay.compareTo(PromptCommits.IDLE_INTERVAL) < 0
@@ -286,6 +296,23 @@ final class QueryRun {
       readers += scan.kind() == Scan.Kind.LOOKUP ? 0 : topic.partitionCount();
     }
     readerCount = readers;
+  }
+
+  /** Stores the positions of the running job for the retention of the nodes, if that is due. */
+  void publishPositions(Metastore metastore) {
+    if (job == null || context == null || System.nanoTime() - publishNanos < 0) {
+      return;
+    }
+    QueryPositions positions = context.restartPositions().orElse(null);
+    if (positions != null && !positions.equals(published)) {
+      publishNanos = System.nanoTime() + PUBLISH_INTERVAL.toNanos();
+      try {
+        metastore.putPositions(query, positions);
+        published = positions;
+      } catch (StatementException | KafkaException failed) {
+        LOG.warn("Cannot store the positions of query {}: {}", query.id(), failed.getMessage());
+      }
+    }
   }
 
   /** Returns whether the running job should be {@linkplain #verify verified} again now. */
@@ -363,6 +390,7 @@ final class QueryRun {
     JobReport report = ended.report();
     noteProblem(report);
     job = null;
+    context = null;
     try {
       count(report);
     } finally {

@@ -8,6 +8,7 @@ import io.milena.sql.bridge.Rejections;
 import io.milena.sql.format.JsonStyle;
 import io.milena.sql.format.JsonValues;
 import io.milena.sql.format.RowCodec;
+import io.milena.sql.http.QueryPositions;
 import io.milena.sql.kafka.CachedSchemas;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
@@ -18,16 +19,21 @@ import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Mode;
 import io.milena.sql.plan.PlanVersion;
 import io.milena.sql.plan.RowCounters;
+import io.milena.sql.plan.Scan;
 import io.milena.sql.plan.Translation;
 import io.milena.sql.recovery.JobReport;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -214,6 +220,33 @@ public final class JobContext implements Rejections {
         skippedInTables.stream().mapToLong(SkippedRecords::count).sum(),
         late.count(),
         counters.errors());
+  }
+
+  /** Returns the offsets below which no restart reads again, once all sources know them. */
+  public Optional<QueryPositions> restartPositions() {
+    Map<String, List<Long>> byTopic = new TreeMap<>();
+    for (Scan scan : translation.scans()) {
+      if (scan.kind() == Scan.Kind.LOOKUP) {
+        continue;
+      }
+      Map<TopicPartition, Long> offsets = progress.checkpointed(scan.name()).oldest();
+      if (offsets.isEmpty()) {
+        return Optional.empty();
+      }
+      String topic = scan.definition().topic();
+      List<Long> other = byTopic.get(topic);
+      // The partitions beyond the end of a list count as unread.
+      byTopic.put(
+          topic,
+          IntStream.range(
+                  0, Math.min(offsets.size(), other == null ? offsets.size() : other.size()))
+              .mapToObj(i ->
+                  Math.min(
+                      Math.max(0, offsets.getOrDefault(new TopicPartition(topic, i), 0L)),
+                      other == null ? Long.MAX_VALUE : other.get(i)))
+              .toList());
+    }
+    return Optional.of(new QueryPositions(byTopic));
   }
 
   /** Returns the rows that a query has produced for its client. */

@@ -6,6 +6,7 @@ import io.milena.sql.plan.Scan;
 import io.milena.sql.state.StreamTimes;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.flink.api.common.typeinfo.TypeInformation;
 import org.apache.flink.api.connector.source.Boundedness;
@@ -23,6 +24,7 @@ import org.apache.flink.connector.kafka.source.split.KafkaPartitionSplit;
 import org.apache.flink.core.io.InputStatus;
 import org.apache.flink.core.io.SimpleVersionedSerializer;
 import org.apache.flink.table.data.RowData;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,13 +91,7 @@ record ObservedSource(
 
     @Override
     public void addSplits(List<KafkaPartitionSplit> splits) {
-      progress.begin(
-          scan,
-          splits.stream()
-              .collect(
-                  toMap(
-                      KafkaPartitionSplit::getTopicPartition,
-                      KafkaPartitionSplit::getStartingOffset)));
+      progress.begin(scan, offsets(splits));
       for (KafkaPartitionSplit split : splits) {
         var _ =
             progress
@@ -106,6 +102,13 @@ record ObservedSource(
         watermarks.add(splits);
       }
       reader.addSplits(splits);
+    }
+
+    private static Map<TopicPartition, Long> offsets(List<KafkaPartitionSplit> splits) {
+      return splits.stream()
+          .collect(
+              toMap(
+                  KafkaPartitionSplit::getTopicPartition, KafkaPartitionSplit::getStartingOffset));
     }
 
     @Override
@@ -122,7 +125,9 @@ record ObservedSource(
     public List<KafkaPartitionSplit> snapshotState(long checkpointId) {
       progress.requireNoLoss();
       StreamTimes times = progress.streamTimes(scan.name());
-      return reader.snapshotState(checkpointId).stream()
+      List<KafkaPartitionSplit> splits = reader.snapshotState(checkpointId);
+      progress.checkpointed(scan.name()).onSnapshot(checkpointId, offsets(splits));
+      return splits.stream()
           .<KafkaPartitionSplit>map(split -> new TimedSplit(split, times.of(split.getPartition())))
           .toList();
     }
@@ -147,6 +152,7 @@ record ObservedSource(
     @Override
     public void notifyCheckpointComplete(long checkpointId) throws Exception {
       reader.notifyCheckpointComplete(checkpointId);
+      progress.checkpointed(scan.name()).onComplete(checkpointId);
     }
 
     @Override

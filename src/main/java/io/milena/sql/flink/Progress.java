@@ -3,6 +3,7 @@ package io.milena.sql.flink;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.StatementException;
 import io.milena.sql.plan.Scan;
+import io.milena.sql.recovery.CheckpointedOffsets;
 import io.milena.sql.recovery.JobReport;
 import io.milena.sql.state.SourceClock;
 import io.milena.sql.state.StreamTimes;
@@ -34,6 +35,7 @@ public final class Progress {
   private final Map<String, StreamTimes> streamTimes = new ConcurrentHashMap<>();
   private final AtomicLong eventTime = new AtomicLong(JobReport.NONE.eventTime());
   private final Map<String, AtomicLong> closedTimes = new ConcurrentHashMap<>();
+  private final Map<String, CheckpointedOffsets> checkpointed = new ConcurrentHashMap<>();
   private final AtomicLong fetches = new AtomicLong();
   private final AtomicLong fetched = new AtomicLong();
   private final LongAdder processed = new LongAdder();
@@ -164,6 +166,10 @@ public final class Progress {
 
   void onEventTime(long timestamp) {
     eventTime.accumulateAndGet(timestamp, Math::max);
+  }
+
+  CheckpointedOffsets checkpointed(String scan) {
+    return checkpointed.computeIfAbsent(scan, _ -> new CheckpointedOffsets());
   }
 
   StreamTimes streamTimes(String scan) {

@@ -35,7 +35,7 @@ public final class QueryMonitor {
   private static final Duration REFRESH_WAIT = Duration.ofSeconds(3);
   private static final int SERVICES_MAX = 32;
   private static final int QUERIES_MAX = 10_000;
-  private static final String QUERY_KEY = "query/";
+  static final String QUERY_KEY = "query/";
   private static final JsonMapper JSON =
       JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 

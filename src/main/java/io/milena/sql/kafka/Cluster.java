@@ -40,6 +40,7 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -281,8 +282,12 @@ public final class Cluster implements AutoCloseable {
               admin.describeConfigs(List.of(resource)).all(),
               "describe topic '" + topic.name() + "'")
           .values()
-          .forEach(
-              found -> found.entries().forEach(entry -> config.put(entry.name(), entry.value())));
+          .forEach(found ->
+              found.entries().stream()
+                  // A copy of the built-in retention would be an explicit limit.
+                  .filter(entry ->
+                      !entry.isDefault() || !entry.name().equals(TopicConfig.RETENTION_MS_CONFIG))
+                  .forEach(entry -> config.put(entry.name(), entry.value())));
     }
     return config;
   }

@@ -1,5 +1,6 @@
 package io.milena.sql.kafka;
 
+import io.milena.sql.http.QueryReaders;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeadLetters {
 
-  private static final String SUFFIX = "-sql-dead-letters";
+  private static final String SUFFIX = QueryReaders.DEAD_LETTERS_SUFFIX;
   private static final String HEADER_PREFIX = "__streams.errors.";
   private static final int TOPIC_NAME_LENGTH_MAX = 249;
 
