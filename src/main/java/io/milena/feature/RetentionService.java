@@ -3,6 +3,7 @@ package io.milena.feature;
 import io.milena.broker.group.GroupStatus;
 import io.milena.broker.monitor.report.BacklogReader;
 import io.milena.broker.retention.BuiltInRetention;
+import io.milena.broker.retention.KeptOffsets;
 import io.milena.broker.retention.ReaderSource;
 import io.milena.broker.retention.RetentionApi;
 import io.milena.broker.retention.RetentionApi.Report;
@@ -10,6 +11,7 @@ import io.milena.broker.retention.RetentionApi.Request;
 import io.milena.broker.retention.RetentionNode;
 import io.milena.broker.retention.RetentionReporter;
 import io.milena.common.Clock;
+import io.milena.common.budget.NodeMemory;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.PrivateApi;
 import io.milena.replication.ExpiringLog;
@@ -20,8 +22,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
+import org.jspecify.annotations.Nullable;
 
-/** Runs the built-in retention of a node, and responds to that of the others. */
+/**
+ * Runs the built-in retention of a node's records and offsets, and responds to that of the others.
+ */
 public final class RetentionService implements Feature.Service {
 
   private static final String TASK = "The built-in retention";
@@ -30,9 +35,13 @@ public final class RetentionService implements Feature.Service {
   /** Fewer failed checks in a row are normal during a failover or a rolling restart. */
   private static final int FAILURES_REPORTED = 3;
 
+  /** Old offsets leave a quarter of the memory for retained state to the active clients. */
+  private static final int STATE_RESERVE_DIVISOR = 4;
+
   private final NodeServices node;
   private final RetentionReporter reporter;
   private final BuiltInRetention retention;
+  private final @Nullable KeptOffsets offsets;
   private int failures;
   private volatile boolean isClosed;
   private volatile Runnable cancelCheck = () -> {};
@@ -43,6 +52,14 @@ public final class RetentionService implements Feature.Service {
     Parts parts = new Parts(features.stream().flatMap(each -> each.readers().stream()).toList());
     reporter = new RetentionReporter(parts);
     retention = new BuiltInRetention(parts, reporter);
+    if (node.identity().staticConfig().containsKey("offsets.retention.minutes")) {
+      offsets = null;
+    } else {
+      NodeMemory memory = node.memory();
+      long reserveBytes = memory.plan().admittedStateBytes() / STATE_RESERVE_DIVISOR;
+      offsets = new KeptOffsets(parts, () -> memory.admitsState(reserveBytes));
+      node.groups().keepOffsets(offsets::keeps);
+    }
   }
 
   @Override
@@ -83,6 +100,9 @@ public final class RetentionService implements Feature.Service {
   }
 
   private void check() {
+    if (offsets != null) {
+      offsets.refresh();
+    }
     BuiltInRetention.Outcome outcome = retention.check();
     node.reporter().publish(outcome.holds());
     String problem = outcome.problem();

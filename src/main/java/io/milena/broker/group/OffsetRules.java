@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -44,6 +45,7 @@ final class OffsetRules {
   private final String groupId;
   private final GroupConfig config;
   private final Supplier<MetadataImage> image;
+  private final BiPredicate<TopicPartition, CommittedOffset> keepsOffset;
   private final Appends appends;
   private final OffsetTable offsets = new OffsetTable();
 
@@ -51,6 +53,7 @@ final class OffsetRules {
     this.groupId = groupId;
     this.config = environment.config();
     this.image = environment.metadata();
+    this.keepsOffset = environment.keepsOffset();
     this.appends = appends;
   }
 
@@ -321,7 +324,8 @@ final class OffsetRules {
                   >= offset
                       .expireTimestampMs()
                       .orElse(retainedSinceMs.getAsLong() + config.offsetsRetentionMs())
-              && !protocol.isSubscribed(partition.topic());
+              && !protocol.isSubscribed(partition.topic())
+              && (offset.expireTimestampMs().isPresent() || !keepsOffset.test(partition, offset));
       if ((isExpired || image.get().topics().isDeleted(offset.topicId()))
           && !beingStored.contains(partition)
           && !offsets.isPending(partition)) {

@@ -22,7 +22,12 @@ public final class TestGroups {
       GroupConfig config, Supplier<MetadataImage> metadata, GroupConfigLookup groupConfigs) {
     return new GroupKind(
         new GroupEnvironment(
-            config, metadata, groupConfigs, _ -> new CompletableFuture<>(), (_, _) -> {}),
+            config,
+            metadata,
+            groupConfigs,
+            _ -> new CompletableFuture<>(),
+            (_, _) -> {},
+            (_, _) -> false),
         Features.groupTypes(Features.ALL));
   }
 }

@@ -95,7 +95,8 @@ final class SimulatedCoordinator {
                 () -> image,
                 _ -> config,
                 _ -> new CompletableFuture<>(),
-                (_, _) -> {}),
+                (_, _) -> {},
+                (_, _) -> false),
             Features.groupTypes(Features.ALL));
     stateKind = new ShareStateKind(kind.settings(), () -> image);
     group = kind.create(GROUP);

@@ -5,6 +5,7 @@ import io.milena.broker.coordinator.CoordinatorTask;
 import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.coordinator.actor.CoordinatorTopic;
 import io.milena.broker.coordinator.actor.TransactionMarker;
+import io.milena.broker.group.CommittedOffset;
 import io.milena.broker.group.GroupConfig;
 import io.milena.broker.group.GroupEnvironment;
 import io.milena.broker.group.GroupKind;
@@ -27,7 +28,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
@@ -47,6 +50,7 @@ public final class GroupCoordinator {
   private final Coordinator coordinator;
   private volatile Function<CoordinatorTask, CompletableFuture<?>> tasks =
       task -> CompletableFuture.failedFuture(new IllegalStateException("Nothing can run " + task));
+  private volatile BiPredicate<TopicPartition, CommittedOffset> keepsOffset = (_, _) -> false;
 
   /**
    * Creates a coordinator without starting it.
@@ -66,7 +70,12 @@ public final class GroupCoordinator {
     GroupKind kind =
         new GroupKind(
             new GroupEnvironment(
-                config, metadata::image, groupConfigs, task -> tasks.apply(task), EventLog::log),
+                config,
+                metadata::image,
+                groupConfigs,
+                task -> tasks.apply(task),
+                EventLog::log,
+                (partition, offset) -> keepsOffset.test(partition, offset)),
             types);
     this.coordinator = new Coordinator(nodeId, kind, replicas, metadata, memory, clock);
   }
@@ -77,6 +86,14 @@ public final class GroupCoordinator {
    */
   public void runTasksWith(Function<CoordinatorTask, CompletableFuture<?>> runner) {
     tasks = runner;
+  }
+
+  /**
+   * Sets which offsets remain after their retention period. Must be called before the actor is
+   * spawned.
+   */
+  public void keepOffsets(BiPredicate<TopicPartition, CommittedOffset> rule) {
+    keepsOffset = rule;
   }
 
   /**
