@@ -29,6 +29,8 @@ export class Search {
   #absentFields = null;
   #last = Promise.resolve();
   #searchedInEvicted = 0;
+  /** The number of matches that were shown earlier, and have made room for later ones. */
+  evicted = 0;
   #abortController = new AbortController();
 
   /** @param {object} query the parameters of GET /records @param {() => void} changed called after each step */
@@ -38,6 +40,12 @@ export class Search {
 
   get records() {
     return this.ranges.flatMap(range => range.records);
+  }
+
+  /** The parameters with which a download selects the same records. */
+  get downloadQuery() {
+    const { since, until } = this.query;
+    return { since, until, from: since ?? (this.from || 'earliest') };
   }
 
   get searched() {
@@ -63,7 +71,11 @@ export class Search {
         this.unavailablePartitions = [...new Set([...this.unavailablePartitions, ...range.unavailable_partitions])];
         this.ranges.push(range);
         found += range.records.length;
-        while (this.records.length > SHOWN_MAX) this.#searchedInEvicted += this.ranges.shift().searched;
+        while (this.records.length > SHOWN_MAX) {
+          const first = this.ranges.shift();
+          this.#searchedInEvicted += first.searched;
+          this.evicted += first.records.length;
+        }
         this.onChange();
       }
     });
@@ -79,6 +91,7 @@ export class Search {
       const hasPending = this.records.some(record => record.transaction === 'pending');
       if (!newer || hasPending || this.hasSkipped || String(newer.unavailable_partitions) !== String(this.unavailablePartitions)) {
         const newest = await this.#read('backward', null, PAGE);
+        this.evicted = 0;
         [this.ranges, this.#end, this.#searchedInEvicted, this.unsearched, this.unavailablePartitions] = [
           [newest],
           newest.end,
@@ -111,6 +124,9 @@ export class Search {
     const page = await (position?.length > HEADER_MAX
       ? requestJson('POST', '/records:search', { ...options, body: { position } })
       : requestJson('GET', '/records', { ...options, headers: position && { 'Last-Event-ID': position } }));
+    // A relative time must not move between the pages of one search.
+    if (page.since_ms !== undefined) this.query.since = `timestamp:${page.since_ms}`;
+    if (page.until_ms !== undefined) this.query.until = `timestamp:${page.until_ms}`;
     const { absent_fields = [] } = page;
     this.#absentFields = (this.#absentFields ?? absent_fields).filter(field => absent_fields.includes(field));
     return page;

@@ -30,13 +30,14 @@ const FIELDS = [
   { name: 'header', label: 'Header', placeholder: 'name=value' },
   { name: 'partition', label: 'Partition', placeholder: 'all', inputmode: 'numeric' },
   { name: 'from', label: 'From offset or time', placeholder: 'newest', list: 'positions' },
+  { name: 'until', label: 'Until time', placeholder: 'no end' },
   { name: 'keyDeserializer', label: 'Key deserializer', options: DESERIALIZERS },
   { name: 'valueDeserializer', label: 'Value deserializer', options: DESERIALIZERS },
 ];
 
 const LISTED_PARTITIONS_MAX = 20;
 
-function SearchForm({ query }) {
+function SearchForm({ query, onSearch }) {
   const form = useRef();
   useEffect(() => {
     for (const { name } of FIELDS) form.current.elements[name].value = query[name] ?? '';
@@ -45,7 +46,8 @@ function SearchForm({ query }) {
     event.preventDefault();
     const fields = Object.fromEntries(new FormData(form.current));
     // Include the time zone, so that a shared link refers to the same instant for everyone.
-    setQuery({ ...fields, from: withZone(fields.from) });
+    setQuery({ ...fields, from: withZone(fields.from), until: withZone(fields.until) });
+    onSearch();
   };
   return html`
     <form ref=${form} class="fields search-form" role="search" onSubmit=${submit} onChange=${event => event.target.matches('select') && submit(event)}>
@@ -56,11 +58,12 @@ function SearchForm({ query }) {
 }
 
 /** Describes how much was searched, so that a partial search is not mistaken for a complete one. */
-function describeProgress({ searched, remaining, unsearched, hasSkipped, ranges, unavailablePartitions, failure }, shown) {
+function describeProgress({ searched, remaining, unsearched, hasSkipped, ranges, unavailablePartitions, failure, evicted }, shown) {
   if (!ranges.length) return failure ? '' : 'Searching…';
   const all = searched + remaining + unsearched;
   const scanned = searched < all ? `${number(searched)} of ${number(all)}` : `all ${number(all)}`;
-  return `${count(shown, 'record')} shown, searched ${scanned}${unavailablePartitions.length ? ' in the available partitions' : ''}.${hasSkipped ? ' Records are arriving too fast to show them all. Pause to browse without gaps.' : ''}`;
+  const found = evicted ? `${count(evicted + shown, 'record')} found, the last ${number(shown)}` : count(shown, 'record');
+  return `${found} shown, searched ${scanned} ${all === 1 ? 'offset' : 'offsets'}${unavailablePartitions.length ? ' in the available partitions' : ''}.${hasSkipped ? ' Records are arriving too fast to show them all. Pause to browse without gaps.' : ''}`;
 }
 
 const UnavailablePartitions = ({ of }) =>
@@ -70,7 +73,7 @@ const UnavailablePartitions = ({ of }) =>
     Not searched because there is no leader: ${count(of.length, 'partition')} (${of.slice(0, LISTED_PARTITIONS_MAX).join(', ')}${of.length > LISTED_PARTITIONS_MAX && ', …'}).
   </p>`;
 
-function SearchResults({ topic, criteria, query, view }) {
+function SearchResults({ topic, criteria, query, view, onRestart }) {
   const [, redraw] = useState();
   const [isPaused, setPaused] = useState(false);
   const search = useMemo(() => new Search({ topic, ...criteria, columns: query.columns }, () => redraw({})), []);
@@ -102,7 +105,7 @@ function SearchResults({ topic, criteria, query, view }) {
     await download(`${topic}.${as}`, '/stream', {
       ...criteria,
       topics: topic,
-      from: criteria.from || 'earliest',
+      ...search.downloadQuery,
       follow: false,
       stored: true,
       as,
@@ -120,6 +123,7 @@ function SearchResults({ topic, criteria, query, view }) {
     <div class="toolbar">
       <${Badge} tone=${criteria.from || isPaused ? '' : 'good'}>${criteria.from ? 'oldest first' : isPaused ? 'paused' : 'live'}<//>
       <p class="muted grow">${describeProgress(search, records.length)}</p>
+      ${search.evicted > 0 && html`<button onClick=${onRestart}>First page</button>`}
       <${Switch} name="uncommitted" query=${query}>Include uncommitted<//>
       <${ColumnChooser} records=${records} query=${query} />
       ${!criteria.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
@@ -152,19 +156,22 @@ function SearchResults({ topic, criteria, query, view }) {
     ${
       remaining > 0 &&
       html`
-      <div class="pager"><span class="muted">${number(remaining)} not searched yet</span><button onClick=${more}>${criteria.from ? 'Newer' : 'Older'} records</button></div>`
+      <div class="pager"><span class="muted">${count(remaining, 'offset')} not searched yet</span><button onClick=${more}>${criteria.from ? 'Newer' : 'Older'} records</button></div>`
     }`;
 }
 
 export default function Records({ name, query }) {
   const live = useLive(path`/live/topics/${name}`, { limit: 1 });
+  const [round, setRound] = useState(0);
+  const restart = () => setRound(round + 1);
   const criteria = {
     ...Object.fromEntries(FIELDS.map(field => [field.name, query[field.name]])),
     from: withZone(query.from),
+    until: withZone(query.until),
     isolation: query.uncommitted && 'read_uncommitted',
     decode: true,
   };
   return html`
     <${TopicHeader} name=${name} tab="/records" live=${live}><${Produce} label="Produce" variant="primary" topic=${name} /><//>
-    ${live.view && html`<${SearchForm} query=${query} /><${SearchResults} key=${live.view.topic.id + asText(criteria) + query.columns} topic=${name} criteria=${criteria} query=${query} view=${live.view} />`}`;
+    ${live.view && html`<${SearchForm} query=${query} onSearch=${restart} /><${SearchResults} key=${live.view.topic.id + asText(criteria) + query.columns + round} onRestart=${restart} topic=${name} criteria=${criteria} query=${query} view=${live.view} />`}`;
 }

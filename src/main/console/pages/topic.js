@@ -60,7 +60,7 @@ const restorePoint = (ms, nowMs) => (ms ? html`restore point ${ago(ms, nowMs)}` 
 
 const Details = ({ view: { topic, tier, partitions, groups, clients, at_ms } }) => html`
   <${Figures} of=${[
-    ['Records', number(topic.records), `in ${count(topic.partitions, 'partition')}`],
+    ['Offsets', number(topic.records), `in ${count(topic.partitions, 'partition')}`],
     [tier ? 'On disk' : 'Size', bytes(topic.size_bytes), `× ${count(topic.replication_factor, 'replica')}`],
     ...(tier ? [['In the bucket', bytes(tier.remote_bytes), restorePoint(tier.restore_point_ms, at_ms)]] : []),
     ['In', rate(topic.records_in), byteRate(topic.bytes_in)],

@@ -23,7 +23,7 @@ const COLUMNS = [
   { label: 'Topic', sort: 'name', cell: row => html`${topicLink(row.name)} ${issueBadge(row.issue)}` },
   sorted(figure('Partitions', 'partitions')),
   figure('Replicas', 'replication_factor'),
-  sorted(figure('Records', 'records')),
+  sorted(figure('Offsets', 'records')),
   sorted(figure('Size', 'size_bytes', bytes)),
   { label: 'Cleanup', cell: row => row.configs?.['cleanup.policy'] ?? '–' },
   { label: 'Retention', cell: retention },

@@ -158,9 +158,9 @@ class ConsoleIT {
     visitor.type("Name", "returns");
     visitor.type("Partitions", "3");
     visitor.enter();
-    visitor.sees("Records 0 in 3 partitions");
+    visitor.sees("Offsets 0 in 3 partitions");
     orders("returns", 0, 7);
-    visitor.sees("Records 7 in 3 partitions", "checkout writes 127.0.0.1");
+    visitor.sees("Offsets 7 in 3 partitions", "checkout writes 127.0.0.1");
     visitor.inspect("topic");
 
     visitor.press("Settings");
@@ -666,7 +666,7 @@ class ConsoleIT {
     visitor.open("/cluster", "Planned replicas", "Node 3 fenced");
     visitor.seesNo("Node 3 active");
     visitor.inspect("cluster-fenced");
-    visitor.open("/topics/audit", "Records – in 1 partition");
+    visitor.open("/topics/audit", "Offsets – in 1 partition");
     visitor.open(
         "/topics/audit/records",
         "because there is no leader: 1 partition (0)",

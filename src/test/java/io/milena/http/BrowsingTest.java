@@ -68,7 +68,16 @@ class BrowsingTest {
         admin,
         List.of(node, other),
         Stream.of(
-                "mixed", "timed", "long", "dead", "origin", "encoded", "wide", "typed", "outcomes")
+                "mixed",
+                "timed",
+                "long",
+                "dead",
+                "origin",
+                "encoded",
+                "wide",
+                "typed",
+                "outcomes",
+                "unordered")
             .map(name ->
                 new NewTopic(name, Map.of(0, List.of(1), 1, List.of(2)))
                     .configs(Map.of("retention.ms", "-1")))
@@ -199,6 +208,22 @@ class BrowsingTest {
   private static long offsets(String query) throws Exception {
     JsonNode page = page(query + "&limit=1");
     return page.get("searched").asLong() + page.get("remaining").asLong();
+  }
+
+  @Test
+  void aSearchByTimeSelectsOnlyThoseTimes() throws Exception {
+    for (int minute : List.of(0, 10, 60, 5, 20, 70)) {
+      send("unordered", 0, minute, Utils.utf8("" + minute));
+    }
+    String forward = "unordered&direction=forward&limit=1&from=timestamp:";
+    assertThat(values(forward + 30)).containsExactly("60", "70");
+    assertThat(values(forward + "5&until=timestamp:60")).containsExactly("10", "5", "20");
+    assertThat(values("unordered&until=timestamp:10")).containsExactly("5", "0");
+    assertThat(page(forward + 30).path("since_ms").asLong()).isEqualTo(30);
+    String stream = "/stream?topics=unordered&follow=false&from=earliest&since=timestamp:20";
+    assertThat(http.get(stream + "&until=timestamp:70").body().lines()).hasSize(2);
+    assertThat(http.get(stream + "&until=timestamp:20").body()).contains("until must be later");
+    assertThat(http.get(stream + "&until=70").body()).contains("until must be a time");
   }
 
   @Test

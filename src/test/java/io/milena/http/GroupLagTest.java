@@ -99,6 +99,29 @@ class GroupLagTest {
   }
 
   @Test
+  void theTimeLagIsThatOfTheFirstUnreadRecordOfABatch() throws Exception {
+    try (Admin admin = node.admin();
+        var producer = node.producer(Map.of("linger.ms", "60000", "compression.type", "gzip"))) {
+      TestNode.createTopics(admin, List.of(node), List.of(new NewTopic("spread", 1, (short) 1)));
+      for (int i = 0; i < 30; i++) {
+        var _ = producer.send(new ProducerRecord<>("spread", 0, 60_000L * i, "k", "v"));
+      }
+      producer.flush();
+      admin
+          .alterConsumerGroupOffsets(
+              "within", Map.of(new TopicPartition("spread", 0), new OffsetAndMetadata(4)))
+          .all()
+          .get();
+      Await.until(
+          () ->
+              get("/live/groups/within?follow=false").findValues("oldest_ms").stream()
+                  .anyMatch(each -> each.asLong() == 4 * 60_000),
+          "the timestamp of offset 4 is shown");
+      admin.deleteConsumerGroups(List.of("within")).all().get();
+    }
+  }
+
+  @Test
   void aNonEmptyPartitionWithoutACommitHasUnknownLag() throws Exception {
     JsonNode view = get("/live/groups/" + PARTIAL_ENCODED + "?follow=false");
     assertThat(view.path("group").toString())

@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param records the number of offsets from the committed offset to the high watermark; 0 if only
  *     transaction markers remain
- * @param oldestMs the timestamp of the oldest unconsumed batch in milliseconds since the epoch, or
+ * @param oldestMs the timestamp of the first unconsumed record in milliseconds since the epoch, or
  *     {@link #NONE}
  * @param missed the number of records that were deleted before the group consumed them
  */
 public record Backlog(long records, long oldestMs, long missed) {
 
-  /** The timestamp that means that there is no such batch. */
+  /** The timestamp that means that there is no such record. */
   public static final long NONE = -1;
 
   /** The backlog of a group that has consumed every record. */
@@ -52,7 +52,9 @@ public record Backlog(long records, long oldestMs, long missed) {
     }
   }
 
-  /** Returns the seconds since the oldest batch was written, or null if that is unknown. */
+  /**
+   * Returns the seconds since the first unconsumed record was written, or null if that is unknown.
+   */
   public @Nullable Double ageSeconds(long nowMs) {
     if (oldestMs == NONE) {
       return records == 0 ? Double.valueOf(0) : null;

@@ -292,7 +292,7 @@ final class GroupLags implements MultiCollector {
     Samples seconds =
         new Samples(
             "milena_group_lag_seconds",
-            "Age of the oldest batch that a group has not committed or completed yet");
+            "Age of the first record that a group has not committed or completed yet");
     Map<String, Long> missedByGroup = new HashMap<>();
     long nowMs = node.clock().wallClockMs();
     long nowNanos = node.clock().monotonicNanos();

@@ -19,6 +19,7 @@ import io.milena.http.schema.RecordDecoder;
 import io.milena.http.stream.Feeds;
 import io.milena.http.stream.Positions;
 import io.milena.http.stream.ReadQuery;
+import io.milena.http.stream.TimeRange;
 import io.milena.http.view.Columns;
 import io.milena.http.view.DecodedRecord;
 import io.milena.http.view.Decoding;
@@ -139,6 +140,10 @@ public final class RecordEndpoints {
           default -> throw HttpFailure.badRequest("direction must be backward or forward");
         };
     List<TopicPartition> requested = partitions(topic, query::reads);
+    StartOffset start =
+        StartOffset.parse(
+            exchange.query("from").orElse(isBackward ? "latest" : "earliest"),
+            node.clock().wallClockMs());
     Page page =
         new Page(
             topic,
@@ -146,13 +151,16 @@ public final class RecordEndpoints {
             isBackward,
             (int) exchange.queryLong("limit", LIMIT, 1, RECORDS_MAX),
             query.filter(),
+            !isBackward && start instanceof StartOffset.AtTime(long timestampMs)
+                ? query.times().from(timestampMs)
+                : query.times(),
             Columns.parse(exchange.query("columns").orElse("")),
             RecordJson.of(exchange, false).truncatingOversized(),
             new RecordsBody(exchange, node.memory()),
             node.clock());
     List<TopicPartition> partitions =
         requested.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
-    return startPositions(exchange, query, partitions, isBackward)
+    return startPositions(exchange, query, start, partitions, isBackward)
         .thenCompose(from ->
             FeedLog.of(exchange.apis(), feeds, topic, partitions, query.committedOnly())
                 .thenCompose(logs ->
@@ -172,15 +180,15 @@ public final class RecordEndpoints {
 
   /** Returns the unclamped start positions. A partition without one begins at its log start. */
   private CompletionStage<Map<TopicPartition, Long>> startPositions(
-      Exchange exchange, ReadQuery query, List<TopicPartition> partitions, boolean isBackward) {
+      Exchange exchange,
+      ReadQuery query,
+      StartOffset from,
+      List<TopicPartition> partitions,
+      boolean isBackward) {
     if (!query.position().isEmpty()) {
       return CompletableFuture.completedFuture(
           Positions.parse(query.position(), node.metadata().image()::topic));
     }
-    StartOffset from =
-        StartOffset.parse(
-            exchange.query("from").orElse(isBackward ? "latest" : "earliest"),
-            node.clock().wallClockMs());
     if (from instanceof StartOffset.Latest) {
       // Do not query the end offsets twice: a record appended in between would be neither on a page
       // nor after "end".
@@ -212,6 +220,7 @@ public final class RecordEndpoints {
       boolean isBackward,
       int limit,
       RecordFilter filter,
+      TimeRange times,
       Columns columns,
       RecordJson json,
       RecordsBody body,
@@ -256,6 +265,8 @@ public final class RecordEndpoints {
           .put("end", end.toString())
           .put("searched", all - remaining)
           .put("remaining", remaining);
+      times.sinceMs().ifPresent(timeMs -> response.put("since_ms", timeMs));
+      times.untilMs().ifPresent(timeMs -> response.put("until_ms", timeMs));
       if (!absent.isEmpty()) {
         absent.stream().map(FieldCondition::path).forEach(response.putArray("absent_fields")::add);
       }
@@ -278,7 +289,7 @@ public final class RecordEndpoints {
         } catch (OversizedRecordException _) {
           absent.clear(); // The record may have any field.
         }
-        return filter.accepts(shown);
+        return times.contains(record.timestamp()) && filter.accepts(shown);
       }
     }
 

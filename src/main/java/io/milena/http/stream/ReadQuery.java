@@ -17,7 +17,11 @@ import java.util.stream.Collectors;
  * @param committedOnly whether to exclude the records of aborted and open transactions
  */
 public record ReadQuery(
-    Set<Integer> partitions, String position, boolean committedOnly, RecordFilter filter) {
+    Set<Integer> partitions,
+    String position,
+    boolean committedOnly,
+    RecordFilter filter,
+    TimeRange times) {
 
   /**
    * Parses the parameters of a request.
@@ -45,12 +49,17 @@ public record ReadQuery(
         exchange.queryAll("partition").stream()
             .map(each -> (int) Exchange.number("partition", each, 0, Integer.MAX_VALUE))
             .collect(Collectors.toUnmodifiableSet());
-    return new ReadQuery(partitions, position, committedOnly, new RecordFilter(exchange::queryAll));
+    return new ReadQuery(
+        partitions,
+        position,
+        committedOnly,
+        new RecordFilter(exchange::queryAll),
+        TimeRange.of(exchange, exchange.apis().clock().wallClockMs()));
   }
 
   /** Returns a copy with another position. */
   public ReadQuery at(String other) {
-    return new ReadQuery(partitions, other, committedOnly, filter);
+    return new ReadQuery(partitions, other, committedOnly, filter, times);
   }
 
   /** Returns whether the query includes this partition number. */

@@ -514,7 +514,9 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     /** Adds a record to the output, unless it is beyond the end or the filter rejects it. */
     private void offer(PartitionReader reading, Record record) {
       DecodedRecord decoded = plan.decoding().show(record);
-      if (record.offset() >= reading.end || !plan.query().filter().accepts(decoded)) {
+      if (record.offset() >= reading.end
+          || !plan.query().times().contains(record.timestamp())
+          || !plan.query().filter().accepts(decoded)) {
         rejectedBytes += record.sizeInBytes();
         return;
       }

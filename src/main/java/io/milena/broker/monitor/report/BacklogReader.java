@@ -8,6 +8,8 @@ import io.milena.replication.Replica;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.replication.ReplicaRole;
 import io.milena.replication.ReplicaView;
+import io.milena.storage.batch.BatchReader;
+import io.milena.storage.segment.CheckBudget;
 import io.milena.storage.segment.FileRegion;
 import io.milena.storage.segment.RegionReader;
 import java.io.IOException;
@@ -15,6 +17,8 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,9 +41,13 @@ public final class BacklogReader {
   /** The header size of a v2 record batch. The following constants locate its fields. */
   private static final int BATCH_HEADER_BYTES = 61;
 
+  private static final int FIRST_TIMESTAMP_POSITION = 27;
   private static final int MAX_TIMESTAMP_POSITION = 35;
   private static final int ATTRIBUTES_POSITION = 21;
   private static final int CONTROL_FLAG = 0x20;
+
+  /** The header suffices for a batch whose timestamps span no more than this. */
+  private static final long PRECISION_MS = 1_000;
 
   private final ReplicaDirectory replicas;
 
@@ -71,6 +79,25 @@ public final class BacklogReader {
     return found;
   }
 
+  /** Returns the timestamp of the first record at or after an offset, given its batch's header. */
+  private static long timestampOf(ReplicaView view, long offset, ByteBuffer header)
+      throws IOException {
+    long newestMs = header.getLong(MAX_TIMESTAMP_POSITION);
+    if (Math.abs(newestMs - header.getLong(FIRST_TIMESTAMP_POSITION)) <= PRECISION_MS) {
+      return newestMs;
+    }
+    FileRegion region =
+        view.log().readVerified(offset, 0, view.highWatermark(), true, new CheckBudget());
+    for (RecordBatch batch : RegionReader.read(region).batches()) {
+      try (BatchReader reader = BatchReader.open(batch)) {
+        return reader.advanceTo(offset) ? reader.timestampMs() : newestMs;
+      } catch (KafkaException _) {
+        return newestMs; // The node has no memory to decompress the batch.
+      }
+    }
+    return newestMs;
+  }
+
   private static Backlog read(ReplicaView view, Position position) {
     long next = Math.max(position.committed(), view.log().logStartOffset());
     long records = Math.max(0, view.highWatermark() - next);
@@ -86,7 +113,7 @@ public final class BacklogReader {
         ByteBuffer header = RegionReader.read(batch).buffer();
         if ((header.getShort(ATTRIBUTES_POSITION) & CONTROL_FLAG) == 0
             || !Backlog.mayBeOnlyMarkers(records)) {
-          return new Backlog(records, header.getLong(MAX_TIMESTAMP_POSITION));
+          return new Backlog(records, timestampOf(view, offset, header));
         }
       }
       return Backlog.EMPTY;
