@@ -20,6 +20,7 @@ import io.milena.share.actor.ShareEnvironment;
 import io.milena.share.actor.SharePartitions;
 import io.milena.share.api.DeadLetterWriter;
 import io.milena.share.api.ExpiredMembers;
+import io.milena.share.api.ResendMarksApi;
 import io.milena.share.api.ShareHandlers;
 import io.milena.share.api.ShareStatusApi;
 import io.milena.share.api.UnblockKeyApi;
@@ -54,6 +55,7 @@ public final class ShareService implements Feature.Service {
   private final SharePartitions partitions;
   private final ShareStatusApi status;
   private final ShareRelayApi relay;
+  private final ResendMarksApi resendMarks;
 
   ShareService(NodeServices node) {
     this.node = node;
@@ -93,6 +95,7 @@ public final class ShareService implements Feature.Service {
                 node.peers(),
                 node.blockingExecutor(),
                 node.clock()));
+    resendMarks = new ResendMarksApi(node.metadata()::image, state, node.clock());
     StateTaskRunner stateTasks = new StateTaskRunner(state, offsets, node.clock());
     node.groups()
         .runTasksWith(task ->
@@ -109,6 +112,7 @@ public final class ShareService implements Feature.Service {
         node.nodeId(), kind, node.replicas(), node.metadata(), node.memory(), node.clock());
   }
 
+  /** Returns the limit that can delete a waiting job, or -1. The built-in retention cannot. */
   private static long retentionMs(NodeServices node, String topic) {
     return EffectiveConfigs.logConfig(
             node.metadata().image(), node.identity().staticConfig(), topic)
@@ -149,6 +153,7 @@ public final class ShareService implements Feature.Service {
         expiredMembers,
         status,
         new UnblockKeyApi(node.lookup(), partitions),
+        resendMarks,
         relay);
   }
 
@@ -171,9 +176,10 @@ public final class ShareService implements Feature.Service {
   public List<Endpoint> endpoints(HttpServices http) {
     List<Endpoint> endpoints = new ArrayList<>(new ShareEndpoints(http, relay).endpoints());
     endpoints.addAll(new RequestEndpoint(http).endpoints());
-    endpoints.add(new ResendEndpoint(http).endpoint());
+    endpoints.addAll(new ResendEndpoint(http, resendMarks).endpoints());
     endpoints.addAll(
-        new BlockedKeyEndpoints(http.node(), http.feeds(), http.bodies(), http.records())
+        new BlockedKeyEndpoints(
+                http.node(), http.feeds(), http.bodies(), http.records(), resendMarks)
             .endpoints());
     return endpoints;
   }
