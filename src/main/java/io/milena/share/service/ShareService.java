@@ -3,6 +3,7 @@ package io.milena.share.service;
 import akka.actor.typed.Props;
 import io.milena.broker.coordinator.actor.Coordinator;
 import io.milena.broker.monitor.Finding;
+import io.milena.broker.retention.ReaderSource;
 import io.milena.common.budget.HeapPart;
 import io.milena.common.notation.RoutingFilter;
 import io.milena.feature.Feature;
@@ -13,7 +14,6 @@ import io.milena.http.port.HttpServices;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.group.GroupConfigCache;
 import io.milena.metadata.config.group.GroupConfigLookup;
-import io.milena.metadata.image.MetadataImage;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.share.actor.ShareEnvironment;
@@ -40,13 +40,9 @@ import io.milena.share.state.ShareStateKind;
 import io.milena.share.state.ShareStateStore;
 import io.milena.share.state.api.ShareStateApi;
 import io.milena.share.state.api.ShareStateClient;
-import io.milena.storage.batch.LogConfig;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.config.TopicConfig;
 
 /** The share coordinator and the share-partitions of one node, and the APIs that lead to them. */
 public final class ShareService implements Feature.Service {
@@ -118,16 +114,9 @@ public final class ShareService implements Feature.Service {
 
   /** Returns the limit that can delete a waiting job, or -1. The built-in retention cannot. */
   private static long retentionMs(NodeServices node, String topic) {
-    MetadataImage image = node.metadata().image();
-    Map<String, String> nodeConfig = node.identity().staticConfig();
-    boolean isChosen =
-        image
-                .overrides(new ConfigResource(ConfigResource.Type.TOPIC, topic))
-                .containsKey(TopicConfig.RETENTION_MS_CONFIG)
-            || EffectiveConfigs.explicitNodeConfig(image, nodeConfig).keySet().stream()
-                .anyMatch(name -> name.matches("log\\.retention\\.(ms|minutes|hours)"));
-    LogConfig log = LogConfig.of(EffectiveConfigs.effectiveTopicConfig(image, nodeConfig, topic));
-    return log.delete() && isChosen ? log.retentionMs() : -1;
+    return EffectiveConfigs.logConfig(
+            node.metadata().image(), node.identity().staticConfig(), topic)
+        .explicitRetentionMs();
   }
 
   /** Returns the store of share-partition state. */
@@ -166,6 +155,11 @@ public final class ShareService implements Feature.Service {
         new UnblockKeyApi(node.lookup(), partitions),
         resendMarks,
         relay);
+  }
+
+  @Override
+  public List<ReaderSource> readers() {
+    return List.of(new QueueReaders(state::summary, node.identity().staticConfig()));
   }
 
   @Override
