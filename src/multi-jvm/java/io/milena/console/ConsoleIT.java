@@ -232,6 +232,24 @@ class ConsoleIT {
   }
 
   @Test
+  void aSearchCanBeRepeatedAndCountsAllItsMatches() throws Exception {
+    create("repeated");
+    visitor.open("/topics/repeated/records?from=-15m", "No records here yet");
+    orders("repeated", 0, 560);
+    visitor.press("Search");
+    visitor.sees("50 records shown");
+    for (int shown = 100; shown <= 500; shown += 50) {
+      visitor.press("Newer records");
+      visitor.sees(shown + " records shown");
+    }
+    visitor.press("Newer records");
+    visitor.sees("550 records found, the last 500 shown");
+    visitor.press("First page");
+    visitor.sees("50 records shown", "of 560 offsets");
+    visitor.open("/topics/repeated/records?until=-15m", "No record matches");
+  }
+
+  @Test
   void aRecordIsWrittenAndShownAsItIs() throws Exception {
     String value = "{\"n\":9223372036854775807,\"s\":\"<img src=x>a\u202eb\"}";
     create("customers");

@@ -11,6 +11,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.common.notation.DeadLetter;
 import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
+import io.milena.sql.http.QueryPositions;
+import io.milena.sql.http.SqlRelayApi;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -275,6 +277,34 @@ class SqlServerIT {
       server.produce("e" + n, "a", "{}");
       assertThat(next(joined, 1)).containsExactly("[7]");
     }
+  }
+
+  @Test
+  void queryStoresItsCheckpointedPositionsUntilItIsTerminated() throws Exception {
+    client.execute(
+        """
+        CREATE STREAM ${n} (v INT) WITH (KAFKA_TOPIC = '${n}', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        INSERT INTO ${n} VALUES (1);
+        INSERT INTO ${n} VALUES (2);
+        SET 'auto.offset.reset' = 'latest';
+        CREATE STREAM s${n} AS SELECT * FROM ${n}\
+        """);
+    String positions = "{\"" + n + "\":[2]}";
+    String topic = SqlRelayApi.topic("default");
+    List<String> keys = new ArrayList<>();
+    Await.until(
+        () ->
+            keys.addAll(
+                server.consume(topic).stream()
+                    .filter(record -> record.value() != null && record.value().contains(positions))
+                    .map(record -> record.key())
+                    .filter(key -> key.startsWith(QueryPositions.KEY))
+                    .toList()),
+        "the positions are stored");
+
+    terminateQueries();
+    assertThat(server.consume(topic))
+        .anyMatch(record -> keys.contains(record.key()) && record.value() == null);
   }
 
   @Test

@@ -159,6 +159,15 @@ class GroupDiagnosisTest {
   }
 
   @Test
+  void theBuiltInRetentionThreatensOnlyAGroupThatHasBeenInactiveForAlmostAsLong() {
+    long dayMs = 86_400_000;
+    settings = Map.of("cleanup.policy", "delete");
+    assertThat(at(30 * dayMs, group(GroupState.EMPTY, 1, 10, 24 * dayMs))).startsWith("NOTE");
+    assertThat(at(31 * dayMs, group(GroupState.EMPTY, 1, 10, 24 * dayMs)))
+        .contains("is about to lose unread records");
+  }
+
+  @Test
   void aCopiedGroupNeedsNoMembersUntilItsTopicIsPromoted() {
     GroupStatus copied = group(GroupState.EMPTY, 1, 10, 0);
     Mirror mirror = Mirror.starting("dr", Uuid.ONE_UUID, 0, 0);
