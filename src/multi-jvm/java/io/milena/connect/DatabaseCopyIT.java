@@ -216,8 +216,16 @@ class DatabaseCopyIT {
         "ALTER TABLE $ ADD COLUMN fee numeric(50,10) NOT NULL DEFAULT 1.5; INSERT INTO $ VALUES (7,"
             + " 7, 7, 1234567890123456789012345678901234567890.0123456789)");
     copy.awaitEqual("*");
+
+    copy.sql("ALTER TABLE $ RENAME COLUMN n TO m; UPDATE $ SET m = 8 WHERE id = 7");
+    String column = "%s.%s.n".formatted(copy.schema(), copy.name);
+    awaitCause(copy.name, "add " + column + " to milena.dropped.columns");
+    assertThat(copy.sql("SELECT n FROM $_copy WHERE id = 7")).isEqualTo("7");
+    copy.apply(copy.source() + "\nmilena.dropped.columns = " + column, copy.sink());
+    copy.awaitEqual("id, amount, fee, m");
+
     copy.sql("TRUNCATE TABLE $");
-    copy.awaitEqual("*");
+    copy.awaitEqual("id");
     copy.remove();
   }
 

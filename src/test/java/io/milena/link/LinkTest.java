@@ -413,7 +413,7 @@ class LinkTest {
 
   @Test
   @Tag("extended")
-  void aChangedPasswordIsReportedWhileTheOpenConnectionsStillCopy() throws Exception {
+  void aChangedPasswordIsReported() throws Exception {
     Path data = directory.resolve("rotated");
     try (TestNode secured = TestNode.start(data, Map.of("milena.secure", "true"))) {
       ClientAccess access = ClientAccess.administrator(secured.bootstrap(), data);

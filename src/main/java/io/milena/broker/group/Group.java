@@ -15,6 +15,7 @@ import io.milena.broker.group.GroupRequest.FetchOffsets;
 import io.milena.common.notation.Excerpts;
 import io.milena.metadata.config.group.EffectiveGroupConfig;
 import io.milena.metadata.image.MetadataImage;
+import io.milena.metadata.image.Mirror;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -471,6 +472,13 @@ public final class Group implements CoordinatorStateMachine {
     Map<TopicPartition, CommittedOffset> starts =
         AddedPartitions.starts(counts, context.offsets(), context.metadata(), wallClockMs);
     appends.forEachOffset((partition, _) -> starts.remove(partition));
+    // A link stops copying the offsets of a group once anything else has changed them.
+    starts
+        .keySet()
+        .removeIf(partition ->
+            state() == GroupState.EMPTY
+                && context.metadata().topics().mirror(partition.topic()) instanceof Mirror mirror
+                && mirror.state().fetches());
     return starts.entrySet().stream()
         .<GroupRecord>map(it -> new GroupRecord.OffsetStored(groupId, it.getKey(), it.getValue()))
         .toList();

@@ -130,7 +130,9 @@ public record GroupDiagnosis(
 
   private Optional<Finding> frequentRebalances(GroupStatus group) {
     List<GroupStatus.Cause> causes = group.rebalances();
+    // Connect's workers rebalance several times for each pipeline that is applied.
     if (group.members().isEmpty()
+        || group.protocolType().equals("connect")
         || causes.size() < GroupStatus.REBALANCE_HISTORY_SIZE
         || snapshot.atMs() - causes.getLast().atMs() > FREQUENT_REBALANCE_WINDOW_MS) {
       return Optional.empty();

@@ -51,7 +51,9 @@ public final class TopicScan implements AutoCloseable {
     if (left != before) {
       progressNanos = System.nanoTime();
     } else if (System.nanoTime() - progressNanos > IDLE_MAX.toNanos()) {
-      throw new ConnectException("timed out while reading " + ends.keySet());
+      throw new ConnectException(
+          "timed out while reading %s. A leader may be missing, or a stopped query or producer has left a transaction open: run 'bin/milena check'"
+              .formatted(ends.keySet()));
     }
     return consumer.poll(POLL);
   }

@@ -65,7 +65,8 @@ final class SettingsStep {
   private final PipelineDryRun dryRun;
   private final Map<String, String> written;
   private final Set<String> known =
-      new TreeSet<>(Set.of(UNCHECKED, SourceSamples.ALLOWED, ExactCopy.ENABLED));
+      new TreeSet<>(
+          Set.of(UNCHECKED, SourceSamples.ALLOWED, ExactCopy.ENABLED, ExactCopy.DROPPED_COLUMNS));
 
   /** The prefixes of plugins that are not installed, whose settings cannot be checked. */
   private final List<String> unknownPrefixes = new ArrayList<>();

@@ -25,6 +25,9 @@ public final class ExactCopy {
    */
   public static final String REQUESTS = "milena.copy.requests";
 
+  /** The columns that a source may lose without stopping, as a list of SCHEMA.TABLE.COLUMN. */
+  public static final String DROPPED_COLUMNS = "milena.dropped.columns";
+
   /** The prefix of the topic whose records only carry a source's offsets. */
   public static final String HEARTBEATS = "__milena-heartbeat";
 

@@ -59,7 +59,7 @@ public record Secrets(Set<String> declared) {
               + "|snapshot\\.mode|tombstones\\.on\\.delete|skipped\\.operations|include\\.schema\\.changes|enable\\.time\\.adjuster"
               + "|(poll|heartbeat)\\.interval\\.ms|(max\\.)?(batch|queue)\\.size|producer\\.override\\.max\\.request\\.size"
               + "|index|key\\.ignore|write\\.method|behavior\\.on\\.null\\.values|logical\\.types"
-              + "|insert\\.mode|delete\\.enabled|primary\\.key\\.(mode|fields)|schema\\.evolution|milena\\.(unchecked|sample)");
+              + "|insert\\.mode|delete\\.enabled|primary\\.key\\.(mode|fields)|schema\\.evolution|milena\\.(unchecked|sample|dropped\\.columns)");
 
   /**
    * Returns whether a value may contain a secret. A reference such as {@code ${env:NAME}} does not.

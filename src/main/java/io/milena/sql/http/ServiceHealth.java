@@ -97,7 +97,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                         Finding.count(query.errors(), "failed expression"),
                         Instant.ofEpochMilli(query.lastLossMs())),
                 "The topics whose names end with `-sql-dead-letters` have the records, with the"
-                    + " reasons in their headers. Correct them and produce them again."));
+                    + " reasons in their headers. Correct them and produce them again. If a column"
+                    + " of the source has a new type, create the query again."));
       }
     }
     return findings;

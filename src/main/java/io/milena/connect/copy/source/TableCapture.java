@@ -6,6 +6,7 @@ import io.milena.connect.copy.ChangeEvent;
 import io.milena.connect.copy.WorkerRuntime;
 import io.milena.connect.pipeline.DebeziumSettings;
 import io.milena.connect.pipeline.ExactCopy;
+import io.milena.connect.pipeline.Pipeline;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.data.Field;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 import org.jspecify.annotations.Nullable;
@@ -259,6 +261,7 @@ public final class TableCapture implements AutoCloseable {
       return false;
     }
     Set<String> before = columns.computeIfAbsent(event.table(), this::storedColumns);
+    rejectDroppedColumns(event, row.schema(), before);
     List<Field> added =
         row.schema().fields().stream().filter(field -> !before.contains(field.name())).toList();
     boolean mayBeRenamed = row.schema().fields().size() - added.size() < before.size();
@@ -277,6 +280,32 @@ public final class TableCapture implements AutoCloseable {
     return !steps.isEmpty();
   }
 
+  /** A query would read such a column as NULL, and a sink would keep its old values. */
+  private void rejectDroppedColumns(ChangeEvent event, Schema row, Set<String> before) {
+    List<String> accepted = Pipeline.items(settings, ExactCopy.DROPPED_COLUMNS);
+    List<String> dropped =
+        before.stream()
+            .filter(name -> row.field(name) == null)
+            .map(name -> event.table() + "." + name)
+            .filter(name -> !accepted.contains(name))
+            .sorted()
+            .toList();
+    if (!dropped.isEmpty() && !isReplayed(event)) {
+      throw new ConnectException(
+          "a column was dropped or renamed: remove it from the queries and the sinks' tables, add %s to %s, and apply the file"
+              .formatted(String.join(", ", dropped), ExactCopy.DROPPED_COLUMNS));
+    }
+  }
+
+  /** A restarted task can receive the changes that precede an added column again. */
+  private boolean isReplayed(ChangeEvent event) {
+    Map<String, Object> stored =
+        schemas.containsKey(event.table()) ? null : offsets.offset(columnsPartition(event.table()));
+    return stored != null
+        && stored.get("since") instanceof Long sinceMs
+        && Long.parseLong(event.source("ts_ms")) <= sinceMs;
+  }
+
   /** Returns the record that stores the names of an event's columns, unless they are stored. */
   private Optional<SourceRecord> rememberColumns(ChangeEvent event) {
     Schema schema = requireNonNull(event.row()).schema();
@@ -290,7 +319,11 @@ public final class TableCapture implements AutoCloseable {
         : Optional.of(
             Verbatim.carrying(
                 columnsPartition(event.table()),
-                Map.of("names", String.join("\n", names)),
+                Map.of(
+                    "names",
+                    String.join("\n", names),
+                    "since",
+                    Long.parseLong(event.source("ts_ms"))),
                 heartbeatTopic));
   }
 
