@@ -433,7 +433,8 @@ class LinkTest {
       Await.await("the status reports the password")
           .atMost(Duration.ofMinutes(2))
           .pollInterval(Duration.ofSeconds(2))
-          .until(() -> mirror.link(0, "status").contains("a new connection fails: cannot auth"));
+          .untilAsserted(() ->
+              assertThat(mirror.link(1, "status")).contains("a new connection fails: cannot auth"));
       assertThat(Commands.run(1, "check", "--bootstrap", node.bootstrap()))
           .contains("The link rotated cannot open new connections");
       mirror.link(0, "delete rotated --delete-mirrors --accept source");

@@ -365,7 +365,7 @@ public final class GroupConfigDefinitions {
    */
   static @Nullable Object defaultOf(ConfigKey key, Map<String, String> overrides) {
     return key.name.equals(DLQ_COPY_RECORD) && namesTopic(overrides.getOrDefault(DLQ_TOPIC, ""))
-        ? Boolean.FALSE
+        ? (Object) false
         : key.defaultValue;
   }
 }
