@@ -114,7 +114,7 @@ public final class SqlLoad {
   }
 
   private void filter(int perSecond, String resultTopic, int passes) throws Exception {
-    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrapServers, "auto.offset.reset", "earliest");
+    Map<String, Object> settings = Map.of("bootstrap.servers", bootstrapServers, "auto.offset.reset", "earliest", "isolation.level", "read_committed");
     try (var producer = producer(0); var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       consumer.assign(consumer.partitionsFor(resultTopic).stream().map(each -> new TopicPartition(resultTopic, each.partition())).toList());
       for (int pass = 0; pass < passes; pass++) {

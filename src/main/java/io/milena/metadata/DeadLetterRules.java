@@ -10,7 +10,9 @@ import java.util.Map;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Ties the life of an {@linkplain DeadLetterTopics automatic dead-letter topic} to its source. */
+/**
+ * Ties the lifetime of an {@linkplain DeadLetterTopics automatic dead-letter topic} to its source.
+ */
 final class DeadLetterRules {
 
   /**

@@ -21,7 +21,7 @@ public interface ExpiringLog {
   /** Returns the first offset that clients can read. */
   long startOffset();
 
-  /** Returns whether the topic deletes old records, and no setting says after what time. */
+  /** Returns whether the topic deletes old records, and no setting specifies after what time. */
   boolean hasBuiltInRetention();
 
   /**

@@ -38,7 +38,7 @@ public final class KeptOffsets {
         && hasRoom.getAsBoolean();
   }
 
-  /** Asks for the log start offsets of the partitions that have old commits, and waits for them. */
+  /** Requests the log start offsets of the partitions that have old commits, and waits for them. */
   public void refresh() {
     long cutoffMs = node.clock().wallClockMs() - BuiltInRetention.PERIOD_MS;
     Set<TopicPartition> partitions = new HashSet<>();

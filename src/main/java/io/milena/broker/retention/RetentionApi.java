@@ -30,7 +30,7 @@ public final class RetentionApi extends RpcHandler<RetentionApi.Request, Retenti
   public record Expiring(Uuid topicId, TopicPartition partition) {}
 
   /**
-   * What one node knows.
+   * The report of one node.
    *
    * @param covered the partitions that store readers, all of which this report has considered
    * @param readers the reader that is furthest behind in each expiring partition

@@ -32,7 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 record Survey(Map<Integer, Report> reports, Map<Integer, String> failures) {
 
-  /** Asks the nodes in parallel, and waits for their responses. */
+  /** Queries the nodes in parallel, and waits for their responses. */
   static Survey take(RetentionNode node, Request request) {
     Map<Integer, CompletableFuture<Report>> calls = new HashMap<>();
     for (NodeImage each : node.image().nodes().values()) {
@@ -54,8 +54,8 @@ record Survey(Map<Integer, Report> reports, Map<Integer, String> failures) {
   }
 
   /**
-   * Returns why a reader may be missing. None is if the asking node has responded, and so has the
-   * current leader of each partition that stores readers.
+   * Returns why a reader may be missing. None is if the requesting node has responded, and so has
+   * the current leader of each partition that stores readers.
    */
   Optional<String> whyIncomplete(RetentionNode node, Predicate<String> storesReaders) {
     MetadataImage image = node.image();

@@ -45,7 +45,7 @@ public record QueryReaders(ReplicaDirectory replicas) implements ReaderSource {
   private static final JsonMapper JSON = new JsonMapper();
 
   /**
-   * What an entry says about the wanted topics.
+   * The facts of an entry about the wanted topics.
    *
    * @param uuid the UUID of a query, or empty for its positions
    * @param offsets the offsets of the partitions by topic, which are 0 beyond the end of an array
