@@ -7,6 +7,7 @@ import io.milena.connect.copy.verify.SourceComparison;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.ExactCopy;
 import io.milena.connect.pipeline.message.Comparison;
+import io.milena.connect.pipeline.message.WorkerRequest;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,8 +111,10 @@ final class Verification {
     Map<String, String> stored = new HashMap<>(connectors.running(name));
     ExactCopy.request(stored, tables, id);
     connectors.configure(name, stored);
+    long deadlineNanos = System.nanoTime() + WorkerRequest.Action.REPAIR.timeout().toNanos();
     for (long runningNanos = System.nanoTime();
-        System.nanoTime() - runningNanos < TASK_WAIT.toNanos();
+        System.nanoTime() - runningNanos < TASK_WAIT.toNanos()
+            && System.nanoTime() - deadlineNanos < 0;
         Thread.sleep(PAUSE)) {
       if (runtime
           .offsets(name, runtime.resolved(name))

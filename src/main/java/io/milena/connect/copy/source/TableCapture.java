@@ -90,7 +90,12 @@ public final class TableCapture implements AutoCloseable {
 
   /** Returns the source partition whose offset has the ID of a table's last finished request. */
   public static Map<String, String> requestPartition(String table) {
-    return Map.of("milena", "request", "table", table);
+    return ownPartition("request", table);
+  }
+
+  /** Connect compares partitions as serialized maps, so a second entry could change their order. */
+  private static Map<String, String> ownPartition(String kind, String table) {
+    return Map.of("milena", kind + " " + table);
   }
 
   static boolean isOwn(@Nullable Map<String, ?> partition) {
@@ -335,7 +340,7 @@ public final class TableCapture implements AutoCloseable {
   }
 
   private static Map<String, String> columnsPartition(String table) {
-    return Map.of("milena", "columns", "table", table);
+    return ownPartition("columns", table);
   }
 
   /**
