@@ -473,15 +473,17 @@ public final class Group implements CoordinatorStateMachine {
         AddedPartitions.starts(counts, context.offsets(), context.metadata(), wallClockMs);
     appends.forEachOffset((partition, _) -> starts.remove(partition));
     // A link stops copying the offsets of a group once anything else has changed them.
-    starts
-        .keySet()
-        .removeIf(partition ->
-            state() == GroupState.EMPTY
-                && context.metadata().topics().mirror(partition.topic()) instanceof Mirror mirror
-                && mirror.state().fetches());
+    if (state() == GroupState.EMPTY) {
+      starts.keySet().removeIf(this::isMirrored);
+    }
     return starts.entrySet().stream()
         .<GroupRecord>map(it -> new GroupRecord.OffsetStored(groupId, it.getKey(), it.getValue()))
         .toList();
+  }
+
+  private boolean isMirrored(TopicPartition partition) {
+    Mirror mirror = context.metadata().topics().mirror(partition.topic());
+    return mirror != null && mirror.state().followsSource();
   }
 
   private void appendIfAny(List<GroupRecord> records, Effects out) {
