@@ -139,7 +139,7 @@ public final class BuiltInRetention {
         onFailure(log, failure);
       }
     }
-    return holds;
+    return List.copyOf(holds);
   }
 
   private static Hold hold(ExpiringLog log, Reader reader, long from, long to) {
