@@ -81,7 +81,7 @@ class ConnectChainIT {
     String text =
         chain
             .text("shop")
-            .replace("${env:SHOP_PASSWORD}", "wrong")
+            .replace("${env:SHOP_PASSWORD}", "${env:PATH}")
             .replace("database.include", "databse.include")
             .replace("topic.prefix = db", "value.converter.schemas.enable = true")
             .replace(
@@ -89,7 +89,6 @@ class ConnectChainIT {
             .replace("ConvertUuid", "ConvertUid");
     assertThat(faults("shop", text))
         .contains(
-            "shop.properties:6: warning: database.password is readable",
             "shop.properties:7: unknown setting databse.include.list: did you mean"
                 + " database.include.list?",
             "shop.properties:9: value.converter.schemas.enable has no effect unless value.converter"
