@@ -126,7 +126,7 @@ final class AddedTablesCheck {
           }
         }
       }
-      return withRows;
+      return List.copyOf(withRows);
     }
   }
 }

@@ -145,7 +145,7 @@ final class PipelineProbes {
   private Optional<List<String>> expiringTopics(Map<String, String> settings)
       throws ExecutionException, InterruptedException {
     List<ConfigResource> topics =
-        gauge(settings.get("name")).stream()
+        gauge(settings.getOrDefault("name", "")).stream()
             .flatMap(gauge -> gauge.tableTopics().stream())
             .map(topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic))
             .toList();
