@@ -238,9 +238,7 @@ class SharedStreamsTest {
     String stream = "/stream?topics=drained&group=nightly&from=earliest&follow=false";
     assertThat(http.get(stream).body().lines().toList()).hasSize(30);
     send("drained", 30, 35);
-    Await.until(
-        () -> http.get("/metrics").body().contains("milena_group_lag_records{group=\"nightly\""),
-        "the first has committed");
+    Await.until(() -> committed("nightly", "drained") > 0, "the first has committed its end");
     assertThat(http.get(stream).body().lines().toList())
         .hasSize(5)
         .allMatch(line -> line.matches(".*value-3[0-4].*"));

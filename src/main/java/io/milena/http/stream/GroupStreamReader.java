@@ -60,6 +60,9 @@ final class GroupStreamReader implements GroupMember.Listener {
   /** The group's committed offsets, as far as they are known. */
   private Map<TopicPartition, Long> committed = Map.of();
 
+  /** Each commit waits for the previous one, which would otherwise overwrite it if it is slower. */
+  private CompletionStage<?> lastCommit = CompletableFuture.completedFuture(null);
+
   /**
    * Creates a membership.
    *
@@ -125,7 +128,9 @@ final class GroupStreamReader implements GroupMember.Listener {
    * at the previous call. Called periodically.
    */
   void tick() {
-    var _ = commit(settled);
+    if (lastCommit.toCompletableFuture().isDone()) {
+      var _ = commit(settled);
+    }
     if (plan.commitsOnTimer()) {
       settled = delivered;
     }
@@ -140,18 +145,22 @@ final class GroupStreamReader implements GroupMember.Listener {
     });
     GroupMember joined = member;
     if (joined == null || offsets.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
+      return lastCommit;
     }
     committed = positions;
-    return joined
-        .commit(offsets)
-        .exceptionally(failure -> {
-          LOG.debug(
-              "Failed to commit offsets for a stream of group {}: {}", group, failure.toString());
-          // Commit all offsets again next time.
-          stage.run(() -> committed = Map.of());
-          return null;
-        });
+    lastCommit =
+        lastCommit
+            .thenCompose(_ -> joined.commit(offsets))
+            .exceptionally(failure -> {
+              LOG.debug(
+                  "Failed to commit offsets for a stream of group {}: {}",
+                  group,
+                  failure.toString());
+              // Commit all offsets again next time.
+              stage.run(() -> committed = Map.of());
+              return null;
+            });
+    return lastCommit;
   }
 
   /**
