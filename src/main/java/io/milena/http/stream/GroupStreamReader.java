@@ -171,7 +171,8 @@ final class GroupStreamReader implements GroupMember.Listener {
   void leave(boolean complete) {
     GroupMember joined = member;
     if (joined != null) {
-      commit(complete ? sent : settled).whenComplete((_, _) -> joined.leave());
+      settled = complete ? sent : settled; // A late rebalance must not commit less.
+      commit(settled).whenComplete((_, _) -> joined.leave());
     }
   }
 
