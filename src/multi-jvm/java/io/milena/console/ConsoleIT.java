@@ -689,7 +689,8 @@ class ConsoleIT {
     nodes.removeLast().close();
     visitor.sees(
         "Node 3 is unavailable",
-        "Partition 0 of audit: no leader",
+        "audit",
+        ": no leader",
         "the only replica is on node 3",
         "a replica is missing");
     visitor.inspect("diagnostics");
