@@ -676,6 +676,10 @@ class ConsoleIT {
   @Test
   @Order(LATE + 1)
   void overviewUpdatesAndExplainsImpactOfLostNode() throws Exception {
+    // Test nodes default to one replica, so these letters of an earlier case could be on node 3.
+    if (nodes.getFirst().image().topic("__dlq.newsletters") != null) {
+      admin.deleteTopics(List.of("__dlq.newsletters")).all().get();
+    }
     admin.createTopics(List.of(new NewTopic("audit", Map.of(0, List.of(3))))).all().get();
 
     visitor.open("/", "Node 3 live");
@@ -689,8 +693,7 @@ class ConsoleIT {
     nodes.removeLast().close();
     visitor.sees(
         "Node 3 is unavailable",
-        "audit",
-        ": no leader",
+        "Partition 0 of audit: no leader",
         "the only replica is on node 3",
         "a replica is missing");
     visitor.inspect("diagnostics");
