@@ -410,15 +410,7 @@ final class Remirroring {
   private void unblock(List<LinkedTopic> topics) {
     List<MetadataCommand.AclFilter> blocks =
         LinkAcls.blocks(local.image().security().acls(), LinkedTopic.names(topics)).stream()
-            .map(acl ->
-                new MetadataCommand.AclFilter(
-                    acl.type(),
-                    acl.name(),
-                    acl.pattern(),
-                    acl.principal(),
-                    acl.host(),
-                    acl.operation(),
-                    acl.permission()))
+            .map(MetadataCommand.AclFilter::matching)
             .toList();
     local
         .await(local.node().metadata().submit(new MetadataCommand.DeleteAcls(blocks)))

@@ -244,17 +244,7 @@ final class SourceTopics {
   private void revoke(List<Acl> acls) {
     for (List<Acl> some : acls.stream().gather(Gatherers.windowFixed(ACLS_PER_COMMAND)).toList()) {
       List<MetadataCommand.AclFilter> filters =
-          some.stream()
-              .map(acl ->
-                  new MetadataCommand.AclFilter(
-                      acl.type(),
-                      acl.name(),
-                      acl.pattern(),
-                      acl.principal(),
-                      acl.host(),
-                      acl.operation(),
-                      acl.permission()))
-              .toList();
+          some.stream().map(MetadataCommand.AclFilter::matching).toList();
       var _ = local.await(local.node().metadata().submit(new MetadataCommand.DeleteAcls(filters)));
       some.forEach(acl ->
           AuditLog.copied(

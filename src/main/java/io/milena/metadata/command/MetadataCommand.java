@@ -602,6 +602,18 @@ public sealed interface MetadataCommand<R extends MetadataReply> {
       AclOperation operation,
       AclPermissionType permission) {
 
+    /** Returns the filter that selects exactly one ACL. */
+    public static AclFilter matching(Acl acl) {
+      return new AclFilter(
+          acl.type(),
+          acl.name(),
+          acl.pattern(),
+          acl.principal(),
+          acl.host(),
+          acl.operation(),
+          acl.permission());
+    }
+
     /** Converts this filter to Kafka's representation. */
     public AclBindingFilter toKafka() {
       return new AclBindingFilter(
