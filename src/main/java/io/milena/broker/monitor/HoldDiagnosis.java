@@ -2,6 +2,7 @@ package io.milena.broker.monitor;
 
 import io.milena.broker.monitor.Finding.Severity;
 import io.milena.broker.monitor.Finding.Subject;
+import io.milena.metadata.config.DeadLetterTopics;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,9 @@ public final class HoldDiagnosis {
           case QUEUE -> "Let its workers finish the oldest jobs, or delete the group.";
           case QUERY -> "Let the query catch up, or `TERMINATE` it.";
           case DEAD_LETTERS ->
-              "Handle the dead letters, and remove them with `bin/milena topics delete-records`.";
+              "Handle the dead letters, and remove them with `bin/milena topics %s`."
+                  .formatted(
+                      DeadLetterTopics.isAutomatic(topic) ? "delete " + topic : "delete-records");
         };
     Subject subject =
         switch (reader.kind()) {

@@ -38,7 +38,8 @@ import picocli.CommandLine.Parameters;
       "  bin/milena connect apply pipelines --dry-run",
       "  bin/milena connect apply pipelines/shop.properties",
       "",
-      "Exit code 2: a file is invalid. That file is skipped, and the others are applied."
+      "Exit code 2: a file is invalid. That file is skipped, and the others are applied.",
+      "If any file has a literal secret, none is sent."
     })
 final class ApplyCommand implements Callable<Integer> {
 
