@@ -24,6 +24,7 @@ import io.milena.tier.store.ArchivedObjectException;
 import io.milena.tier.store.Content;
 import io.milena.tier.store.MemoryStore;
 import io.milena.tier.store.ObjectDamage;
+import io.milena.tier.store.StoreUnavailableException;
 import io.milena.tier.upload.UploadSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -347,6 +348,18 @@ class BucketScenariosTest {
     partial.create("plain", 1);
     assertThat(TierMonitor.uncovered(partial.image(), partial.uploads).orElseThrow().names())
         .containsExactly("plain");
+  }
+
+  @Test
+  void throttledObjectFailsTheAuditAndProvesNoLoss() {
+    VirtualReplica replica = uploaded("t", TIERED);
+    store.unreadable.put(keyOf(replica, 0), new StoreUnavailableException("503 SlowDown", null));
+
+    cluster.run(SWEEP);
+
+    assertThat(cluster.leader.sweepProblem()).contains("503 SlowDown");
+    assertThat(cluster.leader.audits().damageTotal()).isZero();
+    assertThat(replica.pointer().damaged().hasAny()).isFalse();
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.milena.tier.format.Bucket;
 import io.milena.tier.format.ChunkCursor;
 import io.milena.tier.format.Extent;
 import io.milena.tier.format.Manifest;
+import io.milena.tier.store.StoreUnavailableException;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -114,12 +115,17 @@ final class Audit {
   /**
    * Runs a read, and reports some offsets if it keeps failing while the store serves other objects,
    * as it does for an object with another owner or encryption key.
+   *
+   * @throws StoreUnavailableException at once, because a store throttles each prefix separately,
+   *     and a slow link fails only large reads
    */
   private void attempt(Partition partition, OffsetSet offsets, Read read) throws IOException {
     for (int attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
       try {
         read.run();
         return;
+      } catch (StoreUnavailableException unavailable) {
+        throw unavailable;
       } catch (IOException _) {
         bucket.requireReadable(namespace);
       }

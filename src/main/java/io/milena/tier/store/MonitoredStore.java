@@ -104,7 +104,7 @@ public final class MonitoredStore implements ObjectStore {
   private void call(Counters counters, long bytes, Call call) throws IOException {
     boolean isProbe = failures.get() >= FAILURES_TOLERATED;
     if (isClosed || (isProbe && !probe.tryAcquire())) {
-      throw new IOException(isClosed ? "the node is stopping" : lastFailure);
+      throw new StoreUnavailableException(isClosed ? "the node is stopping" : lastFailure, null);
     }
     counters.requests().increment();
     try {

@@ -26,6 +26,7 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.metrics.CoreMetric;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
+import software.amazon.awssdk.http.HttpStatusCode;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.metrics.MetricCollection;
 import software.amazon.awssdk.metrics.MetricPublisher;
@@ -252,15 +253,19 @@ final class S3Store implements ObjectStore {
       if ("InvalidObjectState".equals(error.errorCode())) {
         throw new ArchivedObjectException("s3://" + bucket + "/" + prefix + key);
       }
-      throw new IOException(
+      String message =
           "the store responded with "
               + rejected.statusCode()
               + (error.errorCode() == null
                   ? ""
-                  : " " + error.errorCode() + ": " + error.errorMessage()),
-          rejected);
+                  : " " + error.errorCode() + ": " + error.errorMessage());
+      throw rejected.isThrottlingException()
+              || rejected.isRetryableException()
+              || rejected.statusCode() >= HttpStatusCode.INTERNAL_SERVER_ERROR
+          ? new StoreUnavailableException(message, rejected)
+          : new IOException(message, rejected);
     } catch (SdkException | UncheckedIOException failure) {
-      throw new IOException(describe(String.valueOf(failure.getMessage())), failure);
+      throw new StoreUnavailableException(describe(String.valueOf(failure.getMessage())), failure);
     }
   }
 
