@@ -121,6 +121,19 @@ public final class Exchange {
     return all.isEmpty() ? Optional.empty() : Optional.of(all.getLast());
   }
 
+  /**
+   * Returns whether a query parameter with two possible values has the one that is not its default.
+   *
+   * @throws HttpFailure 400 if it has a third value
+   */
+  public boolean selects(String name, String value, String preset) {
+    String given = query(name).orElse(preset);
+    if (!given.equals(value) && !given.equals(preset)) {
+      throw HttpFailure.badRequest("%s must be %s or %s".formatted(name, preset, value));
+    }
+    return given.equals(value);
+  }
+
   /** Returns all values of a query parameter, in order. */
   public List<String> queryAll(String name) {
     return parsedQuery().getOrDefault(name, List.of());

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -477,6 +478,36 @@ class RestV2Test {
                     "GET",
                     HttpRequest.BodyPublishers.ofString("{\"partitions\":[" + partition + "]}")));
     assertThat(new String(committed.body(), StandardCharsets.UTF_8)).contains("\"offset\":2");
+  }
+
+  @Test
+  void consumerPassesDeletedRecordsOnlyIfItAcceptsTheLoss() throws Exception {
+    create("trimmed", 1);
+    String two = "{\"records\":[{\"value\":1},{\"value\":2}]}";
+    http.send("POST", "/topics/trimmed", JSON, two);
+    String consumer = consumer("late", "{\"format\":\"json\",\"auto.offset.reset\":\"earliest\"}");
+    post(consumer + "/assignments", "{\"partitions\":[{\"topic\":\"trimmed\",\"partition\":0}]}");
+    assertThat(records(consumer, JSON, 2)).hasSize(2);
+    http.send("POST", "/topics/trimmed", JSON, two);
+    try (var admin = node.admin()) {
+      admin
+          .deleteRecords(Map.of(new TopicPartition("trimmed", 0), RecordsToDelete.beforeOffset(3)))
+          .all()
+          .get();
+    }
+
+    for (int poll = 0; poll < 2; poll++) {
+      HttpResponse<String> refused = http.get(consumer + "/records");
+      assertThat(refused.statusCode()).isEqualTo(410);
+      assertThat(refused.body()).contains("offsets 2 to 2 of trimmed-0", "gaps=skip");
+    }
+    assertThat(json(http.get(consumer + "/records?gaps=skip")).findValuesAsText("offset"))
+        .containsExactly("3");
+    post(
+        consumer + "/positions",
+        "{\"offsets\":[{\"topic\":\"trimmed\",\"partition\":0,\"offset\":0}]}");
+    assertThat(json(http.get(consumer + "/records")).findValuesAsText("offset"))
+        .containsExactly("3");
   }
 
   @Test

@@ -90,7 +90,7 @@ public final class Cursor {
    *
    * @param isZeroLogStart whether position 0 means the log start, wherever that is
    */
-  void reportGaps(boolean isZeroLogStart) {
+  public void reportGaps(boolean isZeroLogStart) {
     gapsReportedFrom = isZeroLogStart ? 1 : 0;
   }
 

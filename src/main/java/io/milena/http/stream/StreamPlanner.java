@@ -98,11 +98,11 @@ final class StreamPlanner {
     if (!topics.isOpen()) {
       query.requirePartitionsIn(there);
     }
-    boolean commitsOnTimer = selects(exchange, "commit", "timer", "confirmed");
+    boolean commitsOnTimer = exchange.selects("commit", "timer", "confirmed");
     if (commitsOnTimer && group.isEmpty()) {
       throw HttpFailure.badRequest("commit=timer requires a group that the stream joins");
     }
-    boolean skipsGaps = selects(exchange, "gaps", "skip", "fail");
+    boolean skipsGaps = exchange.selects("gaps", "skip", "fail");
     boolean committedOnly = query.committedOnly();
     boolean resumes = !query.position().isEmpty();
     Map<TopicPartition, Long> resumed = Positions.parse(query.position(), image::topic);
@@ -192,15 +192,6 @@ final class StreamPlanner {
                           Integer.MAX_VALUE),
                   follow);
             });
-  }
-
-  /** Returns whether a parameter with two possible values has the one that is not its default. */
-  private static boolean selects(Exchange exchange, String name, String value, String preset) {
-    String given = exchange.query(name).orElse(preset);
-    if (!given.equals(value) && !given.equals(preset)) {
-      throw HttpFailure.badRequest("%s must be %s or %s".formatted(name, preset, value));
-    }
-    return given.equals(value);
   }
 
   /**

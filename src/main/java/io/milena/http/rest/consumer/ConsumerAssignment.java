@@ -4,9 +4,11 @@ import io.milena.http.HttpFailure;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -50,6 +52,8 @@ final class ConsumerAssignment {
   /** The ID of the topic that each position refers to. */
   private final Map<TopicPartition, Uuid> topics = new HashMap<>();
 
+  private final Set<TopicPartition> sought = new HashSet<>();
+
   /** The sequence number of the current assignment, used to ignore stale lookup results. */
   private int number;
 
@@ -90,6 +94,7 @@ final class ConsumerAssignment {
       number++;
       positions.clear();
       topics.clear();
+      sought.clear();
       suspended = false;
       failure = null;
       waiting = settled;
@@ -112,6 +117,7 @@ final class ConsumerAssignment {
       suspended = false;
       positions.keySet().retainAll(partitions);
       topics.keySet().retainAll(partitions);
+      sought.retainAll(partitions);
       partitions.forEach(partition -> positions.putIfAbsent(partition, UNKNOWN));
       resetRecreatedTopics();
     }
@@ -277,8 +283,14 @@ final class ConsumerAssignment {
       check(offsets.keySet());
       resetRecreatedTopics();
       positions.putAll(offsets);
+      sought.addAll(offsets.keySet());
     }
     wake();
+  }
+
+  /** Returns whether the client has set the position, in which case 0 means the log start. */
+  synchronized boolean wasSought(TopicPartition partition) {
+    return sought.contains(partition);
   }
 
   /**

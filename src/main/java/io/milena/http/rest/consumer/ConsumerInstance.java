@@ -293,6 +293,7 @@ final class ConsumerInstance implements GroupMember.Listener {
    *     assigned partitions
    * @param maxBytes the maximum size of keys and values; one record is returned even if it is
    *     larger
+   * @param skipsGaps whether to pass offsets that were deleted unread, instead of failing with 410
    * @param disconnected completes when the client disconnects, in which case nothing is consumed
    * @param take converts a record of a partition to an element of the result
    * @return the records, once they amount to {@code fetch.min.bytes} or the timeout has expired
@@ -300,6 +301,7 @@ final class ConsumerInstance implements GroupMember.Listener {
   <T> CompletionStage<List<T>> poll(
       OptionalLong timeoutMs,
       int maxBytes,
+      boolean skipsGaps,
       long nowNanos,
       CompletableFuture<Void> disconnected,
       ConsumerPoll.Converter<T> take) {
@@ -328,6 +330,7 @@ final class ConsumerInstance implements GroupMember.Listener {
             disconnected,
             minBytes,
             maxBytes,
+            skipsGaps,
             take);
     return CompletableFuture.anyOf(before, timeUp, disconnected)
         .thenComposeAsync(

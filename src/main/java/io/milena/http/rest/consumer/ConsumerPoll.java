@@ -48,6 +48,7 @@ final class ConsumerPoll<T> {
   private final CompletableFuture<Void> disconnected;
   private final int minBytes;
   private final int maxBytes;
+  private final boolean skipsGaps;
   private final Converter<T> converter;
   private final Runnable waker;
 
@@ -62,6 +63,7 @@ final class ConsumerPoll<T> {
    * @param executor continues the request after a wait
    * @param minBytes the size of records for which the request waits, at least 1
    * @param maxBytes of keys and values; one record is taken even when it is larger
+   * @param skipsGaps whether to pass offsets that were deleted unread
    */
   ConsumerPoll(
       Supplier<ResponseMemory> shares,
@@ -72,6 +74,7 @@ final class ConsumerPoll<T> {
       CompletableFuture<Void> disconnected,
       int minBytes,
       int maxBytes,
+      boolean skipsGaps,
       Converter<T> converter) {
     this.shares = shares;
     this.assignment = assignment;
@@ -81,6 +84,7 @@ final class ConsumerPoll<T> {
     this.disconnected = disconnected;
     this.minBytes = Math.max(1, Math.min(minBytes, maxBytes));
     this.maxBytes = maxBytes;
+    this.skipsGaps = skipsGaps;
     this.converter = converter;
     this.waker = assignment::wake;
   }
@@ -97,6 +101,9 @@ final class ConsumerPoll<T> {
       this.cursor = new Cursor(feed, first, true, shares.get(), waker);
       this.first = first;
       this.next = first;
+      if (!skipsGaps) {
+        cursor.reportGaps(assignment.wasSought(feed.partition()));
+      }
     }
 
     void add(Record record) {
@@ -169,9 +176,9 @@ final class ConsumerPoll<T> {
   }
 
   /**
-   * Collects the available records, up to the first one that cannot be converted.
+   * Collects the available records, up to the first one that is deleted or cannot be converted.
    *
-   * @return the reason why that record cannot be converted, or null
+   * @return the reason why that record cannot be returned, or null
    */
   private @Nullable HttpFailure collect() throws IOException {
     for (Collected each : partitions.values()) {

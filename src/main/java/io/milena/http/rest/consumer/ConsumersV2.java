@@ -592,6 +592,7 @@ public final class ConsumersV2 {
     }
     OptionalLong timeout = atMost(ConsumerSettings.TIMEOUT_MS_MAX, exchange, "timeout");
     long bytes = atMost(RECORDS_BYTES_MAX, exchange, "max_bytes").orElse(RECORDS_BYTES);
+    boolean skipsGaps = exchange.selects("gaps", "skip", "fail");
     RecordsBody body = new RecordsBody(exchange, node.memory());
     PolledRecords polled =
         new PolledRecords(
@@ -602,6 +603,7 @@ public final class ConsumersV2 {
             instance.poll(
                 timeout.isPresent() ? timeout : instance.timeoutMs,
                 Math.toIntExact(bytes),
+                skipsGaps,
                 node.clock().monotonicNanos(),
                 exchange.socket().disconnected(),
                 polled))

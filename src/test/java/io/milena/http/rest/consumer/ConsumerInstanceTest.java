@@ -101,6 +101,7 @@ class ConsumerInstanceTest {
         .poll(
             OptionalLong.of(timeoutMs),
             1_000,
+            false,
             TimeUnit.SECONDS.toNanos(atSecond),
             new CompletableFuture<>(),
             (_, record) -> record.offset())
