@@ -1,7 +1,7 @@
 # An image that runs one node. It supports the environment variables, paths and scripts of apache/kafka and confluentinc/cp-kafka
 # (deploy/README.md). The build context must contain exactly one Linux release archive (docs/operations/install.md):
 #   mvn -Prelease package && docker build -f deploy/docker/Dockerfile -t milena target
-#   docker run -p 9092:9092 -v milena:/var/lib/kafka/data milena
+#   docker run -p 127.0.0.1:9092:9092 -v milena:/var/lib/kafka/data milena
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM $BASE_IMAGE AS unpack
