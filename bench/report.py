@@ -126,8 +126,8 @@ SQL_TARGETS = [  # workload, title, figure, limit
     (sql.MEMORY, 'resident with ten queries, highest, MiB', 'rss_peak_mib', 700),
     (sql.PULL, 'p50, ms', 'p50_ms', 10),
     (sql.PULL, 'p99, ms', 'p99_ms', None),
-    (sql.FILTER, 'record to result p50, ms', 'p50_ms', 50),
-    (sql.FILTER, 'record to result p99, ms', 'p99_ms', None),
+    (sql.FILTER, 'record to result p50, ms', 'p50_ms', None),
+    (sql.FILTER, 'record to result p99, ms', 'p99_ms', 500),
 ]
 SQL_GROUP_BY_RATIO = 0.6
 
