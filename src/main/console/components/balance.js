@@ -52,7 +52,7 @@ const Blockers = ({ of }) => of.blockers.map(blocker => html`<p class="notice wa
 const preview = {
   run: () => requestJson('POST', '/cluster/rebalance', { query: { dry_run: true } }),
   show: plan => html`
-    <p>${plan.moves_left ? `About ${count(plan.moves_left, 'partition move')} will copy ${bytes(plan.bytes_left)} in ${duration(plan.seconds_left * 1000)}.` : 'There is nothing to move.'}</p>
+    <p>${plan.moves_left ? `About ${count(plan.moves_left, 'partition move')} will copy ${bytes(plan.bytes_left)}, which takes at least ${duration(Math.max(1, plan.seconds_left) * 1000)}.` : 'There is nothing to move.'}</p>
     <${Blockers} of=${plan} />`,
 };
 
@@ -71,7 +71,7 @@ const Progress = ({ of }) => html`
   <${Figures} of=${[
     ['Partition moves left', number(of.moves_left), `${number(of.moving)} in progress`],
     ['Left to copy', bytes(of.bytes_left)],
-    ['Time left', duration(of.seconds_left * 1000), `at ${byteRate(of.bytes_per_second)}`],
+    ['Shortest time to copy', duration(of.seconds_left * 1000), `at the throttle of ${byteRate(of.bytes_per_second)}`],
   ]} />`;
 
 const isDrained = node => node.mode === 'decommissioning' && node.live && !node.replicas && !node.voter;

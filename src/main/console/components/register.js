@@ -11,11 +11,11 @@ export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' }
 /** @param {{label: string, after?: object}} properties `after` is the version that prefills the form; its references are retained */
 export function Register({ label, after }) {
   const submit = async ({ subject = after.subject, schemaType, schema }) => {
-    const { id } = await requestJson('POST', path`/subjects/${subject}/versions`, {
-      body: { schemaType, schema, references: after?.references },
-    });
+    const body = { schemaType, schema, references: after?.references };
+    const known = await requestJson('POST', path`/subjects/${subject}`, { body }).catch(() => null); // Registering explains any error.
+    const { id } = await requestJson('POST', path`/subjects/${subject}/versions`, { body });
     navigate(path`#/schemas/${subject}`);
-    return `Registered with id ${id}`;
+    return known?.id === id ? `Nothing was added: version ${known.version} already has this schema` : `Registered with id ${id}`;
   };
   return html`
     <${Action} label=${label} variant="primary" submit="Register" onSubmit=${submit}>

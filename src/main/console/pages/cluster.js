@@ -12,7 +12,7 @@ import { useAsync, useLive, usePolled } from '../lib/live.js';
 import { path } from '../lib/route.js';
 
 function role({ node }, metadata) {
-  if (!metadata) return '–';
+  if (!metadata?.voters.length) return '–'; // Only a leader reports the voters.
   return metadata.leader === node ? 'leader' : metadata.voters.some(voter => voter.node === node) ? 'voter' : 'observer';
 }
 

@@ -441,7 +441,7 @@ final class TierMonitor {
       uncovered = RiskDiagnosis.isDevelopment(image) ? Optional.empty() : uncovered(image, uploads);
     }
     return Stream.concat(
-            Stream.concat(staleBackup().stream(), uncovered.stream()),
+            Stream.concat(staleBackup().stream(), uncovered.stream()).map(Finding::asRisk),
             nodes.stream().flatMap(each -> each.findings().stream()))
         .toList();
   }

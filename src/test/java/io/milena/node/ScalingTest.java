@@ -123,7 +123,7 @@ class ScalingTest {
     start(4);
     awaitWhileSending(producer, () -> status().moving() > 0, "the first moves have started");
     assertThat(run(ExitCode.OK, "cluster", "rebalance", "--status"))
-        .contains("rebalancing", "left: about", "1.0 KiB/s");
+        .contains("rebalancing", "left: at least", "1.0 KiB/s");
     assertThat(httpGet("/cluster/balance"))
         .contains("\"rebalancing\":true")
         .containsPattern("\"bytes_left\":[1-9]");

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     are in `backticks`
  * @param sinceMs when the problem began, in milliseconds since the epoch; null if that can be known
  *     only by observing its start
+ * @param isRisk whether nothing is failing yet, and the finding says what a failure would break
  */
 public record Finding(
     Severity severity,
@@ -22,11 +23,13 @@ public record Finding(
     String title,
     String cause,
     String remedy,
-    @Nullable Long sinceMs) {
+    @Nullable Long sinceMs,
+    boolean isRisk) {
 
-  /** Orders findings from most to least severe. */
+  /** Orders findings from most to least severe, and failures before risks of the same severity. */
   public static final Comparator<Finding> ORDER =
       Comparator.comparing(Finding::severity)
+          .thenComparing(Finding::isRisk)
           .thenComparing(Finding::about)
           .thenComparing(Finding::title);
 
@@ -49,9 +52,26 @@ public record Finding(
     QUERY
   }
 
+  /** Creates the finding for something that is failing now. */
+  public Finding(
+      Severity severity,
+      Subject about,
+      List<String> names,
+      String title,
+      String cause,
+      String remedy,
+      @Nullable Long sinceMs) {
+    this(severity, about, names, title, cause, remedy, sinceMs, false);
+  }
+
+  /** Returns a copy that is a {@linkplain #isRisk risk}. */
+  public Finding asRisk() {
+    return new Finding(severity, about, names, title, cause, remedy, sinceMs, true);
+  }
+
   /** Returns a copy with the given start time. */
   public Finding since(long otherSinceMs) {
-    return new Finding(severity, about, names, title, cause, remedy, otherSinceMs);
+    return new Finding(severity, about, names, title, cause, remedy, otherSinceMs, isRisk);
   }
 
   /** Formats a count with its noun, such as "1 record" or "1,204 records". */

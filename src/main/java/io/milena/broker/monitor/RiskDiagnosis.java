@@ -135,6 +135,7 @@ public final class RiskDiagnosis {
             maintenance(image),
             backup(image).stream())
         .flatMap(found -> found)
+        .map(Finding::asRisk)
         .toList();
   }
 
@@ -351,7 +352,7 @@ public final class RiskDiagnosis {
                 "Check that it is reachable, and upgrade it if it runs an earlier release."));
       }
     }
-    return List.copyOf(found);
+    return found.stream().map(Finding::asRisk).toList();
   }
 
   private static Optional<Finding> quorum(MetadataImage image, Set<Integer> voters) {

@@ -184,7 +184,7 @@ public final class BalanceClient {
   static String progress(BalanceStatus status) {
     return status.movesLeft() == 0
         ? "nothing to move"
-        : "%d partition move(s) and %s left: about %s at %s/s"
+        : "%d partition move(s) and %s left: at least %s at the throttle of %s/s"
             .formatted(
                 status.movesLeft(),
                 SettingText.size(status.bytesLeft()),

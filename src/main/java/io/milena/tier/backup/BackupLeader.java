@@ -41,6 +41,8 @@ public final class BackupLeader {
    */
   private static final int INTERVALS_PER_SWEEP_MIN = 2;
 
+  private record Gaps(long pointMs, List<String> clauses) {}
+
   private final BackupContext context;
   private final Uploads uploads;
   private final AuditScheduler audits;
@@ -62,7 +64,7 @@ public final class BackupLeader {
   /** The start of the windows whose audits have failed on this node since then. */
   private volatile long unreadFromMs = Long.MAX_VALUE;
 
-  private volatile List<String> gaps = List.of();
+  private volatile Gaps gaps = new Gaps(-1, List.of());
 
   public BackupLeader(BackupContext context, Uploads uploads, TaskFailures failures) {
     this.uploads = uploads;
@@ -102,7 +104,11 @@ public final class BackupLeader {
 
   /** Returns the {@link RestorePoint#gaps} of the last restore point, if this node writes them. */
   public List<String> gaps() {
-    return isLeader() ? gaps : List.of();
+    Gaps last = gaps;
+    // Another node may have written later points, before this one became the leader again.
+    return isLeader() && last.pointMs() >= context.state().lastPointMs()
+        ? last.clauses()
+        : List.of();
   }
 
   /** Returns why the last sweep has failed on this node, or null. */
@@ -178,7 +184,7 @@ public final class BackupLeader {
     return new RestorePointWriter(context, uploads, failingSinceNanos)
         .write()
         .thenAccept(point -> {
-          gaps = point.gaps();
+          gaps = new Gaps(point.timeMs(), point.gaps());
           served.forEach(each -> each.complete(point));
         });
   }

@@ -53,8 +53,15 @@ class RiskDiagnosisTest {
                 .stream(),
             RiskDiagnosis.ofEnvironment(snapshot(), environment).stream())
         .peek(each -> assertThat(each.remedy()).isNotEmpty())
+        .peek(RiskDiagnosisTest::assertRanksBelowAFailure)
         .map(each -> each.title() + " " + each.names())
         .toList();
+  }
+
+  private static void assertRanksBelowAFailure(Finding risk) {
+    Finding failure =
+        new Finding(risk.severity(), Finding.Subject.QUERY, List.of(), "Zero", "", "", null);
+    assertThat(Finding.ORDER.compare(risk, failure)).as(risk.title()).isPositive();
   }
 
   private void create(String name, String setting, String value) {
