@@ -48,9 +48,14 @@ const partitionColumns = topic => [
   actions(row => session.may_describe_cluster && html`<${Move} topic=${topic} of=${row} />`),
 ];
 
+function activity({ writes, rejected, rejection }) {
+  if (rejected) return html`<${Badge} tone="warning">${count(rejected, 'write')} rejected<//> ${rejection}`;
+  return writes ? 'writes' : 'reads';
+}
+
 const clientColumns = nowMs => [
   { label: 'Client', cell: row => row.client_id || '(no id)' },
-  { label: 'Activity', cell: row => (row.writes ? 'writes' : 'reads') },
+  { label: 'Activity', cell: activity },
   { label: 'From', cell: ({ user, host }) => (user === 'ANONYMOUS' ? host : `${user} at ${host}`) },
   figure('Rate', 'bytes', byteRate),
   { label: 'Last active', isNumber: true, cell: row => ago(row.last_ms, nowMs) },

@@ -2,6 +2,7 @@ package io.milena.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * A text table. Each column is as wide as its widest cell, and numeric columns are right-aligned.
@@ -9,6 +10,7 @@ import java.util.List;
 public final class Table {
 
   private static final String GAP = "  ";
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
   private final List<String> headings;
   private final List<List<String>> rows = new ArrayList<>();
@@ -25,10 +27,17 @@ public final class Table {
     }
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(String.valueOf(cell));
+      row.add(printable(String.valueOf(cell)));
     }
     rows.add(row);
     return this;
+  }
+
+  /** Escapes control characters, with which a client's text could manipulate the terminal. */
+  public static String printable(String text) {
+    return CONTROL
+        .matcher(text)
+        .replaceAll(match -> "\\\\x%02x".formatted((int) match.group().charAt(0)));
   }
 
   public boolean isEmpty() {

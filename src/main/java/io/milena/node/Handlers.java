@@ -21,6 +21,7 @@ import io.milena.broker.monitor.report.BacklogApi;
 import io.milena.broker.monitor.report.FindingsApi;
 import io.milena.broker.monitor.report.GroupReportApi;
 import io.milena.broker.monitor.report.NodeEnvironmentApi;
+import io.milena.broker.monitor.report.TopicClientsApi;
 import io.milena.broker.nodes.AlterReplicaLogDirsHandler;
 import io.milena.broker.nodes.ApiVersionsHandler;
 import io.milena.broker.nodes.ChangeVoterHandlers;
@@ -140,6 +141,8 @@ final class Handlers {
     apis.addAll(services.schemas().apis());
     apis.add(services.reporter());
     apis.add(new GroupReportApi(services.reporter()));
+    apis.add(
+        new TopicClientsApi(services.metadata(), services.reporter(), services.lookup().traffic()));
     apis.add(new QuarantinedLogsApi(incarnation.directories()::quarantined, io));
     apis.add(new TaskFailuresApi(services.failures()));
     apis.add(new ReplicaBatchesApi(services.replicas(), io));

@@ -444,6 +444,27 @@ class CliOnNodeTest {
   }
 
   @Test
+  void describeNamesTheGroupsAndClientsOfATopicIncludingRejectedOnes() throws Exception {
+    assertThat(run("topics create used --partitions 1 --config cleanup.policy=compact")).isZero();
+    assertThat(run("groups reset-offsets billing --topic used --to 0 --execute")).isZero();
+    try (var valid = node.producer(Map.of("client.id", "web\033[2J"));
+        var invalid = node.producer(Map.of("client.id", "legacy-pos"))) {
+      valid.send(new ProducerRecord<>("used", "key", "value")).get();
+      for (int attempt = 0; attempt < 3; attempt++) {
+        assertThat(invalid.send(new ProducerRecord<>("used", "without a key")))
+            .failsWithin(Duration.ofSeconds(30));
+      }
+    }
+    out.getBuffer().setLength(0);
+
+    assertThat(run("topics describe used")).isZero();
+    assertThat(out.toString())
+        .containsPattern("GROUP\\s+billing")
+        .containsPattern("legacy-pos .* writes .* 3 \\(INVALID_RECORD\\)")
+        .contains("web\\x1b[2J");
+  }
+
+  @Test
   void durationsHaveUnits() {
     assertThat(run("topics create timed --config retention.ms=3d --timeout 1m"))
         .isEqualTo(ExitCode.OK);

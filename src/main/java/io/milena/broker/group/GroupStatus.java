@@ -173,6 +173,13 @@ public record GroupStatus(
     return readers;
   }
 
+  /** Returns whether the group has a position in a topic, or a member that reads it. */
+  public boolean reads(String topic, Uuid topicId) {
+    return offsets.containsKey(topic)
+        || shareTopics.contains(topicId)
+        || readers().keySet().stream().anyMatch(each -> each.topic().equals(topic));
+  }
+
   /** Returns the partitions of a member. In a share group, other members may have them too. */
   public List<TopicPartition> assigned(MemberStatus member) {
     if (type == GroupType.CLASSIC && !protocolType.equals(ConsumerProtocol.PROTOCOL_TYPE)) {

@@ -83,15 +83,10 @@ public final class ClusterSnapshot {
                 (one, other) -> one.highWatermark() > other.highWatermark() ? one : other);
       }
       for (Traffic.Use use : report.uses()) {
-        counters.uses().merge(use.user(), use, ClusterSnapshot::sum);
+        counters.uses().merge(use.user(), use, Traffic.Use::plus);
       }
     });
     return counters;
-  }
-
-  private static Traffic.Use sum(Traffic.Use one, Traffic.Use other) {
-    return new Traffic.Use(
-        one.user(), one.bytes() + other.bytes(), Math.max(one.lastMs(), other.lastMs()));
   }
 
   /** Returns the time of this snapshot, in milliseconds since the epoch. */

@@ -10,7 +10,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Counts the bytes that clients produce to and fetch from each topic on this node. At most {@value
@@ -18,6 +23,8 @@ import java.util.concurrent.atomic.LongAdder;
  * count only toward the totals of their topic. This class is thread-safe.
  */
 public final class Traffic {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Traffic.class);
 
   static final int USES_MAX = 20_000;
 
@@ -51,12 +58,27 @@ public final class Traffic {
    *
    * @param bytes the stored size of the batches transferred since the client was first seen
    * @param lastMs when the client was last seen, in milliseconds since the epoch
+   * @param rejected the number of its writes to a partition that were rejected for good
+   * @param rejection the name of the last such error, or null. Its message could quote a record.
    */
-  public record Use(User user, long bytes, long lastMs) {}
+  public record Use(User user, long bytes, long lastMs, long rejected, @Nullable String rejection) {
+
+    /** Returns the sum of this and the same client's traffic on another node. */
+    public Use plus(Use other) {
+      return new Use(
+          user,
+          bytes + other.bytes,
+          Math.max(lastMs, other.lastMs),
+          rejected + other.rejected,
+          rejection == null ? other.rejection : rejection);
+    }
+  }
 
   private static final class Counter {
     final LongAdder bytes = new LongAdder();
+    final AtomicLong rejected = new AtomicLong();
     volatile long lastMs;
+    volatile @Nullable String rejection;
   }
 
   private final Clock clock;
@@ -80,31 +102,54 @@ public final class Traffic {
     TopicTraffic.Counters ofTopic = topics.of(topic);
     ofTopic.add(Measure.RECORDS_IN, records);
     ofTopic.add(Measure.BYTES_IN, bytes);
-    count(new User(topic, true, truncate(clientId), principal, host), bytes);
+    var _ = count(new User(topic, true, truncate(clientId), principal, host), bytes);
+  }
+
+  /** Counts a write that a retry cannot repair, and logs the first one of each client. */
+  public void rejected(
+      String topic, String clientId, String principal, InetAddress host, Errors error) {
+    User user = new User(topic, true, truncate(clientId), principal, host);
+    Counter counter = count(user, 0);
+    if (counter == null) {
+      return;
+    }
+    counter.rejection = error.name();
+    if (counter.rejected.getAndIncrement() == 0) {
+      LOG.info(
+          "Rejected records for topic {} from client {} of user {} at {} with {}. 'bin/milena"
+              + " topics describe' counts further rejections",
+          topic,
+          user.clientId(),
+          principal,
+          host.getHostAddress(),
+          error.name());
+    }
   }
 
   /** Counts records that were sent to a client. */
   public void read(String topic, String clientId, String principal, InetAddress host, int bytes) {
     topics.of(topic).add(Measure.BYTES_OUT, bytes);
-    count(new User(topic, false, truncate(clientId), principal, host), bytes);
+    var _ = count(new User(topic, false, truncate(clientId), principal, host), bytes);
   }
 
   private static String truncate(String clientId) {
     return clientId.substring(0, Math.min(clientId.length(), CLIENT_ID_MAX));
   }
 
-  private void count(User user, int bytes) {
+  /** Returns the counter of the client, or null if there is no room for it. */
+  private @Nullable Counter count(User user, int bytes) {
     Counter counter = counters.get(user);
     if (counter == null) {
       counter =
           counters.computeIfAbsent(
               user, _ -> budget.tryAcquire(user.tenant(), 1) ? new Counter() : null);
       if (counter == null) {
-        return;
+        return null;
       }
     }
     counter.lastMs = clock.wallClockMs();
     counter.bytes.add(bytes);
+    return counter;
   }
 
   /**
@@ -125,8 +170,14 @@ public final class Traffic {
   /** Returns the traffic of all tracked clients. */
   public List<Use> uses() {
     List<Use> uses = new ArrayList<>(counters.size());
-    counters.forEach(
-        (user, counter) -> uses.add(new Use(user, counter.bytes.sum(), counter.lastMs)));
+    counters.forEach((user, counter) ->
+        uses.add(
+            new Use(
+                user,
+                counter.bytes.sum(),
+                counter.lastMs,
+                counter.rejected.get(),
+                counter.rejection)));
     return uses;
   }
 

@@ -146,6 +146,9 @@ public final class ProduceHandler implements ApiHandler {
               .setErrorMessage("Invalid acks value " + request.acks() + ": it must be -1, 0 or 1");
         } else if (name == null || error != Errors.NONE) {
           response.setErrorCode(error.code());
+          if (name != null && lookup.find(name, partition.index()) != null) {
+            countRejection(context, name, error);
+          }
         } else {
           append(context, request, name, partition, response, result);
         }
@@ -448,7 +451,21 @@ public final class ProduceHandler implements ApiHandler {
               counters.add(Measure.BYTES_REJECTED, records.sizeInBytes());
           default -> counters.add(Measure.FAILED_PRODUCES, 1);
         }
+        countRejection(context, topic, rejected.error());
       }
+    }
+  }
+
+  private void countRejection(RequestContext context, String topic, Errors error) {
+    if (!(error.exception() instanceof RetriableException)) {
+      lookup
+          .traffic()
+          .rejected(
+              topic,
+              Objects.toString(context.header().clientId(), ""),
+              context.principal().getName(),
+              context.clientAddress().getAddress(),
+              error);
     }
   }
 

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ import picocli.CommandLine.Parameters;
     name = "describe",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Show a topic's partitions, leaders, replicas, offsets and configuration.",
+    description = "Show a topic's partitions, offsets, configuration, groups and recent clients.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena topics describe orders",
@@ -164,6 +165,8 @@ final class DescribeCommand implements Callable<Integer> {
                           + " ago")));
       table.lines().forEach(output::line);
     }
+    Collection<Node> brokers = Failures.await(admin.describeCluster().nodes(), "list the brokers");
+    TopicClients.of(connection.privateClient(), brokers, topic.name()).describe(report, output);
     ends.warnAboutMissing(output);
     starts.warnAboutMissing(output);
   }

@@ -94,10 +94,7 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
             .snapshot()
             .groups()
             .filter(group ->
-                (group.offsets().containsKey(name)
-                        || group.shareTopics().contains(topic.id())
-                        || group.readers().keySet().stream()
-                            .anyMatch(each -> each.topic().equals(name)))
+                group.reads(name, topic.id())
                     && client.allows(AclOperation.DESCRIBE, ResourceType.GROUP, group.groupId()))
             .sorted(Comparator.comparing(GroupStatus::groupId))
             .limit(LISTED_MAX)
@@ -121,6 +118,8 @@ record TopicView(Client client, String name, Paging<PartitionImage> paging) impl
                 .put("host", use.user().host().getHostAddress())
                 .put("writes", use.user().writes())
                 .put("bytes", snapshot.bytes(List.of(use), use.user().writes()))
+                .put("rejected", use.rejected())
+                .put("rejection", use.rejection())
                 .put("last_ms", use.lastMs()))
         .toList();
   }

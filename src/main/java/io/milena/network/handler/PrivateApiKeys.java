@@ -75,6 +75,9 @@ public final class PrivateApiKeys {
   /** Returns the findings of Diagnostics, for the CLI. */
   public static final short FINDINGS = 0x4D79;
 
+  /** Returns the clients and groups of a topic that the node knows, for the CLI. */
+  public static final short TOPIC_CLIENTS = 0x4D5B;
+
   /** Reads or changes the state of share-partitions; see the package {@code share.state.api}. */
   public static final short SHARE_STATE = 0x4D20;
 

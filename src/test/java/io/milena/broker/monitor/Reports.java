@@ -36,7 +36,7 @@ final class Reports {
         List.of(now),
         List.of(new NodeReport.Disk("/data", false, 1_000, 500)),
         List.of(led),
-        List.of(new Traffic.Use(WRITER, led.sizeBytes(), atMs)),
+        List.of(new Traffic.Use(WRITER, led.sizeBytes(), atMs, 0, null)),
         List.of(groups),
         true,
         List.of());
