@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     are in `backticks`
  * @param sinceMs when the problem began, in milliseconds since the epoch; null if that can be known
  *     only by observing its start
- * @param isRisk whether nothing is failing yet, and the finding says what a failure would break
+ * @param isRisk whether nothing is failing yet, and the finding describes what a failure would
+ *     break
  */
 public record Finding(
     Severity severity,

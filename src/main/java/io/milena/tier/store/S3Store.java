@@ -5,7 +5,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +17,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
@@ -31,6 +32,7 @@ import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.metrics.MetricCollection;
 import software.amazon.awssdk.metrics.MetricPublisher;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
@@ -52,11 +54,21 @@ final class S3Store implements ObjectStore {
   private static final int UPLOAD_BYTES_PER_SECOND_MIN = 256 * 1024;
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
+  /** The start of a provider's failure in the message of the credentials chain. */
+  private static final Pattern PROVIDER =
+      Pattern.compile("(?: : \\[|, )\\w+CredentialsProvider\\((?:(?!CredentialsProvider).)*?\\): ");
+
+  private static final Pattern NOT_CONFIGURED =
+      Pattern.compile(
+          "from system settings|AWS_WEB_IDENTITY_TOKEN_FILE|contained no credentials for profile"
+              + " 'default'|neither AWS_CONTAINER|credentials from IMDS|IMDS credentials have been"
+              + " disabled");
+
   private final String bucket;
   private final String prefix;
   private final LongAdder retries = new LongAdder();
   private final AtomicReference<@Nullable String> expiration = new AtomicReference<>();
-  private final @Nullable URI endpoint;
+  private final @Nullable S3Endpoint endpoint;
 
   private final LongFunction<Duration> timeoutByUploadSize;
   private final Executor readers = Executors.newCachedThreadPool(Threads.numbered("tier-content"));
@@ -67,7 +79,7 @@ final class S3Store implements ObjectStore {
   S3Store(
       String bucket,
       String prefix,
-      @Nullable URI endpoint,
+      @Nullable S3Endpoint endpoint,
       LongFunction<Duration> timeoutByUploadSize) {
     this.bucket = bucket;
     this.prefix = prefix;
@@ -76,14 +88,10 @@ final class S3Store implements ObjectStore {
   }
 
   static ObjectStore open(String bucket, String prefix, @Nullable String endpoint) {
-    if (endpoint != null && !endpoint.matches("https?://[^/@]+(/.*)?")) {
-      throw new IllegalArgumentException(
-          "milena.tier.endpoint must be https://HOST[:PORT] or http://HOST[:PORT]");
-    }
     return new S3Store(
         bucket,
         prefix,
-        endpoint == null ? null : URI.create(endpoint),
+        endpoint == null ? null : S3Endpoint.parse(endpoint),
         bytes -> CALL_TIMEOUT.plusSeconds(bytes / UPLOAD_BYTES_PER_SECOND_MIN));
   }
 
@@ -102,11 +110,15 @@ final class S3Store implements ObjectStore {
               .overrideConfiguration(all ->
                   all.apiCallTimeout(timeoutByUploadSize.apply(0))
                       .addMetricPublisher(new RetryCounter()));
-      if (endpoint != null) {
+      if (endpoint == null) {
+        // A restore reads a bucket in the lost region, and writes to another one.
+        builder.crossRegionAccessEnabled(true);
+      } else {
         builder
-            .endpointOverride(endpoint)
-            .forcePathStyle(true)
-            .region(Region.of(System.getenv().getOrDefault("AWS_REGION", "us-east-1")));
+            .endpointOverride(endpoint.server())
+            .forcePathStyle(endpoint.isPathStyle())
+            .region(Region.of(endpoint.region()))
+            .addPlugin(LegacyMd5Plugin.create()); // Older stores require it for bulk deletions.
       }
       client = builder.build();
     }
@@ -260,7 +272,7 @@ final class S3Store implements ObjectStore {
                   ? ""
                   : " " + error.errorCode() + ": " + error.errorMessage());
       throw rejected.isThrottlingException()
-              || rejected.isRetryableException()
+              || "RequestTimeout".equals(error.errorCode())
               || rejected.statusCode() >= HttpStatusCode.INTERNAL_SERVER_ERROR
           ? new StoreUnavailableException(message, rejected)
           : new IOException(message, rejected);
@@ -269,11 +281,20 @@ final class S3Store implements ObjectStore {
     }
   }
 
-  /** Replaces the SDK's messages that list every provider of a chain. */
+  /** Reduces the SDK's messages that list every provider of a chain to those that were set up. */
   private static String describe(String message) {
     if (message.startsWith("Unable to load credentials")) {
-      return "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a"
-          + " profile or a role";
+      String failures =
+          PROVIDER
+              .splitAsStream(
+                  message.substring(0, message.length() - (message.endsWith("]") ? 1 : 0)))
+              .skip(1)
+              .filter(failure -> !NOT_CONFIGURED.matcher(failure).find())
+              .collect(Collectors.joining("; "));
+      return failures.isEmpty()
+          ? "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a"
+              + " profile or a role"
+          : "the profile or role gave no credentials: " + failures;
     }
     return message.startsWith("Unable to load region")
         ? "no region was found: set AWS_REGION, or milena.tier.endpoint for a store other than AWS"

@@ -10,7 +10,6 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -96,7 +95,7 @@ class S3DeadlineIT {
         new S3Store(
             "bucket",
             "",
-            URI.create(scheme + "://127.0.0.1:" + server.getLocalPort()),
+            S3Endpoint.parse(scheme + "://127.0.0.1:" + server.getLocalPort()),
             _ -> DEADLINE);
     resources.addAll(List.of(store, server));
     Thread.ofPlatform()
@@ -114,7 +113,9 @@ class S3DeadlineIT {
   }
 
   private static void assertTimesOut(ThrowingCallable request) {
-    assertThatThrownBy(request).isInstanceOf(IOException.class).hasMessageContaining("timeout");
+    assertThatThrownBy(request)
+        .isInstanceOf(StoreUnavailableException.class)
+        .hasMessageContaining("timeout");
     assertThat(Thread.interrupted()).isFalse();
   }
 
