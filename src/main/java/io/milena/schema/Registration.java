@@ -219,15 +219,16 @@ public final class Registration {
       boolean withDeleted) {
     SubjectConfig config = SubjectConfig.of(registry, subject);
     String normalized = normalizes || isDescriptor(sent, parsed) ? parsed.normalized() : null;
+    String whole = parsed.whole();
     List<SchemaVersion> newestFirst = registry.versions(subject, withDeleted).reversed();
     return newestFirst.stream()
+        .filter(each -> isSame(each.content(), sent, parsed.text(), whole, normalized))
         .filter(each ->
             matchesRequested(
                 sent.metadata(), config.metadata(sent.metadata()), each.content().metadata()))
         .filter(each ->
             matchesRequested(
                 sent.ruleSet(), config.ruleSet(sent.ruleSet()), each.content().ruleSet()))
-        .filter(each -> isSame(each.content(), sent, parsed, normalized))
         .findFirst();
   }
 
@@ -238,16 +239,25 @@ public final class Registration {
 
   /** Checks whether two schemas are the same, even if one inlines what the other references. */
   private boolean isSame(
-      SchemaContent known, SchemaContent sent, ParsedSchema parsed, @Nullable String normalized) {
+      SchemaContent known,
+      SchemaContent sent,
+      String text,
+      String whole,
+      @Nullable String normalized) {
     if (!known.type().equals(sent.type())) {
       return false;
     }
-    if (known.references().equals(sent.references()) && known.text().equals(parsed.text())) {
+    if (known.references().equals(sent.references()) && known.text().equals(text)) {
       return true;
     }
     try {
+      Fingerprint print = Fingerprint.of(known, schemas);
+      if (print.whole() != whole.hashCode()
+          && (normalized == null || print.normalized() != normalized.hashCode())) {
+        return false;
+      }
       ParsedSchema other = schemas.parse(known, false);
-      return other.whole().equals(parsed.whole())
+      return other.whole().equals(whole)
           || (normalized != null
               && Set.copyOf(known.references()).equals(Set.copyOf(sent.references()))
               && other.normalized().equals(normalized));
@@ -296,9 +306,10 @@ public final class Registration {
     try {
       var _ = schemas.parse(content, true);
     } catch (RegistryException invalid) {
+      String whole = parsed.whole();
       String normalized = parsed.normalized();
       if (registry.versions(subject, true).stream()
-          .noneMatch(each -> isSame(each.content(), content, parsed, normalized))) {
+          .noneMatch(each -> isSame(each.content(), content, parsed.text(), whole, normalized))) {
         throw new RegistryException(
             invalid.code(),
             invalid.getMessage()

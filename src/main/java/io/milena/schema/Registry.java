@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,18 +32,25 @@ import org.pcollections.TreePSet;
  * @param modes the values of MODE records by subject
  * @param spellings for each key in the form that Milena writes, the other forms in which it occurs
  *     in the log; compaction retains a record for each form
+ * @param referrers for each referenced version, the versions that reference it
  */
 public record Registry(
     TreePMap<String, TreePMap<Integer, SchemaVersion>> subjects,
     PMap<String, Ids> contexts,
     PMap<String, ObjectNode> configs,
     PMap<String, ObjectNode> modes,
-    PMap<String, PSet<String>> spellings) {
+    PMap<String, PSet<String>> spellings,
+    PMap<SubjectVersion, PSet<SubjectVersion>> referrers) {
 
   /** The state of an empty log. */
   public static final Registry EMPTY =
       new Registry(
-          TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
+          TreePMap.empty(),
+          TreePMap.empty(),
+          TreePMap.empty(),
+          TreePMap.empty(),
+          TreePMap.empty(),
+          TreePMap.empty());
 
   /** Identifies a version of a subject. */
   public record SubjectVersion(String subject, int version) implements Comparable<SubjectVersion> {
@@ -199,7 +207,8 @@ public record Registry(
             contexts.plus(context, new Ids(ids.byId(), ids.byGuid(), id, ids.textLength())),
             configs,
             modes,
-            spellings);
+            spellings,
+            referrers);
   }
 
   private Registry withContext(String context, boolean isThere) {
@@ -209,7 +218,8 @@ public record Registry(
         stays ? contexts.plus(context, ids(context)) : contexts.minus(context),
         configs,
         modes,
-        spellings);
+        spellings,
+        referrers);
   }
 
   private Registry deleted(String subject, int last) {
@@ -239,12 +249,13 @@ public record Registry(
         contexts,
         configs,
         modes,
-        next.isEmpty() ? spellings.minus(key) : spellings.plus(key, next));
+        next.isEmpty() ? spellings.minus(key) : spellings.plus(key, next),
+        referrers);
   }
 
   private Registry withSettings(
       PMap<String, ObjectNode> newConfigs, PMap<String, ObjectNode> newModes) {
-    return new Registry(subjects, contexts, newConfigs, newModes, spellings);
+    return new Registry(subjects, contexts, newConfigs, newModes, spellings, referrers);
   }
 
   /**
@@ -278,7 +289,8 @@ public record Registry(
         before.contexts.plus(context, before.ids(context).plus(once)),
         configs,
         modes,
-        spellings);
+        spellings,
+        before.referrers(once, PSet::plus));
   }
 
   private Registry without(String subject, int version) {
@@ -295,7 +307,26 @@ public record Registry(
         contexts.plus(context, ids(context).minus(previous)),
         configs,
         modes,
-        spellings);
+        spellings,
+        referrers(previous, PSet::minus));
+  }
+
+  /**
+   * Returns the index after adding a version to the referrers of its references, or removing it.
+   */
+  private PMap<SubjectVersion, PSet<SubjectVersion>> referrers(
+      SchemaVersion version,
+      BiFunction<PSet<SubjectVersion>, SubjectVersion, PSet<SubjectVersion>> change) {
+    PMap<SubjectVersion, PSet<SubjectVersion>> index = referrers;
+    for (SchemaReference reference : version.content().references()) {
+      SubjectVersion target = new SubjectVersion(reference.subject(), reference.version());
+      PSet<SubjectVersion> next =
+          change.apply(
+              index.getOrDefault(target, TreePSet.empty()),
+              new SubjectVersion(version.subject(), version.version()));
+      index = next.isEmpty() ? index.minus(target) : index.plus(target, next);
+    }
+    return index;
   }
 
   Ids ids(String context) {
@@ -397,14 +428,20 @@ public record Registry(
    * @throws RegistryException if there is no such version
    */
   public SchemaVersion version(String subject, String version, boolean withDeleted) {
-    List<SchemaVersion> versions = existing(subject, withDeleted);
+    SchemaVersion last = latest(subject).orElseGet(() -> existing(subject, withDeleted).getLast());
     int number = number(version);
-    return (number < 0
-            ? latest(subject).or(() -> Optional.of(versions.getLast()))
-            : versions.stream().filter(each -> each.version() == number).findFirst())
-        .orElseThrow(() ->
-            new RegistryException(
-                RegistryException.VERSION_NOT_FOUND, "Version " + version + " not found."));
+    return number < 0
+        ? last
+        : find(subject, number, withDeleted)
+            .orElseThrow(() ->
+                new RegistryException(
+                    RegistryException.VERSION_NOT_FOUND, "Version " + version + " not found."));
+  }
+
+  private Optional<SchemaVersion> find(String subject, int version, boolean withDeleted) {
+    return Optional.ofNullable(subjects.get(subject))
+        .map(versions -> versions.get(version))
+        .filter(found -> withDeleted || !found.isDeleted());
   }
 
   /**
@@ -484,10 +521,10 @@ public record Registry(
 
   /** Returns the IDs of the schemas, in any context, that reference a version. */
   public List<Integer> referringTo(SchemaVersion version, boolean withDeleted) {
-    return subjects.values().stream()
-        .flatMap(versions -> versions.values().stream())
-        .filter(each -> withDeleted || !each.isDeleted())
-        .filter(each -> each.content().refersTo(version))
+    return referrers
+        .getOrDefault(new SubjectVersion(version.subject(), version.version()), TreePSet.empty())
+        .stream()
+        .flatMap(each -> find(each.subject(), each.version(), withDeleted).stream())
         .map(SchemaVersion::id)
         .distinct()
         .sorted()

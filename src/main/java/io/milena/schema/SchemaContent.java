@@ -34,12 +34,6 @@ public record SchemaContent(
         + Objects.toString(ruleSet, "").length();
   }
 
-  boolean refersTo(SchemaVersion version) {
-    return references.stream()
-        .anyMatch(each ->
-            each.version() == version.version() && each.subject().equals(version.subject()));
-  }
-
   boolean hasSameText(SchemaContent other) {
     return type.equals(other.type) && text.equals(other.text);
   }

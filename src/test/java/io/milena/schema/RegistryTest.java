@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +85,46 @@ class RegistryTest {
     assertThatThrownBy(() -> register(price.formatted(12, 4)))
         .hasMessageContaining("field 'a' is written as a decimal(10, 2)");
     assertThat(register(price.formatted(12, 2)).version()).isEqualTo(2);
+  }
+
+  private static long allocatedBy(Runnable work) {
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    work.run();
+    return threads.getCurrentThreadAllocatedBytes() - before;
+  }
+
+  private void registerOptionalField(int number) {
+    register(fields("{'name':'f%d','type':'int','default':0}".formatted(number)));
+  }
+
+  @Test
+  void aRegistrationDoesNotParseTheEarlierVersionsAgain() {
+    IntStream.range(0, 10).forEach(this::registerOptionalField);
+    long small = allocatedBy(() -> registerOptionalField(10));
+    IntStream.range(11, 300).forEach(this::registerOptionalField);
+
+    assertThat(allocatedBy(() -> registerOptionalField(300))).isLessThan(4 * small);
+    assertThat(register(fields("{'name':'f7',  'default':0, 'type':'int'}")).version())
+        .isEqualTo(8);
+  }
+
+  @Test
+  void theReferrersOfAVersionFollowRegistrationsAndDeletions() {
+    SchemaVersion shared = register("shared", "{'type':'fixed','name':'F','size':1}", "");
+    String reference = "'references':[{'name':'F','subject':'shared','version':1}]";
+    int first = register("first", "{'type':'array','items':'F'}", reference).id();
+    int second = register("second", "{'type':'map','values':'F'}", reference).id();
+    assertThat(registry.referringTo(shared, false)).containsExactly(first, second);
+
+    write(new Administration(registry).deleteSubject("first", false));
+    assertThat(registry.referringTo(shared, false)).containsExactly(second);
+    assertThat(registry.referringTo(shared, true)).containsExactly(first, second);
+
+    write(new Administration(registry).deleteSubject("first", true));
+    write(new Administration(registry).deleteSubject("second", false));
+    write(new Administration(registry).deleteSubject("second", true));
+    assertThat(registry.referrers()).isEmpty();
   }
 
   private static String chain(int records) {
