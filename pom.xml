@@ -382,6 +382,12 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- The files of bin/milena apply and export. -->
+    <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+      <version>2.7</version>
+    </dependency>
     <!-- For tiered storage. STS provides the credentials of roles and web identities. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
@@ -664,12 +670,6 @@
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-persistence-tck_${scala.binary.version}</artifactId>
       <version>${akka.persistence.tck.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-      <version>2.7</version>
       <scope>test</scope>
     </dependency>
     <!-- The reference for the results of random SQL queries. -->

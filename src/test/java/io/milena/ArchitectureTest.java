@@ -75,6 +75,7 @@ class ArchitectureTest {
           "link",
           "connect",
           "sql",
+          "apply",
           "node");
 
   /** The state machines of the protocols. */
@@ -87,6 +88,7 @@ class ArchitectureTest {
     "io.milena.broker.monitor.share",
     "io.milena.share(|.group|.partition|.state)",
     "io.milena.link",
+    "io.milena.apply.plan",
     "io.milena.schema"
   };
 

@@ -21,5 +21,8 @@ public final class ExitCode {
   /** The resource already exists or is in use. */
   public static final int CONFLICT = 5;
 
+  /** A dry run of {@code apply} has found differences. */
+  public static final int DIFFERENT = 6;
+
   private ExitCode() {}
 }

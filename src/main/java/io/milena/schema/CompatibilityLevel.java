@@ -29,7 +29,8 @@ public enum CompatibilityLevel {
     this.isTransitive = isTransitive;
   }
 
-  static Optional<CompatibilityLevel> of(String name) {
+  /** Finds a level by its name, ignoring case. */
+  public static Optional<CompatibilityLevel> of(String name) {
     return Arrays.stream(values()).filter(level -> level.name().equalsIgnoreCase(name)).findFirst();
   }
 }

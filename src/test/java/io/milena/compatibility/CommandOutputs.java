@@ -71,6 +71,7 @@ final class CommandOutputs {
     outputs.transactions();
     outputs.schemas();
     outputs.security();
+    outputs.declarations();
     outputs.cluster();
     outputs.failures();
     outputs.links();
@@ -148,6 +149,15 @@ final class CommandOutputs {
     run("quotas set --user ana producer_byte_rate=1000");
     run("quotas list");
     run("quotas remove --user ana producer_byte_rate");
+  }
+
+  private void declarations() throws Exception {
+    if (interfaces.has("command apply")) { // Release 0.5.0 lacks it.
+      run("export $D/declared");
+      Files.writeString(directory.resolve("declared/more.yaml"), "topics: {declared: }");
+      run("apply $D/declared --dry-run");
+      run("apply $D/declared");
+    }
   }
 
   private void cluster() throws Exception {

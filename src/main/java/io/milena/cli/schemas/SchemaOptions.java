@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
  */
 public final class SchemaOptions {
 
-  private static final Map<String, String> TYPES =
+  /** The schema types by the extensions of their files. */
+  public static final Map<String, String> TYPES =
       Map.of("avsc", "AVRO", "proto", "PROTOBUF", "json", "JSON");
 
   @Option(
@@ -200,7 +201,7 @@ public final class SchemaOptions {
     return registered;
   }
 
-  static SchemaContent read(Path file, List<SchemaReference> referred) {
+  public static SchemaContent read(Path file, List<SchemaReference> referred) {
     String name = file.toString();
     String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (type == null) {

@@ -4,7 +4,6 @@ import io.milena.cli.CliException;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
 import io.milena.common.files.TextFile;
-import io.milena.security.ScramPasswords;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -13,11 +12,7 @@ import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
-import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -26,11 +21,6 @@ import picocli.CommandLine.Option;
  * line, which other local users can see.
  */
 final class PasswordInput {
-
-  private static final int ITERATIONS = 4096;
-
-  /** Shorter passwords cause a warning. This is the minimum length in NIST SP 800-63B. */
-  private static final int SHORT = 8;
 
   @Option(
       names = "--password-file",
@@ -41,21 +31,8 @@ final class PasswordInput {
 
   /** Reads the password and sets it for the user. */
   void set(Admin admin, String user, Output output) {
-    String password = read(user);
-    if (password.isEmpty()) {
-      throw CliException.usage("the password is empty");
-    }
-    if (password.length() < SHORT) {
-      output.warning(
-          "the password has fewer than %d characters and is easy to guess".formatted(SHORT));
-    }
-    Stream<UserScramCredentialAlteration> alterations =
-        ScramPasswords.MECHANISMS.stream()
-            .map(mechanism ->
-                new UserScramCredentialUpsertion(
-                    user, new ScramCredentialInfo(mechanism, ITERATIONS), password));
     Failures.await(
-        admin.alterUserScramCredentials(alterations.toList()).all(),
+        admin.alterUserScramCredentials(Users.upsertions(user, read(user), output)).all(),
         "set the password of user '" + user + "'");
   }
 

@@ -3,20 +3,32 @@ package io.milena.cli.users;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
+import io.milena.cli.Output;
+import io.milena.security.ScramPasswords;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.admin.UserScramCredentialsDescription;
 
-/** Looks up SCRAM users and validates user names. */
-final class Users {
+/** Looks up SCRAM users, and validates user names and passwords. */
+public final class Users {
 
   /** Matches leading or trailing spaces, and control or format characters anywhere. */
   private static final Pattern UNCLEAR = Pattern.compile("^\\p{Z}|\\p{Z}$|[\\p{Cc}\\p{Cf}]");
 
+  private static final int ITERATIONS = 4096;
+
+  /** Shorter passwords cause a warning. This is the minimum length in NIST SP 800-63B. */
+  private static final int SHORT = 8;
+
   private Users() {}
 
-  static Map<String, UserScramCredentialsDescription> all(Admin admin) {
+  /** Returns the users by their names. */
+  public static Map<String, UserScramCredentialsDescription> all(Admin admin) {
     return Failures.await(admin.describeUserScramCredentials().all(), "list the users");
   }
 
@@ -25,12 +37,33 @@ final class Users {
    *
    * @throws CliException if the name is rejected
    */
-  static void validateName(String name) {
+  public static void validateName(String name) {
     if (UNCLEAR.matcher(name).find()) {
       throw CliException.usage(
           "user name '%s' has leading or trailing spaces or invisible characters: remove them"
               .formatted(name));
     }
+  }
+
+  /**
+   * Returns the changes that set a password, and warns if it is short.
+   *
+   * @throws CliException if the password is empty
+   */
+  public static List<UserScramCredentialAlteration> upsertions(
+      String user, String password, Output output) {
+    if (password.isEmpty()) {
+      throw CliException.usage("the password is empty");
+    }
+    if (password.length() < SHORT) {
+      output.warning(
+          "the password of '%s' has fewer than %d characters and is easy to guess".formatted(user, SHORT));
+    }
+    return ScramPasswords.MECHANISMS.stream()
+        .<UserScramCredentialAlteration>map(mechanism ->
+            new UserScramCredentialUpsertion(
+                user, new ScramCredentialInfo(mechanism, ITERATIONS), password))
+        .toList();
   }
 
   /**

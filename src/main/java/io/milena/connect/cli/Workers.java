@@ -26,10 +26,18 @@ import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.Mixin;
 
 /** The options that select a worker group, and a client for its workers. */
-final class Workers {
+public final class Workers {
 
   @Mixin private GroupOption option = new GroupOption();
   @Mixin private Connection connection = new Connection();
+
+  /** Returns a client for a command that has the options itself. */
+  public static Workers of(GroupOption option, Connection connection) {
+    Workers workers = new Workers();
+    workers.option = option;
+    workers.connection = connection;
+    return workers;
+  }
 
   Connection connection() {
     return connection;
@@ -49,7 +57,7 @@ final class Workers {
   }
 
   /** Returns the group's status, or fails if no worker is running. */
-  Overview overview() {
+  public Overview overview() {
     try (KafkaConsumer<byte[], byte[]> consumer = consumer()) {
       Overview overview = Overview.read(consumer, option.group(), System.currentTimeMillis());
       if (overview.workers().isEmpty()) {
@@ -70,7 +78,7 @@ final class Workers {
   }
 
   /** Sends a request to a worker and waits for the response. */
-  WorkerResponse request(WorkerRequest request) throws ExecutionException, InterruptedException {
+  public WorkerResponse request(WorkerRequest request) throws ExecutionException, InterruptedException {
     String worker = overview().workerForRequests().orElseThrow();
     TopicPartition partition = option.group().requests();
     try (KafkaConsumer<byte[], byte[]> consumer = consumer();

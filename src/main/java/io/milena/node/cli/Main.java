@@ -1,5 +1,7 @@
 package io.milena.node.cli;
 
+import io.milena.apply.ApplyCommand;
+import io.milena.apply.ExportCommand;
 import io.milena.cli.CliException;
 import io.milena.cli.CompletionCommand;
 import io.milena.cli.ExitCode;
@@ -70,6 +72,7 @@ import picocli.CommandLine.ScopeType;
       "3:the resource does not exist, or the node is not running",
       "4:the cluster is unreachable, or the request timed out",
       "5:the resource already exists or is in use",
+      "6:the cluster differs from its files (apply --dry-run)",
       "69:JDK 25 was not found, or the build failed (bin/milena itself)"
     },
     footerHeading = "%nExamples:%n",
@@ -111,6 +114,8 @@ public final class Main implements RootCommand {
           CertsCommand.class,
           TokenCommand.class,
           QuotasCommand.class,
+          ApplyCommand.class,
+          ExportCommand.class,
           ProfilesCommand.class,
           LogCommand.class,
           DebugCommand.class,

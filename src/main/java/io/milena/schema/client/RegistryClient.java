@@ -140,9 +140,9 @@ public final class RegistryClient {
         .deleted();
   }
 
-  /** Fails as the registration of a schema under a subject would, but registers nothing. */
-  public void checkUnder(String subject, SchemaContent schema) {
-    send(new SchemaRequest("", SchemaChoice.ofSubject(subject, null, -1), null, schema));
+  /** Returns or fails as the registration under a subject would, but registers nothing. */
+  public SchemaResponse checkUnder(String subject, SchemaContent schema) {
+    return send(new SchemaRequest("", SchemaChoice.ofSubject(subject, null, -1), null, schema));
   }
 
   private SubjectsApi.Response manage(

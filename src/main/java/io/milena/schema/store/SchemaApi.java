@@ -7,6 +7,7 @@ import io.milena.network.rpc.Rpc;
 import io.milena.network.rpc.RpcHandler;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
+import io.milena.schema.SchemaReference;
 import io.milena.schema.Schemas;
 import io.milena.schema.type.ReferencedSchema;
 import java.util.List;
@@ -48,6 +49,7 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
    * @param version the subject version, or -1 if the schema was requested by GUID
    * @param errorMessage the error message, or null on success
    * @param errorCode the code of a {@link RegistryException}, or 0 for success and other errors
+   * @param references the direct references; absent in the responses of older nodes
    */
   public record SchemaResponse(
       int id,
@@ -56,7 +58,8 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
       String text,
       List<ReferencedSchema> referred,
       @Nullable String errorMessage,
-      int errorCode)
+      int errorCode,
+      @Nullable List<SchemaReference> references)
       implements RegistryResponse {}
 
   SchemaApi(Supplier<SchemaStore> store) {
@@ -84,7 +87,8 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
                 String.valueOf(Errors.maybeUnwrapException(failure).getMessage()),
                 Errors.maybeUnwrapException(failure) instanceof RegistryException rejected
                     ? rejected.code()
-                    : 0));
+                    : 0,
+                null));
   }
 
   private CompletionStage<SchemaResponse> find(Caller caller, SchemaRequest request) {
@@ -93,7 +97,7 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
       return request
           .choice()
           .check(store.get(), caller, request.topic(), candidate)
-          .thenApply(found -> response(-1, -1, found.content()));
+          .thenApply(found -> response(found.id(), found.version(), found.content()));
     }
     UUID guid = request.guid();
     return guid == null
@@ -116,6 +120,7 @@ public final class SchemaApi extends RpcHandler<SchemaApi.SchemaRequest, SchemaA
         content.text(),
         new Schemas(store.get().known()).referred(content),
         null,
-        0);
+        0,
+        content.references());
   }
 }

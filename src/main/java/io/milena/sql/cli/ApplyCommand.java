@@ -10,12 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,8 +31,6 @@ import picocli.CommandLine.Parameters;
     footer = {"  bin/milena sql apply queries --dry-run", "  bin/milena sql apply queries"})
 final class ApplyCommand implements Callable<Integer> {
 
-  private static final Pattern POSITION = Pattern.compile("^line (\\d+):");
-
   @Parameters(
       paramLabel = "FILE|DIR",
       arity = "1..*",
@@ -54,28 +47,16 @@ final class ApplyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    StringBuilder script = new StringBuilder();
-    NavigableMap<Long, Path> firstLines = new TreeMap<>();
-    for (Path file : files()) {
-      firstLines.put(script.chars().filter(c -> c == '\n').count() + 1, file);
-      script.append(ScriptRunner.read(file)).append("\n;\n");
-    }
+    ScriptFiles script = new ScriptFiles(files());
     SqlClient client = options.connect(output);
-    try {
-      JsonNode results = client.apply(script.toString(), true);
-      results = isDryRun ? results : client.apply(script.toString(), false);
-      if (output.isJson()) {
-        output.json(results);
-      } else {
-        results.forEach(result -> EntityText.lines(result).forEach(output::line));
-      }
-      return ExitCode.OK;
-    } catch (SqlClient.RejectedException rejected) {
-      throw new CliException(
-          ExitCode.FAILURE, withFile(String.valueOf(rejected.getMessage()), firstLines));
-    } catch (IOException failure) {
-      throw RequestFailure.of(failure);
+    JsonNode results = script.apply(client, true);
+    results = isDryRun ? results : script.apply(client, false);
+    if (output.isJson()) {
+      output.json(results);
+    } else {
+      results.forEach(result -> EntityText.lines(result).forEach(output::line));
     }
+    return ExitCode.OK;
   }
 
   private List<Path> files() throws IOException {
@@ -92,17 +73,5 @@ final class ApplyCommand implements Callable<Integer> {
       throw new CliException(ExitCode.NOT_FOUND, "there are no .sql files in " + paths.getFirst());
     }
     return files;
-  }
-
-  /** Converts the position in an error from the whole script to one of its files. */
-  private static String withFile(String message, NavigableMap<Long, Path> firstLines) {
-    return POSITION
-        .matcher(message)
-        .replaceFirst(position -> {
-          long line = Long.parseLong(position.group(1));
-          Map.Entry<Long, Path> file = firstLines.floorEntry(line);
-          return Matcher.quoteReplacement(
-              "%s: line %d:".formatted(file.getValue(), line - file.getKey() + 1));
-        });
   }
 }

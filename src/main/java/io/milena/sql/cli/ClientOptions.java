@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that select a SQL server and the variables of a session. */
-final class ClientOptions {
+public final class ClientOptions {
 
   @Option(
       names = {"-d", "--define"},
@@ -39,7 +39,12 @@ final class ClientOptions {
   @Mixin private LocalServer server = new LocalServer();
   @Mixin private Connection connection = new Connection();
 
-  SqlClient connect(Output output) throws IOException, InterruptedException {
+  public Connection connection() {
+    return connection;
+  }
+
+  /** Returns a client of the selected server, which is started if it is the caller's own. */
+  public SqlClient connect(Output output) throws IOException, InterruptedException {
     SqlClient client;
     if (url != null) {
       connection.useOtherAddress(RemoteServer.isLoopback(url));

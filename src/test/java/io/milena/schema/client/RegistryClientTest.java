@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class RegistryClientTest {
 
   private static final SchemaResponse FOUND =
-      new SchemaResponse(7, 1, "AVRO", "\"string\"", List.of(), null, 0);
+      new SchemaResponse(7, 1, "AVRO", "\"string\"", List.of(), null, 0, null);
 
   private final List<FakeNode> nodes = new ArrayList<>();
 
@@ -93,7 +93,7 @@ class RegistryClientTest {
   }
 
   private static SchemaResponse error(int code) {
-    return new SchemaResponse(-1, -1, "", "", List.of(), "error " + code, code);
+    return new SchemaResponse(-1, -1, "", "", List.of(), "error " + code, code, null);
   }
 
   private static Envelope envelope(int id) {

@@ -16,6 +16,13 @@ public final class GroupOption {
               + ".")
   private String name = WorkerGroup.DEFAULT;
 
+  /** Returns an option that selects a group. */
+  public static GroupOption of(WorkerGroup group) {
+    GroupOption option = new GroupOption();
+    option.name = group.name();
+    return option;
+  }
+
   public WorkerGroup group() {
     return new WorkerGroup(name);
   }

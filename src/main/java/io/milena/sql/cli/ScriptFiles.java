@@ -1,0 +1,97 @@
+package io.milena.sql.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.milena.cli.CliException;
+import io.milena.cli.ExitCode;
+import io.milena.sql.client.SqlClient;
+import io.milena.sql.model.SqlException;
+import io.milena.sql.model.SqlType;
+import io.milena.sql.syntax.Parser;
+import io.milena.sql.syntax.Script;
+import io.milena.sql.syntax.Statement;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The files of declarations that are applied as one script. They are read once. */
+public final class ScriptFiles {
+
+  private static final Pattern POSITION = Pattern.compile("^line (\\d+):");
+
+  private final StringBuilder script = new StringBuilder();
+  private final NavigableMap<Long, Path> firstLines = new TreeMap<>();
+
+  /** Reads files, in the order of their execution. */
+  public ScriptFiles(List<Path> files) {
+    for (Path file : files) {
+      firstLines.put(script.chars().filter(c -> c == '\n').count() + 1, file);
+      script.append(ScriptRunner.read(file)).append("\n;\n");
+    }
+  }
+
+  /** Returns the script, which is empty only without files. */
+  public String text() {
+    return script.toString();
+  }
+
+  /**
+   * Applies or validates the script, and returns the results of its statements.
+   *
+   * @throws CliException if a statement is rejected, with its file and line
+   */
+  public JsonNode apply(SqlClient client, boolean isDryRun) {
+    try {
+      return client.apply(text(), isDryRun);
+    } catch (SqlClient.RejectedException rejected) {
+      throw new CliException(ExitCode.FAILURE, withFile(String.valueOf(rejected.getMessage())));
+    } catch (IOException failure) {
+      throw RequestFailure.of(failure);
+    }
+  }
+
+  /**
+   * Parses every statement, which is possible before the topics of the script exist.
+   *
+   * @throws CliException if a statement is malformed, with its file and line
+   */
+  public void checkSyntax(SqlClient client) {
+    Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    variables.putAll(client.variables());
+    Map<String, SqlType> types = new HashMap<>();
+    try {
+      client
+          .execute("SHOW TYPES")
+          .at("/0/types")
+          .forEachEntry((name, type) -> types.put(name, Parser.parseType(type.path("type").asText())));
+      for (Script.Entry entry : Script.split(text())) {
+        switch (Parser.parse(Script.substitute(entry, variables), types)) {
+          case Statement.Define define -> variables.compute(define.name(), (_, _) -> define.value());
+          case Statement.CreateType create -> types.putIfAbsent(create.name().name(), create.type());
+          default -> {}
+        }
+      }
+    } catch (SqlException | SqlClient.RejectedException rejected) {
+      throw new CliException(ExitCode.FAILURE, withFile(String.valueOf(rejected.getMessage())));
+    } catch (IOException failure) {
+      throw RequestFailure.of(failure);
+    }
+  }
+
+  /** Converts the position in an error from the whole script to one of its files. */
+  private String withFile(String message) {
+    return POSITION
+        .matcher(message)
+        .replaceFirst(position -> {
+          long line = Long.parseLong(position.group(1));
+          Map.Entry<Long, Path> file = firstLines.floorEntry(line);
+          return Matcher.quoteReplacement(
+              "%s: line %d:".formatted(file.getValue(), line - file.getKey() + 1));
+        });
+  }
+}
