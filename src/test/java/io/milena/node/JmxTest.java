@@ -331,6 +331,12 @@ class JmxTest {
         admin.deleteAcls(List.of(acl.toFilter())).all().get();
         assertThatThrownBy(agent.getMBeanServerConnection()::getMBeanCount)
             .hasMessageContaining("lacks the Describe permission");
+
+        admin.createAcls(List.of(acl)).all().get();
+        assertThat(agent.getMBeanServerConnection().getMBeanCount()).isPositive();
+        node.setPassword("agent", "another");
+        assertThatThrownBy(agent.getMBeanServerConnection()::getMBeanCount)
+            .hasMessageContaining("has been changed or deleted");
       }
     }
 

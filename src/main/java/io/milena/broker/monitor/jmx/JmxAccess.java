@@ -5,6 +5,7 @@ import io.milena.common.Durations;
 import io.milena.network.PeerLog;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.RequestAuthenticator;
+import io.milena.network.sasl.Revocation;
 import io.milena.security.Authorizer;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -40,7 +41,8 @@ public record JmxAccess(
     Clock clock)
     implements JMXAuthenticator {
 
-  private record Client(KafkaPrincipal user, InetAddress address) implements Principal {
+  private record Client(KafkaPrincipal user, InetAddress address, Revocation revocation)
+      implements Principal {
     @Override
     public String getName() {
       return user.toString();
@@ -50,12 +52,12 @@ public record JmxAccess(
   @Override
   public Subject authenticate(@Nullable Object credentials) {
     InetAddress address = clientAddress();
-    Client client = new Client(principal(credentials, address), address);
+    Client client = identify(credentials, address);
     authorize(client);
     return new Subject(true, Set.of(client), Set.of(), Set.of());
   }
 
-  private KafkaPrincipal principal(@Nullable Object credentials, InetAddress address) {
+  private Client identify(@Nullable Object credentials, InetAddress address) {
     if (users != null && credentials instanceof String[] pair && pair.length == 2) {
       return verify(users, pair[0], pair[1], address);
     }
@@ -63,10 +65,10 @@ public record JmxAccess(
       throw new SecurityException(
           "Authentication is required: specify the name and password of a user of the cluster");
     }
-    return KafkaPrincipal.ANONYMOUS;
+    return new Client(KafkaPrincipal.ANONYMOUS, address, Revocation.NEVER);
   }
 
-  private KafkaPrincipal verify(
+  private Client verify(
       RequestAuthenticator known, String user, String password, InetAddress address) {
     RequestAuthenticator.Verdict verdict =
         known
@@ -75,7 +77,7 @@ public record JmxAccess(
             .join();
     KafkaPrincipal principal = verdict.principal();
     if (principal != null) {
-      return principal;
+      return new Client(principal, address, verdict.revocation());
     }
     onFailure.run();
     String host = address.getHostAddress();
@@ -86,7 +88,7 @@ public record JmxAccess(
   }
 
   /**
-   * Checks the permission of the current call again, so that removing an ACL also affects open
+   * Checks the current call again, so that removing an ACL or changing a password also affects open
    * connections. The connector's own calls have no subject.
    */
   void authorizeCall() {
@@ -97,6 +99,10 @@ public record JmxAccess(
   }
 
   private void authorize(Client client) {
+    if (client.revocation().isRevoked()) {
+      throw new SecurityException(
+          "The password of %s has been changed or deleted".formatted(client.user()));
+    }
     if (!authorizer.allows(
         client.user(),
         client.address(),
