@@ -45,6 +45,8 @@
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
     <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <nimbus.version>11.39.1</nimbus.version>
+    <nimbus.jose.version>10.11.2</nimbus.jose.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
@@ -248,6 +250,17 @@
       <groupId>org.bitbucket.b_c</groupId>
       <artifactId>jose4j</artifactId>
       <version>${jose4j.version}</version>
+    </dependency>
+    <!-- The console's OpenID Connect login. -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>oauth2-oidc-sdk</artifactId>
+      <version>${nimbus.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+      <version>${nimbus.jose.version}</version>
     </dependency>
     <dependency>
       <!-- BoringSSL, for listeners with ssl.provider=Conscrypt. -->
@@ -1490,13 +1503,31 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pconsole: runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
+      <!-- mvn verify -Pconsole: installs Keycloak, and runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
       <id>console</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>**/*ConsoleIT.java</integrationTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>console</id>
+                <phase>pre-integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/multi-jvm/console/install</executable>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- mvn verify -Pfaults: runs only the fault tests, all of them. Add -Dmilena.faults.secure=true for secured clusters. -->

@@ -88,6 +88,7 @@ function Shell() {
       </nav>
       <p class="session-info">
         <span>${session.user ? `${session.user} at node` : 'Node'} ${session.node}${session.read_only && ', read-only'}</span>
+        ${session.groups?.length > 0 && html`<details><summary>Your groups</summary>${session.groups.join(', ')}</details>`}
         <span>Times in ${ZONE}</span>
         ${SITE_URL.startsWith('http') && html`<a href=${SITE_URL} target="_blank" rel="noreferrer">Documentation</a>`}
         ${isLoggedIn() && html`<button class="plain" onClick=${logOut}>Log out</button>`}
@@ -118,8 +119,12 @@ addEventListener('keydown', event => {
 });
 
 try {
-  await openSession();
-  show(html`<${Shell} />`);
+  if (new URLSearchParams(location.search).has('state')) {
+    showLogin(); // The identity provider has sent the browser back.
+  } else {
+    await openSession();
+    show(html`<${Shell} />`);
+  }
 } catch (failure) {
   if (failure.status === 401) showLogin();
   else show(html`<main class="centered"><${Header} title="Milena" /><${Failure} of=${failure} /></main>`);

@@ -4,9 +4,11 @@ import { useLayoutEffect, useState } from './html.js';
 /** A template tag that percent-encodes the interpolated names: path`#/topics/${name}`. */
 export const path = (texts, ...names) => String.raw(texts, ...names.map(encodeURIComponent));
 
-/** Returns a query string such as `?a=1&b=2` for the parameters that have a value, or '' if there are none. */
+/** Returns a query string such as `?a=1&b=2` for the parameters that have a value, or '' if there are none. An array repeats its parameter. */
 export function search(parameters = {}) {
-  const present = Object.entries(parameters).filter(([, value]) => (value ?? '') !== '');
+  const present = Object.entries(parameters)
+    .flatMap(([name, values]) => [values].flat().map(value => [name, value]))
+    .filter(([, value]) => (value ?? '') !== '');
   return present.length ? `?${new URLSearchParams(present)}` : '';
 }
 

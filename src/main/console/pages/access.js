@@ -78,14 +78,14 @@ function NewRule() {
     requestJson('POST', v3('/acls'), {
       body: {
         ...fields,
-        principal: user.startsWith('User:') ? user : `User:${user}`,
+        principal: /^(User|Group):/.test(user) ? user : `User:${user}`,
         resource_name: fields.resource_type === 'CLUSTER' ? 'kafka-cluster' : name,
       },
     });
   return html`
     <${Action} label="New ACL" submit="Add" onSubmit=${submit}>
       <div class="fields">
-        <${Field} label="User" name="user" required placeholder="* for all" />
+        <${Field} label="User" name="user" required placeholder="* for all" hint="Or Group:NAME for a group in OAuth tokens" />
         <${Field} label="Permission" name="permission" options=${choices('ALLOW DENY')} />
       </div>
       <div class="fields">
@@ -98,10 +98,10 @@ function NewRule() {
     <//>`;
 }
 
-function Explain({ query: { user, operation, resource, name }, version }) {
+function Explain({ query: { user, groups, operation, resource, name }, version }) {
   const { result, failure } = useAsync(
-    async () => user && get('/acls/explain', { user, operation, resource, name }),
-    [user, operation, resource, name, version],
+    async () => user && get('/acls/explain', { user, member_of: groups?.split(/\s*;\s*/).filter(Boolean), operation, resource, name }),
+    [user, groups, operation, resource, name, version],
   );
   const submit = event => {
     event.preventDefault();
@@ -110,6 +110,7 @@ function Explain({ query: { user, operation, resource, name }, version }) {
   return html`
     <form class="fields" onSubmit=${submit}>
       <${Field} label="User to check" name="user" value=${user} required />
+      <${Field} label="Groups of the user" name="groups" value=${groups} placeholder="one; another" />
       <${Field} label="Operation" name="operation" value=${operation} options=${OPERATIONS} />
       <${Field} label="Resource type" name="resource" value=${resource} options=${RESOURCES} />
       <${Field} label="Resource name" name="name" value=${name} />

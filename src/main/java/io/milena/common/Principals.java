@@ -23,6 +23,11 @@ public final class Principals {
     return new KafkaPrincipal(text.substring(0, colon), text.substring(colon + 1));
   }
 
+  /** Returns the principal of a user. */
+  public static KafkaPrincipal user(String name) {
+    return new KafkaPrincipal(KafkaPrincipal.USER_TYPE, name);
+  }
+
   /**
    * Returns the name under which a client uses a {@link SharedBudget}: its user, or its address if
    * it is anonymous. Unlike a client ID or a connection, a client cannot invent more of these.

@@ -16,6 +16,7 @@ import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.replication.ReplicaDirectory;
 import io.milena.schema.store.SchemaStore;
 import io.milena.security.Authorizer;
+import io.milena.security.ClusterSecret;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param schemas the schema registry, which is loaded on first use
  * @param reporter provides the monitoring reports of this node and the others
  * @param nodes the client for the inter-node APIs
+ * @param secret the source of keys that all nodes share
  */
 public record HttpNode(
     String clusterId,
@@ -65,7 +67,8 @@ public record HttpNode(
     NodeReporter reporter,
     PrivateClient nodes,
     NodeMemory memory,
-    Clock clock) {
+    Clock clock,
+    ClusterSecret secret) {
 
   /**
    * The startup progress.

@@ -2,6 +2,7 @@ package io.milena.http;
 
 import io.milena.http.transport.HttpLimits;
 import io.milena.network.transport.TlsContext;
+import io.milena.security.oidc.OidcSettings;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param corsOrigins the origins allowed to make cross-origin requests; none by default
  * @param isConsoleReadOnly whether the console hides all actions that modify state
  * @param limits the connection limits
+ * @param oidc the identity provider at which console users can log in
  */
 public record HttpSettings(
     Set<String> ownHosts,
@@ -21,7 +23,8 @@ public record HttpSettings(
     @Nullable TlsContext tls,
     Set<String> corsOrigins,
     boolean isConsoleReadOnly,
-    HttpLimits limits) {
+    HttpLimits limits,
+    OidcSettings oidc) {
 
   public HttpSettings {
     ownHosts = Set.copyOf(ownHosts);

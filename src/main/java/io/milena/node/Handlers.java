@@ -50,6 +50,7 @@ import io.milena.broker.records.ProduceHandler;
 import io.milena.broker.scrub.LogSummariesApi;
 import io.milena.broker.scrub.ReplicaBatchesApi;
 import io.milena.broker.security.AclHandlers;
+import io.milena.broker.security.IdentityApi;
 import io.milena.broker.security.QuotaHandlers;
 import io.milena.broker.security.SaslHandlers;
 import io.milena.broker.security.TokenHandlers;
@@ -133,6 +134,7 @@ final class Handlers {
             services.metadata()::image));
     apis.add(services.transactions().report());
     apis.add(new HttpAddressApi(http::address));
+    apis.add(new IdentityApi());
     apis.add(new FindingsApi(http::findings));
     apis.add(new NodeEnvironmentApi(this::environment));
     apis.add(new BacklogApi(services.replicas()));

@@ -453,7 +453,8 @@ final class NodeStarter {
         services.reporter(),
         services.nodes(),
         incarnation.memory(),
-        clock);
+        clock,
+        access.guard().secret());
   }
 
   private void watchDisks(ActorSystem<Void> system) {

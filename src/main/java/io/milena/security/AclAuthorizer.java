@@ -6,6 +6,7 @@ import io.milena.metadata.image.MetadataDelta;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.security.Acl;
 import java.net.InetAddress;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
@@ -31,6 +32,7 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   private final AuthorizationFailureLog denials;
   private PSet<Acl> acls = HashTreePSet.empty();
   private volatile AclRules rules;
+  private volatile Map<String, ?> passwords = Map.of();
 
   /**
    * @param superUsers the principals that are allowed every operation
@@ -54,6 +56,7 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   @Override
   @SuppressWarnings("ReferenceEquality") // The set is the same object until an ACL changes.
   public void onImage(MetadataDelta delta, MetadataImage image) {
+    passwords = image.security().scramCredentials();
     if (image.security().acls() != acls) {
       acls = image.security().acls();
       rules = new AclRules(acls, superUsers, isAllowedWithoutRule);
@@ -67,18 +70,38 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
       AclOperation operation,
       ResourceType type,
       String name) {
-    return rules.decide(principal, host, operation, type, name).isAllowed();
+    return explain(principal, host, operation, type, name).isAllowed();
   }
 
   @Override
   public boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type) {
-    return rules.allowsAny(principal, host, operation, type);
+    return rules.allowsAny(withGroups(principal), host, operation, type);
   }
 
   @Override
   public boolean mayAllowMore(KafkaPrincipal principal, InetAddress at, InetAddress than) {
-    return rules.mayAllowMore(principal, at, than);
+    return rules.mayAllowMore(withGroups(principal), at, than);
+  }
+
+  @Override
+  public byte[] serialize(KafkaPrincipal principal) {
+    return UserWithGroups.serialize(withGroups(principal));
+  }
+
+  @Override
+  public KafkaPrincipal deserialize(KafkaPrincipal name, byte[] serialized) {
+    return UserWithGroups.deserialize(name, serialized);
+  }
+
+  /**
+   * A delegation token does not tell the groups of its owner, who may be in any group unless it is
+   * a user with a password.
+   */
+  private KafkaPrincipal withGroups(KafkaPrincipal principal) {
+    return principal.tokenAuthenticated() && !passwords.containsKey(principal.getName())
+        ? UserWithGroups.ofUnknownGroups(principal)
+        : principal;
   }
 
   @Override
@@ -88,7 +111,7 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
       AclOperation operation,
       ResourceType type,
       String name) {
-    return rules.decide(principal, host, operation, type, name);
+    return rules.decide(withGroups(principal), host, operation, type, name);
   }
 
   @Override

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable index of the cluster's ACLs. A decision examines only the ACLs for the resource that
- * apply to the requesting principal or to the wildcard principal.
+ * apply to the requesting principal, to its {@link UserWithGroups groups} or to a wildcard.
  *
  * <p>The semantics are those of Kafka's StandardAuthorizer: a matching DENY takes precedence over a
  * matching ALLOW. Allowing Read, Write, Delete or Alter implies Describe, and allowing AlterConfigs
@@ -49,10 +49,14 @@ public final class AclRules {
   private static final Decision DENIED_WITHOUT_RULE = new Decision.WithoutRule(false);
 
   private final Set<KafkaPrincipal> superUsers;
+  private final Set<String> superGroups;
   private final boolean isAllowedWithoutRule;
 
   /** The rules by the type and the name of a principal, which itself is not comparable. */
   private final Map<String, Map<String, Map<ResourceType, Rules>>> byPrincipal = new HashMap<>();
+
+  /** The DENY rules of all groups together, for a user whose groups are unknown. */
+  private final Map<ResourceType, Rules> deniedToGroups = new EnumMap<>(ResourceType.class);
 
   /** The rules of all principals together, for {@code allow.everyone.if.no.acl.found}. */
   private final Map<ResourceType, Rules> ofAll = new EnumMap<>(ResourceType.class);
@@ -65,6 +69,11 @@ public final class AclRules {
   public AclRules(
       Collection<Acl> acls, Set<KafkaPrincipal> superUsers, boolean isAllowedWithoutRule) {
     this.superUsers = Set.copyOf(superUsers);
+    this.superGroups =
+        superUsers.stream()
+            .filter(AclRules::isGroup)
+            .map(KafkaPrincipal::getName)
+            .collect(Collectors.toSet());
     this.isAllowedWithoutRule = isAllowedWithoutRule;
     for (Acl acl : acls) {
       Decision.ByRule decision = new Decision.ByRule(acl);
@@ -74,6 +83,9 @@ public final class AclRules {
           .computeIfAbsent(principal.getName(), _ -> new EnumMap<>(ResourceType.class))
           .computeIfAbsent(acl.type(), _ -> new Rules())
           .add(decision);
+      if (isGroup(principal) && !decision.isAllowed()) {
+        deniedToGroups.computeIfAbsent(acl.type(), _ -> new Rules()).add(decision);
+      }
       if (isAllowedWithoutRule) {
         ofAll.computeIfAbsent(acl.type(), _ -> new Rules()).add(decision);
       }
@@ -103,14 +115,16 @@ public final class AclRules {
       ResourceType type,
       String resource) {
     String name = DeadLetterTopics.authorizedAs(type, resource);
-    KafkaPrincipal principal = Principals.base(client);
-    if (superUsers.contains(principal)) {
+    if (isSuperUser(client)) {
       return SUPER_USER;
     }
     Decision.@Nullable ByRule found =
         stronger(
-            find(principal, host, operation, type, name),
-            find(WILDCARD_PRINCIPAL, host, operation, type, name));
+            find(rulesOf(client), host, operation, type, name),
+            find(rulesOf(WILDCARD_PRINCIPAL), host, operation, type, name));
+    for (Map<ResourceType, Rules> ofGroup : groupRulesOf(client)) {
+      found = stronger(found, find(ofGroup, host, operation, type, name));
+    }
     if (found != null) {
       return found;
     }
@@ -123,16 +137,15 @@ public final class AclRules {
   public boolean allowsAny(
       KafkaPrincipal principal, InetAddress host, AclOperation operation, ResourceType type) {
     return decide(principal, host, operation, type, UNUSED).isAllowed()
-        || allowsExample(Principals.base(principal), principal, host, operation, type)
-        || allowsExample(WILDCARD_PRINCIPAL, principal, host, operation, type);
+        || allRulesOf(principal)
+            .anyMatch(rules -> allowsExample(rules.get(type), principal, host, operation, type));
   }
 
   /** Implements {@link Authorizer#mayAllowMore}. */
   boolean mayAllowMore(KafkaPrincipal client, InetAddress at, InetAddress than) {
-    KafkaPrincipal principal = Principals.base(client);
-    return !superUsers.contains(principal)
-        && Stream.of(principal, WILDCARD_PRINCIPAL)
-            .flatMap(ruled -> rulesOf(ruled).values().stream())
+    return !isSuperUser(client)
+        && allRulesOf(client)
+            .flatMap(byType -> byType.values().stream())
             .flatMap(rules -> Stream.of(rules.literal, rules.prefixed))
             .flatMap(byName -> byName.values().stream())
             .anyMatch(rules -> mayAllowMore(rules, at, than));
@@ -156,12 +169,11 @@ public final class AclRules {
    * Returns whether one of the ACLs allows access to a resource for which no other ACL denies it.
    */
   private boolean allowsExample(
-      KafkaPrincipal ruled,
+      @Nullable Rules rules,
       KafkaPrincipal principal,
       InetAddress host,
       AclOperation operation,
       ResourceType type) {
-    Rules rules = rulesOf(ruled).get(type);
     return rules != null
         && (rules.literal.keySet().stream()
                 .anyMatch(name -> decide(principal, host, operation, type, name).isAllowed())
@@ -170,14 +182,47 @@ public final class AclRules {
                     name -> decide(principal, host, operation, type, name + UNUSED).isAllowed()));
   }
 
-  private Decision.@Nullable ByRule find(
-      KafkaPrincipal principal,
+  private static Decision.@Nullable ByRule find(
+      Map<ResourceType, Rules> byType,
       InetAddress host,
       AclOperation operation,
       ResourceType type,
       String name) {
-    Rules rules = rulesOf(principal).get(type);
+    Rules rules = byType.get(type);
     return rules == null ? null : rules.find(host, operation, name);
+  }
+
+  private boolean isSuperUser(KafkaPrincipal client) {
+    return superUsers.contains(Principals.base(client))
+        || (!superGroups.isEmpty()
+            && UserWithGroups.groupsOf(client).stream().anyMatch(superGroups::contains));
+  }
+
+  private static boolean isGroup(KafkaPrincipal principal) {
+    return principal.getPrincipalType().equals(UserWithGroups.GROUP_TYPE);
+  }
+
+  private Stream<Map<ResourceType, Rules>> allRulesOf(KafkaPrincipal client) {
+    return Stream.concat(
+        Stream.of(rulesOf(client), rulesOf(WILDCARD_PRINCIPAL)), groupRulesOf(client).stream());
+  }
+
+  /** Returns the rules of a client's groups. Those of {@code Group:*} apply to any group. */
+  private List<Map<ResourceType, Rules>> groupRulesOf(KafkaPrincipal client) {
+    if (UserWithGroups.hasUnknownGroups(client)) {
+      return List.of(deniedToGroups);
+    }
+    // An explanation can be requested for a group itself.
+    List<String> groups =
+        isGroup(client) ? List.of(client.getName()) : UserWithGroups.groupsOf(client);
+    Map<String, Map<ResourceType, Rules>> byGroup =
+        groups.isEmpty() ? null : byPrincipal.get(UserWithGroups.GROUP_TYPE);
+    return byGroup == null
+        ? List.of()
+        : Stream.concat(groups.stream(), Stream.of(ANY))
+            .filter(byGroup::containsKey)
+            .map(byGroup::get)
+            .toList();
   }
 
   private Map<ResourceType, Rules> rulesOf(KafkaPrincipal principal) {

@@ -1,8 +1,11 @@
 package io.milena.security;
 
+import io.milena.common.Principals;
 import io.milena.metadata.image.security.Acl;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +26,18 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public record Explanation(boolean isAllowed, String reason, Optional<String> remedy) {
 
   private static final String USER = KafkaPrincipal.USER_TYPE + ":";
+  private static final String GROUP = UserWithGroups.GROUP_TYPE + ":";
+
+  /**
+   * Returns the principal that a person means by {@code ana}, {@code User:ana} or {@code Group:a}.
+   */
+  public static KafkaPrincipal principal(String typed) {
+    return isQualified(typed) ? Principals.parse(typed) : Principals.user(typed);
+  }
+
+  private static boolean isQualified(String text) {
+    return text.startsWith(USER) || text.startsWith(GROUP);
+  }
 
   /** Explains the decision about a principal's operation on a resource. */
   public static Explanation of(
@@ -38,7 +53,12 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
               "the authorizer %s %s it".formatted(className, isAllowed ? "allows" : "denies"),
               Optional.empty());
       case Decision.SuperUser _ ->
-          new Explanation(true, principal + " is listed in super.users", Optional.empty());
+          new Explanation(
+              true,
+              principal
+                  + (UserWithGroups.groupsOf(principal).isEmpty() ? "" : " or one of its groups")
+                  + " is listed in super.users",
+              Optional.empty());
       case Decision.ByRule(Acl rule) when decision.isAllowed() ->
           new Explanation(true, "this ACL allows it: " + describe(rule), Optional.empty());
       case Decision.ByRule(Acl rule) ->
@@ -76,7 +96,9 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
    * @return this explanation, with a note if some of them depend on the principal's address
    */
   public Explanation forUnknownHost(KafkaPrincipal principal, Collection<AclBinding> acls) {
-    Set<String> principals = Set.of(principal.toString(), USER + "*");
+    Set<String> principals = new HashSet<>(List.of(principal.toString(), USER + "*"));
+    UserWithGroups.groupsOf(principal)
+        .forEach(group -> principals.addAll(List.of(GROUP + group, GROUP + "*")));
     String hosts =
         acls.stream()
             .map(AclBinding::entry)
@@ -127,7 +149,10 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
 
   private static String command(String verb, Acl acl) {
     StringBuilder command = new StringBuilder("bin/milena acls ").append(verb);
-    option(command, "--user", nameOf(acl.principal()));
+    option(
+        command,
+        acl.principal().startsWith(GROUP) ? "--principal" : "--user",
+        nameOf(acl.principal()));
     option(command, "--operation", title(acl.operation()));
     switch (acl.type()) {
       case CLUSTER -> command.append(" --cluster");
@@ -151,7 +176,8 @@ public record Explanation(boolean isAllowed, String reason, Optional<String> rem
   }
 
   private static String nameOf(String principal) {
-    return principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
+    String name = principal.startsWith(USER) ? principal.substring(USER.length()) : principal;
+    return isQualified(name) ? principal : name;
   }
 
   /** Appends an option, and quotes its value for the shell if necessary. */

@@ -162,7 +162,8 @@ public final class PluginAuthorizer implements Authorizer {
 
   @Override
   public byte[] serialize(KafkaPrincipal principal) {
-    return shared.principals == null || principal.getClass() == KafkaPrincipal.class
+    return shared.principals == null
+            || UserWithGroups.withoutGroups(principal).getClass() == KafkaPrincipal.class
         ? new byte[0]
         : shared.principals.serialize(principal);
   }
@@ -268,7 +269,7 @@ public final class PluginAuthorizer implements Authorizer {
     return new PluginRequestContext(
         listener,
         shared.protocols.getOrDefault(listener, SecurityProtocol.PLAINTEXT),
-        principal,
+        UserWithGroups.withoutGroups(principal),
         host,
         request);
   }

@@ -140,6 +140,7 @@ final class CommandOutputs {
     Files.writeString(directory.resolve("password"), "correct horse battery");
     run("users create ana --password-file $D/password");
     run("users list");
+    run("users whoami");
     run("users delete ana");
     run("acls add --user ana --operation Read --topic orders");
     run("acls list");

@@ -10,6 +10,7 @@ import io.milena.network.sasl.SaslConfig;
 import io.milena.node.TestNode;
 import io.milena.security.ServerPlugins;
 import io.milena.security.TokenProvider;
+import io.milena.security.oidc.OidcSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest;
@@ -80,10 +81,11 @@ class HttpAuthenticationTest {
   }
 
   @Test
-  void servesOnlyHealthAndConsoleFilesWithoutAuthentication() throws Exception {
+  void servesOnlyHealthLoginAndConsoleFilesWithoutAuthentication() throws Exception {
     List<String> open =
         List.of(
             "GET /",
+            "GET /login",
             "GET /health",
             "GET /health/live",
             "GET /health/ready",
@@ -95,7 +97,7 @@ class HttpAuthenticationTest {
           send(
               http.request(parts[1].replaceAll("[{}]", ""))
                   .method(parts[0], HttpRequest.BodyPublishers.noBody()));
-      if (each.startsWith("GET /console")) {
+      if (each.startsWith("GET /console") || each.startsWith("POST /login/")) {
         assertThat(response.statusCode()).as(each).isIn(302, 404);
       } else {
         assertThat(response.statusCode()).as(each).isEqualTo(open.contains(each) ? 200 : 401);
@@ -232,6 +234,7 @@ class HttpAuthenticationTest {
                     "MTLS",
                     false,
                     settings,
+                    OidcSettings.NONE,
                     Credentials.NONE,
                     ServerPlugins.on(""),
                     null,

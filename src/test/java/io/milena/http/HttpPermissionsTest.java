@@ -66,6 +66,11 @@ class HttpPermissionsTest {
       GET /console                                            | | | OPEN
       GET /console/{file}                                     | | | OPEN
       GET /console/{folder}/{file}                            | | | OPEN
+      GET /login                                              | | | OPEN
+      POST /login/begin                                       | | | OPEN
+      POST /login/complete                                    | | | OPEN
+      POST /login/renew                                       | | | OPEN
+      POST /login/end                                         | | | OPEN
       GET /session                                            | | | LOGIN
       GET /live/cluster                                       | follow=false | | DESCRIBE CLUSTER
       GET /live/findings                                      | follow=false | | DESCRIBE CLUSTER

@@ -18,6 +18,7 @@ import io.milena.network.sasl.Credentials;
 import io.milena.network.sasl.SaslConfig;
 import io.milena.network.settings.ListenerSecurity;
 import io.milena.security.ServerPlugins;
+import io.milena.security.oidc.OidcSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -126,7 +127,12 @@ class SaslListenerTest {
             new ListenerSecurity(
                 null,
                 SaslConfig.authenticator(
-                    "SASL", settings(""), Credentials.NONE, ServerPlugins.on(""), sessionClock),
+                    "SASL",
+                    settings(""),
+                    OidcSettings.NONE,
+                    Credentials.NONE,
+                    ServerPlugins.on(""),
+                    sessionClock),
                 null,
                 false),
             PeerSecurity.NONE,

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.http.HttpClients;
+import io.milena.http.SignOnClient;
+import io.milena.security.MockProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,10 +17,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +63,7 @@ class RevocationTest {
 
   private static final String SCRAM = "SCRAM-SHA-512";
   private static final String PASSWORD = "secret";
+  private static final int TOKEN_SECONDS = 8;
   private static final TopicPartition PARTITION = new TopicPartition("events", 0);
   private static final AtomicInteger USERS = new AtomicInteger();
   private static final List<TestNode> NODES = new ArrayList<>();
@@ -65,6 +72,7 @@ class RevocationTest {
 
   private static Admin root;
   private static Path rootLogin;
+  private static MockProvider provider;
 
   /** A connection that is in use. */
   private interface Session {
@@ -78,19 +86,26 @@ class RevocationTest {
     EXPIRED_TOKEN
   }
 
+  /** The ways in which a credential from the identity provider ends. */
+  private enum Ending {
+    SIGN_OUT,
+    EXPIRY
+  }
+
   @BeforeAll
   static void start() throws Exception {
     Path users = Files.writeString(directory.resolve("users"), "root=" + PASSWORD);
-    Map<String, String> settings = new HashMap<>();
+    provider = new MockProvider();
+    Map<String, String> settings = new HashMap<>(provider.settings());
     settings.put("listeners", "SASL_PLAINTEXT://127.0.0.1:0");
     settings.put("security.inter.broker.protocol", "SASL_PLAINTEXT");
-    settings.put("sasl.enabled.mechanisms", SCRAM + ",PLAIN");
+    settings.put("sasl.enabled.mechanisms", SCRAM + ",PLAIN,OAUTHBEARER");
     settings.put(
         "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config",
         login(SCRAM, "root", PASSWORD, "").get("sasl.jaas.config").toString());
     settings.put(
         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
-    settings.put("super.users", "User:root");
+    settings.put("super.users", "User:root;Group:operators");
     settings.put("delegation.token.secret.key", "of the nodes");
     settings.put("milena.users.file", users.toString());
     settings.put("milena.http", "127.0.0.1:0");
@@ -106,6 +121,7 @@ class RevocationTest {
   static void stop() {
     root.close();
     TestNode.closeAll(NODES);
+    provider.close();
   }
 
   @ParameterizedTest
@@ -127,8 +143,8 @@ class RevocationTest {
       if (change != Change.EXPIRED_TOKEN) {
         revoked.add(consumer(login(SCRAM, user, PASSWORD, "")));
         revoked.add(consumer(login("PLAIN", user, PASSWORD, "")));
-        revoked.add(stream(http, user, "/stream?topics=events"));
-        revoked.add(stream(http, user, "/live/topics"));
+        byte[] basic = Utils.utf8(user + ":" + PASSWORD);
+        revoked.addAll(httpConnections(http, "Basic " + Base64.getEncoder().encodeToString(basic)));
       }
 
       switch (change) {
@@ -151,6 +167,35 @@ class RevocationTest {
               isDeleted
                   ? List.of(AclPermissionType.DENY)
                   : List.of(AclPermissionType.DENY, AclPermissionType.ALLOW));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void everyConnectionEndsWithItsLoginAtTheProvider(Ending ending) throws Exception {
+    try (HttpClients first = new HttpClients(NODES.getFirst().http());
+        HttpClient http = HttpClient.newHttpClient()) {
+      SignOnClient console = new SignOnClient(first, provider);
+      Map<String, Object> claims = MockProvider.user("ana", "operators");
+      List<Session> revoked = new ArrayList<>();
+      if (ending == Ending.EXPIRY) {
+        // This loads the classes and the keys, which would use up the time of a short token.
+        console.logIn(200, claims);
+        claims.put("exp", Instant.now().getEpochSecond() + TOKEN_SECONDS);
+        String token = provider.accessToken(claims);
+        revoked.addAll(httpConnections(http, "Bearer " + token));
+        revoked.add(consumer(MockProvider.kafkaLogin(token)));
+      }
+      JsonNode session = console.logIn(200, claims);
+      revoked.addAll(httpConnections(http, SignOnClient.authorization(session)));
+
+      if (ending == Ending.SIGN_OUT) {
+        console.logOut(session);
+      }
+
+      for (Session each : revoked) {
+        each.awaitEnd();
+      }
     }
   }
 
@@ -249,13 +294,33 @@ class RevocationTest {
     };
   }
 
-  private static Session stream(HttpClient http, String user, String path) throws Exception {
+  /** Returns each kind of lasting HTTP connection to the second node. */
+  private static List<Session> httpConnections(HttpClient http, String authorization)
+      throws Exception {
+    return List.of(
+        stream(http, authorization, "/stream?topics=events"),
+        stream(http, authorization, "/live/topics"),
+        producerSocket(http, authorization));
+  }
+
+  private static Session producerSocket(HttpClient http, String authorization) throws Exception {
+    WebSocket socket =
+        http.newWebSocketBuilder()
+            .header("Authorization", authorization)
+            .buildAsync(
+                URI.create(NODES.getLast().http().replace("http", "ws") + "/produce?topic=events"),
+                new WebSocket.Listener() {})
+            .get();
+    assertThat(socket.isInputClosed()).isFalse();
+    return () -> Await.until(socket::isInputClosed, "the WebSocket is closed");
+  }
+
+  private static Session stream(HttpClient http, String authorization, String path)
+      throws Exception {
     HttpResponse<InputStream> response =
         http.send(
-            HttpClients.as(
-                    user,
-                    PASSWORD,
-                    HttpRequest.newBuilder(URI.create(NODES.getLast().http() + path)))
+            HttpRequest.newBuilder(URI.create(NODES.getLast().http() + path))
+                .header("Authorization", authorization)
                 .build(),
             HttpResponse.BodyHandlers.ofInputStream());
     assertThat(response.statusCode()).isEqualTo(200);

@@ -343,7 +343,9 @@ class SaslTest {
     Path file = Files.createTempFile(directory, "token", ".jwt");
     Files.write(file, token.getBytes(UTF_8));
     String url = file.toUri().toString();
-    System.setProperty("org.apache.kafka.sasl.oauthbearer.allowed.urls", url);
+    // The nodes of concurrent tests have added their own URLs.
+    System.getProperties()
+        .merge("org.apache.kafka.sasl.oauthbearer.allowed.urls", url, (old, _) -> old + "," + url);
     return admin(
         node,
         "OAUTHBEARER",

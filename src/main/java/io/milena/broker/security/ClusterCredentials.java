@@ -6,6 +6,7 @@ import io.milena.metadata.image.security.DelegationToken;
 import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.network.sasl.Credentials;
 import io.milena.security.JoinToken;
+import io.milena.security.SignOuts;
 import io.milena.security.TokenSecret;
 import java.util.Base64;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -40,6 +41,7 @@ public final class ClusterCredentials implements Credentials {
     DelegationToken known = metadata.image().security().delegationTokens().get(id);
     return known == null
             || known.owner().equals(JoinToken.OWNER) // Join tokens cannot authenticate clients.
+            || SignOuts.isRecord(known)
             || !tokenSecret.isEnabled()
             || known.expiresMs() <= clock.wallClockMs()
         ? null

@@ -10,7 +10,9 @@ import io.milena.metadata.image.security.DelegationToken;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import io.milena.security.JoinToken;
+import io.milena.security.SignOuts;
 import io.milena.security.TokenSecret;
+import io.milena.security.oidc.OidcSettings;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.List;
@@ -141,7 +143,8 @@ public final class TokenHandlers {
 
   private Errors validateCreation(
       RequestContext context, DelegationToken token, boolean isForOther) {
-    if (!allowsTokenRequests(context)) {
+    // A token would outlive its owner's account at the provider, which reports no deletions.
+    if (!allowsTokenRequests(context) || OidcSettings.isOfProvider(token.owner())) {
       return Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
     if (isForOther) {
@@ -269,7 +272,7 @@ public final class TokenHandlers {
         error != Errors.NONE
             ? List.of()
             : metadata.image().security().delegationTokens().values().stream()
-                .filter(it -> it.expiresMs() >= clock.wallClockMs())
+                .filter(it -> it.expiresMs() >= clock.wallClockMs() && !SignOuts.isRecord(it))
                 .filter(it ->
                     owners == null || owners.stream().anyMatch(each -> isParticipant(it, each)))
                 .filter(it -> mayDescribe(context, it))

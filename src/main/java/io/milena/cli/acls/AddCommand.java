@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  bin/milena acls add --user ana --operation Read --topic orders --group billing",
       "  bin/milena acls add --user ana --operation Write --topic ana. --prefix",
+      "  bin/milena acls add --principal Group:analysts --operation Read --topic orders",
       "  bin/milena acls add --user '*' --operation All --topic secrets --deny"
     })
 final class AddCommand implements Callable<Integer> {

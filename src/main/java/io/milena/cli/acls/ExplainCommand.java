@@ -11,7 +11,9 @@ import io.milena.security.AclAuthorizer;
 import io.milena.security.AclRules;
 import io.milena.security.Explanation;
 import io.milena.security.PluginAuthorizer;
+import io.milena.security.UserWithGroups;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +28,7 @@ import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Explains why an operation is allowed or denied for a principal. */
 @Command(
@@ -36,7 +39,9 @@ import picocli.CommandLine.Mixin;
     footerHeading = "%nExamples:%n",
     footer = {
       "  bin/milena acls explain --user ana --operation Write --topic orders",
-      "  bin/milena acls explain --user ana --operation Read --topic orders --host 10.0.0.7"
+      "  bin/milena acls explain --user ana --operation Read --topic orders --host 10.0.0.7",
+      "  bin/milena acls explain --user oidc:ana --member-of analysts --operation Read --topic"
+          + " orders"
     })
 final class ExplainCommand implements Callable<Integer> {
 
@@ -44,6 +49,13 @@ final class ExplainCommand implements Callable<Integer> {
   private static final String NO_HOST = "0.0.0.0";
 
   @Mixin private RuleOptions rule = new RuleOptions();
+
+  @Option(
+      names = "--member-of",
+      paramLabel = "GROUP",
+      description = "A group in the user's OAuth token. Repeatable.")
+  private List<String> groups = new ArrayList<>();
+
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
@@ -56,7 +68,8 @@ final class ExplainCommand implements Callable<Integer> {
           Failures.await(admin.describeAcls(AclBindingFilter.ANY).values(), "read the ACLs");
       AclRules rules = rules(admin, acls.stream().map(Acl::of).toList());
       for (Acl requested : rule.applicableRules(false, false)) {
-        KafkaPrincipal principal = Principals.parse(requested.principal());
+        KafkaPrincipal principal =
+            UserWithGroups.of(Principals.parse(requested.principal()), groups);
         Explanation explanation =
             Explanation.of(
                 rules.decide(

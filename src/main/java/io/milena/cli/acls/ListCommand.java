@@ -38,9 +38,9 @@ import picocli.CommandLine.Option;
 final class ListCommand implements Callable<Integer> {
 
   @Option(
-      names = {"-u", "--user"},
+      names = {"-u", "--user", "--principal"},
       paramLabel = "NAME",
-      description = "Only this user's ACLs.")
+      description = "Only the ACLs of this user, or of Group:NAME.")
   private @Nullable String user;
 
   @Option(

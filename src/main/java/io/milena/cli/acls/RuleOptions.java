@@ -13,7 +13,6 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
@@ -24,10 +23,11 @@ final class RuleOptions {
   private static final String ANY = "*";
 
   @Option(
-      names = {"-u", "--user"},
+      names = {"-u", "--user", "--principal"},
       paramLabel = "NAME",
       required = true,
-      description = "A user, or '*' for all users. Repeatable.")
+      description =
+          "A user, '*' for all users, or Group:NAME for a group in OAuth tokens. Repeatable.")
   private List<String> users = new ArrayList<>();
 
   @Option(
@@ -124,10 +124,9 @@ final class RuleOptions {
     return ResourceOperations.applies(acl.operation(), acl.type());
   }
 
-  /** Returns the principal for a user name, which may already have the form {@code User:ana}. */
+  /** Returns the principal for a user name, or for {@code User:NAME} or {@code Group:NAME}. */
   static String principal(String user) {
-    String type = KafkaPrincipal.USER_TYPE + ":";
-    return user.startsWith(type) ? user : type + user;
+    return Explanation.principal(user).toString();
   }
 
   /** Rejects a host that matches no client, because an ACL for it would never apply. */

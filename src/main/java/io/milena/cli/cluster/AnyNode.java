@@ -15,7 +15,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
 
 /** Sends requests that every Milena node serves, but that the Admin API does not have. */
-final class AnyNode {
+public final class AnyNode {
 
   private static final int TIMEOUT_MS = 2_000;
 
@@ -27,7 +27,7 @@ final class AnyNode {
    * @param description the operation, phrased to follow "cannot"
    * @throws CliException if no node responds, or one rejects the request
    */
-  static <Q, R> R call(
+  public static <Q, R> R call(
       Connection connection, List<Node> nodes, Rpc<Q, R> rpc, Q request, String description) {
     String reason = "no node is live";
     for (Node node : nodes) {

@@ -12,7 +12,8 @@ import picocli.CommandLine.Command;
       ListCommand.class,
       CreateCommand.class,
       PasswordCommand.class,
-      DeleteCommand.class
+      DeleteCommand.class,
+      WhoamiCommand.class
     },
     footerHeading = "%nExamples:%n",
     footer = {

@@ -9,6 +9,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.security.Authorizer;
+import io.milena.security.UserWithGroups;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -83,6 +84,9 @@ public final class ConsoleEndpoints {
                 .put("read_only", isReadOnly)
                 .put("authentication_enabled", node.authenticator() != null)
                 .put("has_acls", !node.authorizer().equals(Authorizer.NONE))
-                .put("may_describe_cluster", client.allowsOnCluster(AclOperation.DESCRIBE))));
+                .put("may_describe_cluster", client.allowsOnCluster(AclOperation.DESCRIBE))
+                .set(
+                    "groups",
+                    Responses.JSON.valueToTree(UserWithGroups.groupsOf(client.principal())))));
   }
 }

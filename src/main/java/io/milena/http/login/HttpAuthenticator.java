@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates HTTP clients by a Basic password (RFC 7617) or an OAuth Bearer token (RFC 6750) in
- * each request, or otherwise by the connection's client certificate. Other credentials, such as
- * cookies, are ignored. This class is thread-safe.
+ * Authenticates HTTP clients by a Basic password (RFC 7617), an OAuth Bearer token (RFC 6750) or
+ * one of the {@link ConsoleSessions} in each request, or otherwise by the connection's client
+ * certificate. Other credentials, such as cookies, are ignored. This class is thread-safe.
  */
 public final class HttpAuthenticator {
 
@@ -48,8 +48,10 @@ public final class HttpAuthenticator {
   private static final byte[] NO_LOGIN = {};
   private static final String BASIC = "basic ";
   private static final String BEARER = "bearer ";
+  private static final String SESSION = "session ";
 
   private final @Nullable RequestAuthenticator users;
+  private final @Nullable ConsoleSessions sessions;
   private final boolean isRequired;
   private final Clock clock;
   private final PeerLog log;
@@ -60,17 +62,20 @@ public final class HttpAuthenticator {
    * Creates an authenticator.
    *
    * @param users verifies credentials; null if authentication is disabled
+   * @param sessions null if no identity provider is configured
    * @param isRequired whether authentication is required; otherwise clients without credentials are
    *     ANONYMOUS
    * @param onFailure called whenever credentials are rejected
    */
   public HttpAuthenticator(
       @Nullable RequestAuthenticator users,
+      @Nullable ConsoleSessions sessions,
       boolean isRequired,
       Clock clock,
       PeerLog log,
       Runnable onFailure) {
     this.users = users;
+    this.sessions = sessions;
     this.isRequired = isRequired;
     this.clock = clock;
     this.log = log;
@@ -224,6 +229,9 @@ public final class HttpAuthenticator {
         return users
             .byToken(endpoint(), credentials.substring(BEARER.length()).trim())
             .toCompletableFuture();
+      } else if (sessions != null
+          && credentials.regionMatches(true, 0, SESSION, 0, SESSION.length())) {
+        return sessions.authenticate(credentials.substring(SESSION.length()).trim());
       }
       return CompletableFuture.completedFuture(
           Verdict.rejected(

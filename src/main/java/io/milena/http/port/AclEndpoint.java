@@ -8,6 +8,7 @@ import io.milena.http.HttpFailure;
 import io.milena.http.HttpNode;
 import io.milena.http.Responses;
 import io.milena.security.Explanation;
+import io.milena.security.UserWithGroups;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Locale;
@@ -38,7 +39,8 @@ final class AclEndpoint {
 
   private CompletionStage<HttpResponse> explain(Exchange exchange) {
     KafkaPrincipal principal =
-        new KafkaPrincipal(KafkaPrincipal.USER_TYPE, required(exchange, "user"));
+        UserWithGroups.of(
+            Explanation.principal(required(exchange, "user")), exchange.queryAll("member_of"));
     String operationName = required(exchange, "operation");
     AclOperation operation =
         Explanation.operation(operationName)

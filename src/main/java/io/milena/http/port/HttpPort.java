@@ -34,8 +34,10 @@ import io.milena.http.group.GroupMembers;
 import io.milena.http.group.Groups;
 import io.milena.http.live.LiveEndpoints;
 import io.milena.http.live.ViewContext;
+import io.milena.http.login.ConsoleSessions;
 import io.milena.http.login.HostNames;
 import io.milena.http.login.HttpAuthenticator;
+import io.milena.http.login.LoginEndpoints;
 import io.milena.http.login.UserEndpoints;
 import io.milena.http.metrics.NodeMetrics;
 import io.milena.http.peer.HttpAddresses;
@@ -206,10 +208,15 @@ public final class HttpPort {
         new ConsumersV2(node, members, bodies, feeds, system.scheduler(), executor).endpoints());
     whenReady.addAll(new SchemaEndpoints(schemas, bodies, node.clusterId()).endpoints());
     BooleanSupplier ready = onceReady(node);
+    ConsoleSessions sessions =
+        settings.oidc().isEnabled()
+            ? new ConsoleSessions(settings.oidc(), node.secret(), node.metadata(), node.clock())
+            : null;
     // A controller lacks the security settings for clients, so it must not forward their requests.
     if (!node.identity().isControllerOnly()) {
       endpoints.addAll(OpenApi.endpoints());
       endpoints.addAll(new ConsoleEndpoints(node, settings.isConsoleReadOnly()).endpoints());
+      endpoints.addAll(new LoginEndpoints(sessions, bodies).endpoints());
       whenReady.forEach(endpoint -> endpoints.add(onceReady(endpoint, ready)));
     }
     PeerLog log =
@@ -218,6 +225,7 @@ public final class HttpPort {
     HttpAuthenticator authenticator =
         new HttpAuthenticator(
             node.authenticator(),
+            sessions,
             node.isAuthenticationRequired(),
             node.clock(),
             log,

@@ -124,7 +124,8 @@ final class Router {
     List<String> path = segments(request);
     return request.method().value().equals("OPTIONS")
         || OPEN.contains("/" + String.join("/", path))
-        || path.getFirst().equals("console");
+        || path.getFirst().equals("console")
+        || path.getFirst().equals("login");
   }
 
   /**

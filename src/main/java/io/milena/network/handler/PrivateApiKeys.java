@@ -75,6 +75,9 @@ public final class PrivateApiKeys {
   /** Returns the findings of Diagnostics, for the CLI. */
   public static final short FINDINGS = 0x4D79;
 
+  /** Returns the principal and the groups of the caller, for the CLI. */
+  public static final short IDENTITY = 0x4D7A;
+
   /** Reads or changes the state of share-partitions; see the package {@code share.state.api}. */
   public static final short SHARE_STATE = 0x4D20;
 

@@ -21,6 +21,7 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /** Authenticates the clients of one listener. This class is thread-safe. */
@@ -36,6 +37,7 @@ public final class ListenerAuthenticator {
   private final Map<String, Users> users;
   private final Credentials credentials;
   private final @Nullable PrincipalPlugin principals;
+  private final BearerPrincipals bearers;
   private final Clock clock;
   private final ThreadPoolExecutor threads;
 
@@ -49,7 +51,9 @@ public final class ListenerAuthenticator {
       Map<String, Users> users,
       Credentials credentials,
       @Nullable PrincipalPlugin principals,
+      BearerPrincipals bearers,
       Clock clock) {
+    this.bearers = bearers;
     this.principals = principals;
     this.rules = rules;
     this.credentials = credentials;
@@ -145,6 +149,9 @@ public final class ListenerAuthenticator {
       throw new IllegalStateException("No credential source for mechanism " + mechanism);
     }
     PrincipalPlugin custom = principals;
+    if (custom == null && mechanism.equals(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM)) {
+      return new SaslExchange(mechanism, known, credentials, bearers);
+    }
     return custom == null
         ? new SaslExchange(mechanism, known, credentials)
         : new SaslExchange(

@@ -3,6 +3,7 @@ package io.milena.network.sasl;
 import io.milena.common.Clock;
 import io.milena.security.PrincipalPlugin;
 import io.milena.security.ServerPlugins;
+import io.milena.security.oidc.OidcSettings;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -10,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -64,20 +65,23 @@ public final class SaslConfig {
   private static final String MECHANISMS_DEFAULT = "SCRAM-SHA-256,SCRAM-SHA-512";
 
   /** The default JAAS entry for OAUTHBEARER. Kafka's classes require one, even without options. */
-  private static final AppConfigurationEntry BEARERS =
+  static final AppConfigurationEntry BEARERS =
       new AppConfigurationEntry(
           OAuthBearerLoginModule.class.getName(), LoginModuleControlFlag.REQUIRED, Map.of());
 
   private final ListenerName listener;
   private final Map<String, String> settings;
+  private final OidcSettings oidc;
   private final Credentials credentials;
   private final ServerPlugins plugins;
 
   private SaslConfig(
       ListenerName listener,
       Map<String, String> all,
+      OidcSettings oidc,
       Credentials credentials,
       ServerPlugins plugins) {
+    this.oidc = oidc;
     this.plugins = plugins;
     this.listener = listener;
     this.settings = ServerPlugins.withOverrides(all, listener.configPrefix());
@@ -95,10 +99,12 @@ public final class SaslConfig {
   public static ListenerAuthenticator authenticator(
       String listener,
       Map<String, String> settings,
+      OidcSettings oidc,
       Credentials credentials,
       ServerPlugins plugins,
       Clock clock) {
-    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials, plugins);
+    SaslConfig config =
+        new SaslConfig(new ListenerName(listener), settings, oidc, credentials, plugins);
     config.checkApplicable();
     Map<String, Users> users = new LinkedHashMap<>();
     config.mechanisms().forEach(mechanism -> users.put(mechanism, config.users(mechanism)));
@@ -117,11 +123,13 @@ public final class SaslConfig {
       String listener,
       boolean isSasl,
       Map<String, String> settings,
+      OidcSettings oidc,
       Credentials credentials,
       ServerPlugins plugins,
       @Nullable PrincipalPlugin principals,
       Clock clock) {
-    SaslConfig config = new SaslConfig(new ListenerName(listener), settings, credentials, plugins);
+    SaslConfig config =
+        new SaslConfig(new ListenerName(listener), settings, oidc, credentials, plugins);
     Map<String, Users> users = new LinkedHashMap<>();
     users.put(PLAIN, config.passwordUsers());
     if (config.mechanisms().contains(OAUTHBEARER) && (isSasl || config.verifiesTokens())) {
@@ -152,7 +160,22 @@ public final class SaslConfig {
                     config.settings,
                     BrokerSecurityConfigs.SASL_SERVER_MAX_RECEIVE_SIZE_CONFIG,
                     BrokerSecurityConfigs.DEFAULT_SASL_SERVER_MAX_RECEIVE_SIZE));
-    return new ListenerAuthenticator(rules, users, config.credentials, principals, clock);
+    return new ListenerAuthenticator(
+        rules, users, config.credentials, principals, config.bearerPrincipals(), clock);
+  }
+
+  /** An operator who names a principal builder, even Kafka's, has chosen how names are mapped. */
+  private BearerPrincipals bearerPrincipals() {
+    return mechanisms().contains(OAUTHBEARER)
+            && verifiesTokens()
+            && settings.getOrDefault(PrincipalPlugin.CONFIG, "").isBlank()
+        ? new BearerPrincipals(
+            oidc.groupsClaim(),
+            credentials,
+            Stream.of(settings.getOrDefault("super.users", "").split(";", -1))
+                .map(String::strip)
+                .collect(Collectors.toSet()))
+        : new BearerPrincipals(oidc.groupsClaim(), Credentials.NONE, Set.of());
   }
 
   /**
@@ -164,7 +187,8 @@ public final class SaslConfig {
   public static PeerAuthenticator ofJoiningNode(
       String listener, Map<String, String> settings, ServerPlugins plugins) {
     SaslConfig config =
-        new SaslConfig(new ListenerName(listener), settings, Credentials.NONE, plugins);
+        new SaslConfig(
+            new ListenerName(listener), settings, OidcSettings.NONE, Credentials.NONE, plugins);
     String mechanism =
         config.settings.getOrDefault(
             BrokerSecurityConfigs.SASL_MECHANISM_INTER_BROKER_PROTOCOL_CONFIG,
@@ -198,7 +222,7 @@ public final class SaslConfig {
 
   /**
    * Returns a client's authenticator, from {@code sasl.mechanism} and {@code sasl.jaas.config}. If
-   * the mechanism is neither password-based nor GSSAPI, connecting fails.
+   * the mechanism is unknown or has no credentials, connecting fails.
    *
    * @throws ConfigException if {@code sasl.jaas.config} cannot be parsed
    */
@@ -206,13 +230,19 @@ public final class SaslConfig {
     String mechanism = settings.getOrDefault(SaslConfigs.SASL_MECHANISM, GSSAPI);
     String jaas = settings.get(SaslConfigs.SASL_JAAS_CONFIG);
     boolean isKerberos = mechanism.equals(GSSAPI) && (jaas != null || hasJaasFile());
-    if (!isKerberos && (jaas == null || !isByPassword(mechanism))) {
+    boolean isOAuth = mechanism.equals(OAUTHBEARER);
+    if (!isKerberos && (jaas == null || !(isByPassword(mechanism) || isOAuth))) {
       return new PeerAuthenticator(mechanism, null, null, false, SaslConfigs.SASL_JAAS_CONFIG);
     }
     try {
       JaasContext context =
           JaasContext.loadClientContext(
               jaas == null ? Map.of() : Map.of(SaslConfigs.SASL_JAAS_CONFIG, new Password(jaas)));
+      if (isOAuth) {
+        return new PeerAuthenticator(
+            new OAuthLogin(
+                settings, context.configurationEntries(), ServerPlugins.on(""), Clock.system()));
+      }
       return isKerberos
           ? new PeerAuthenticator(new KerberosLogin(context), settings)
           : peerAuthenticator(
@@ -321,7 +351,8 @@ public final class SaslConfig {
   }
 
   private boolean verifiesTokens() {
-    return handlerClass(OAUTHBEARER).isPresent()
+    return oidc.isEnabled()
+        || handlerClass(OAUTHBEARER).isPresent()
         || validatorClass().isPresent()
         || !of(OAUTHBEARER)
             .getOrDefault(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL, "")
@@ -477,18 +508,18 @@ public final class SaslConfig {
               JwtValidator.class,
               validator -> validator.configure(values, mechanism, jaas)));
     }
+    if (keys == null && oidc.isEnabled()) {
+      return new TokenUsers(new ProviderTokens(oidc, values, Clock.system()));
+    }
     if (keys != null
         || values.get(SaslConfigs.SASL_OAUTHBEARER_JWT_VALIDATOR_CLASS) == BrokerJwtValidator.class
         || values.get(BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG)
             == OAuthBearerValidatorCallbackHandler.class) {
-      allow(String.valueOf(keys));
-      Supplier<JwtValidator> fetch =
-          () -> {
-            JwtValidator validator = new BrokerJwtValidator();
-            validator.configure(values, mechanism, jaas);
-            return validator;
-          };
-      return new TokenUsers(new SignedTokens(String.valueOf(keys), fetch, Clock.system()));
+      return new TokenUsers(
+          new SignedTokens(
+              "%s (%s)".formatted(keys, SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL),
+              () -> kafkaValidator(values, jaas),
+              Clock.system()));
     }
     if (values.get(SERVER_HANDLER) != OAuthBearerUnsecuredValidatorCallbackHandler.class) {
       throw new ConfigException(
@@ -513,11 +544,19 @@ public final class SaslConfig {
     };
   }
 
+  /** Returns Kafka's validator of signed tokens, once it has fetched the keys. Blocks. */
+  static JwtValidator kafkaValidator(Map<String, Object> values, List<AppConfigurationEntry> jaas) {
+    allow(String.valueOf(values.get(SaslConfigs.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL)));
+    JwtValidator validator = new BrokerJwtValidator();
+    validator.configure(values, OAUTHBEARER, jaas);
+    return validator;
+  }
+
   /**
    * Adds a URL to Kafka's allow list, a system property that protects against client configurations
    * from untrusted users. Here the URL comes from the node's operator.
    */
-  static void allow(String url) {
+  static synchronized void allow(String url) {
     String property = BrokerSecurityConfigs.ALLOWED_SASL_OAUTHBEARER_URLS_CONFIG;
     String allowed = System.getProperty(property, "");
     if (!List.of(allowed.split(",", -1)).contains(url)) {

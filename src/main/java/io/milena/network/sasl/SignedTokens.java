@@ -3,15 +3,19 @@ package io.milena.network.sasl;
 import io.milena.common.Clock;
 import io.milena.common.threads.Threads;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.security.oauthbearer.JwtValidator;
 import org.apache.kafka.common.security.oauthbearer.JwtValidatorException;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerToken;
+import org.apache.kafka.common.utils.Utils;
 import org.jose4j.lang.UnresolvableKeyException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,13 +36,19 @@ final class SignedTokens implements JwtValidator {
   private static final Duration WAIT = PERIOD.dividedBy(5);
   private static final Duration POLL = Duration.ofMillis(50);
 
+  /** Longer than the 300 ms for which jose4j answers a refresh from its cache. */
+  private static final Duration SECOND_ATTEMPT = Duration.ofMillis(500);
+
+  private static final Executor THREADS = Threads.perTask("signing-keys");
+
   private final String url;
   private final Supplier<JwtValidator> fetch;
   private final Clock clock;
-  private final AtomicBoolean isFetching = new AtomicBoolean();
+  private final AtomicBoolean isFetching = new AtomicBoolean(true);
   private volatile @Nullable JwtValidator validator;
-  private volatile String failure = "";
+  private volatile String failure;
   private long periodStartNanos;
+  private boolean isFetchDue;
 
   /**
    * Fetches the keys for the first time. Blocks.
@@ -48,10 +58,24 @@ final class SignedTokens implements JwtValidator {
    * @throws ConfigException if a setting is invalid, or the keys are in a file that is unusable
    */
   SignedTokens(String url, Supplier<JwtValidator> fetch, Clock clock) {
+    this(url, fetch, clock, Runnable::run);
+  }
+
+  private SignedTokens(String url, Supplier<JwtValidator> fetch, Clock clock, Executor first) {
     this.url = url;
     this.fetch = fetch;
     this.clock = clock;
     this.periodStartNanos = clock.monotonicNanos() - PERIOD.toNanos();
+    this.failure = "is still fetching the signing keys from " + url;
+    first.execute(this::fetchFirst);
+  }
+
+  /** Like the constructor, but does not wait for the keys. */
+  static SignedTokens inBackground(String url, Supplier<JwtValidator> fetch, Clock clock) {
+    return new SignedTokens(url, fetch, clock, THREADS);
+  }
+
+  private void fetchFirst() {
     fetch();
     if (validator == null) {
       if (url.startsWith("file:")) {
@@ -71,9 +95,11 @@ final class SignedTokens implements JwtValidator {
         if (isFirst && isKeyMissing(rejected)) {
           deadlineNanos = awaitKeys();
         }
-        if (!isKeyMissing(rejected)
-            || clock.monotonicNanos() - deadlineNanos >= 0
-            || !clock.sleep(POLL)) {
+        if (!isKeyMissing(rejected) || clock.monotonicNanos() - deadlineNanos >= 0) {
+          throw rejected;
+        }
+        fetchOncePerPeriod();
+        if (!clock.sleep(POLL)) {
           throw rejected;
         }
       }
@@ -93,11 +119,39 @@ final class SignedTokens implements JwtValidator {
     long nowNanos = clock.monotonicNanos();
     if (nowNanos - periodStartNanos >= PERIOD.toNanos()) {
       periodStartNanos = nowNanos;
-      if (validator == null && isFetching.compareAndSet(false, true)) {
-        Threads.perTask("signing-keys").execute(this::fetch);
-      }
+      isFetchDue = true;
     }
     return periodStartNanos + WAIT.toNanos();
+  }
+
+  /** A fetch that began before the period may still fail, so it does not count. */
+  private synchronized void fetchOncePerPeriod() {
+    JwtValidator current = validator;
+    if (isFetchDue && current == null && isFetching.compareAndSet(false, true)) {
+      isFetchDue = false;
+      THREADS.execute(this::fetch);
+    } else if (isFetchDue
+        && current != null
+        && clock.monotonicNanos() - periodStartNanos >= SECOND_ATTEMPT.toNanos()) {
+      isFetchDue = false;
+      refresh(current);
+    }
+  }
+
+  /**
+   * Kafka's validator looks for each key ID only once a minute, even if that attempt has failed or
+   * was served from a cache. Only another unknown ID makes it look again.
+   */
+  private static void refresh(JwtValidator validator) {
+    String header = "{\"alg\":\"RS256\",\"kid\":\"%s\"}".formatted(Uuid.randomUuid());
+    try {
+      var _ =
+          validator.validate(
+              Base64.getUrlEncoder().withoutPadding().encodeToString(Utils.utf8(header))
+                  + ".e30.AA");
+    } catch (JwtValidatorException _) {
+      // The rejection has begun the refresh.
+    }
   }
 
   private void fetch() {
@@ -107,7 +161,7 @@ final class SignedTokens implements JwtValidator {
       throw wrong;
     } catch (KafkaException unreachable) {
       failure =
-          "cannot fetch the signing keys from %s (sasl.oauthbearer.jwks.endpoint.url): %s"
+          "cannot fetch the signing keys from %s: %s"
               .formatted(url, Objects.requireNonNullElse(unreachable.getCause(), unreachable));
     } finally {
       isFetching.set(false);

@@ -65,7 +65,8 @@ public final class HttpPortSettings {
                 "it must be a whole number from 1 to " + Integer.MAX_VALUE),
             duration(akka, "request-header-timeout"),
             duration(akka, "idle-timeout"),
-            duration(akka, "write-timeout")));
+            duration(akka, "write-timeout")),
+        SingleSignOnSettings.of(config));
   }
 
   /**

@@ -8,6 +8,7 @@ import io.milena.network.sasl.SaslConfig;
 import io.milena.network.settings.ListenAddress;
 import io.milena.node.settings.KafkaListener;
 import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.SingleSignOnSettings;
 import io.milena.node.settings.StartupException;
 import io.milena.security.PrincipalPlugin;
 import io.milena.security.ServerPlugins;
@@ -38,7 +39,12 @@ public final class SaslSettings {
               .address(
                   listener,
                   SaslConfig.authenticator(
-                      listener.name(), config.kafka(), credentials, plugins, Clock.system()),
+                      listener.name(),
+                      config.kafka(),
+                      SingleSignOnSettings.of(config),
+                      credentials,
+                      plugins,
+                      Clock.system()),
                   null)
           : config
               .security()
@@ -70,6 +76,7 @@ public final class SaslSettings {
               listener.name(),
               clients.isSasl(),
               config.kafka(),
+              SingleSignOnSettings.of(config),
               credentials,
               plugins,
               principals,
