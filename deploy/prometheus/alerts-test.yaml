@@ -200,11 +200,6 @@ tests:
     promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaCorruptionFound", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 2}]}]
   - interval: 1m
     input_series:
-      - {series: 'milena_corruptions_repaired_total{instance="n1"}', values: 0x4 1x4}
-    alert_rule_test: [{alertname: MilenaCorruptionRepaired, eval_time: 4m, exp_alerts: []}]
-    promql_expr_test: [{expr: 'count(ALERTS{alertname="MilenaCorruptionRepaired", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}]
-  - interval: 1m
-    input_series:
       - {series: 'milena_scrub_age_seconds{instance="n1"}', values: 201x70}
       - {series: 'milena_scrub_interval_seconds{instance="n1"}', values: 100x70}
       - {series: 'milena_scrub_age_seconds{instance="n2"}', values: 201x70}

@@ -327,14 +327,6 @@ groups:
           summary: "{{ $labels.instance }} has found corrupt or missing records"
           description: "Even if they were repaired, the cause remains. 'bin/milena check' names the partition."
           runbook_url: docs/operations/runbook.md#milenacorruptionfound
-      - alert: MilenaCorruptionRepaired
-        # Deprecated: MilenaCorruptionFound replaces this alert.
-        expr: increase(milena_corruptions_repaired_total[1h]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} has repaired corrupt records"
-          description: "No records were lost, but the disk may be failing."
-          runbook_url: docs/operations/runbook.md#milenacorruptionrepaired
       - alert: MilenaRecordsQuarantined
         expr: milena_quarantined_logs > 0
         for: 10m

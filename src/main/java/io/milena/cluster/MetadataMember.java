@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 
 /** The handle through which a node's components use its metadata quorum member. */
 public final class MetadataMember {
@@ -205,16 +204,6 @@ public final class MetadataMember {
   public CompletionStage<Optional<MetadataImage>> divergedImage() {
     return AskPattern.ask(
         group, MetadataQuorum.GetDivergedImage::new, REPLAY_TIMEOUT, system.scheduler());
-  }
-
-  /**
-   * Returns the metadata after all entries in this member's log, without contacting the quorum. It
-   * may be outdated, and may include entries that are never committed.
-   */
-  public CompletionStage<MetadataImage> storedImage() {
-    return AskPattern.ask(
-            group, MetadataQuorum.GetStoredImage::new, REPLAY_TIMEOUT, system.scheduler())
-        .thenApplyAsync(Supplier::get);
   }
 
   /** Returns the leader's view of the quorum, or this member's if no leader is known. */

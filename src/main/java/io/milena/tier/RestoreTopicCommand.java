@@ -93,7 +93,6 @@ final class RestoreTopicCommand implements Callable<Integer> {
             : "restored topic %s as of %s, except that:%n  %s"
                 .formatted(name, response.completeUpTo(), String.join("\n  ", response.gaps())),
         json);
-    // A node of release 0.4.0 restores without an acceptance.
-    return response.gaps().isEmpty() || !accepted.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
+    return ExitCode.OK;
   }
 }

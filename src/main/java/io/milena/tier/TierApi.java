@@ -129,7 +129,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
    * @param omitsUsers whether the cluster has users, but no secret with which to save them
    * @param inheritedBytes the size of the restored records that have yet to be copied
    * @param origin whether a restored cluster still needs the original's directory, or else empty
-   * @param completePointAgeMs see {@link CompletePoints.Age}; null in release 0.4.0
+   * @param completePointAgeMs see {@link CompletePoints.Age}
    * @param staleBackup the finding if that age is too high
    */
   record Summary(
@@ -139,7 +139,7 @@ final class TierApi extends RpcHandler<TierApi.Request, TierApi.Response> {
       boolean omitsUsers,
       long inheritedBytes,
       String origin,
-      @Nullable Long completePointAgeMs,
+      long completePointAgeMs,
       @Nullable Finding staleBackup) {}
 
   /** A topic, which is "tiered", "tiered, uploads disabled", "backed up" or "not backed up". */

@@ -65,15 +65,13 @@ final class TierStatusCommand implements Callable<Integer> {
                 ? "none yet"
                 : "%d, from %s to %s"
                     .formatted(points.size(), points.getFirst(), points.getLast())));
-    Long ageMs = cluster.completePointAgeMs();
-    if (ageMs != null) {
-      boolean isKnown = ageMs != CompletePoints.NONE;
-      json.put("completePointAgeSeconds", isKnown ? ageMs / 1_000 : -1);
-      if (!points.isEmpty()) {
-        lines.add(
-            "last complete   "
-                + (isKnown ? DurationText.format(ageMs / 1_000 * 1_000) + " ago" : "none"));
-      }
+    long ageMs = cluster.completePointAgeMs();
+    boolean isKnown = ageMs != CompletePoints.NONE;
+    json.put("completePointAgeSeconds", isKnown ? ageMs / 1_000 : -1);
+    if (!points.isEmpty()) {
+      lines.add(
+          "last complete   "
+              + (isKnown ? DurationText.format(ageMs / 1_000 * 1_000) + " ago" : "none"));
     }
     json.put("inheritedBytes", cluster.inheritedBytes());
     if (!cluster.origin().isEmpty()) {

@@ -160,9 +160,7 @@ final class CommandOutputs {
     run("debug log-level");
     run("scrub --start --wait");
     run("tier --back-up");
-    if (interfaces.has("command check")) { // Release 0.4.0 lacks it.
-      run("check");
-    }
+    run("check");
   }
 
   private void links() throws Exception {

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param source the bootstrap addresses of the source
  * @param pattern the regular expression that selects its topics
  * @param warnings what the last synchronization of topics, groups, ACLs and quotas could not copy
- * @param ages how old the copy is; null in release 0.4.0
+ * @param ages how old the copy is
  * @param connectionProblem why a new connection to the source has failed, or null
- * @param missingUsers the SCRAM users that only the source has; null in release 0.4.0
+ * @param missingUsers the SCRAM users that only the source has
  */
 public record LinkStatus(
     String name,
@@ -24,9 +24,9 @@ public record LinkStatus(
     long bytesPerSecond,
     List<TopicStatus> topics,
     List<String> warnings,
-    @Nullable LinkAges ages,
+    LinkAges ages,
     @Nullable String connectionProblem,
-    @Nullable List<String> missingUsers) {
+    List<String> missingUsers) {
 
   /** The remedy for a topic whose copy has stopped. */
   public static final String STOPPED_REMEDY =

@@ -173,8 +173,7 @@ abstract class AbstractLinkCommand implements Callable<Integer> {
 
   /** Returns an age of a link, or -1 if it is unknown. */
   private static long seconds(LinkStatus link, Function<LinkAges, LinkAges.Age> part) {
-    LinkAges ages = link.ages();
-    long ms = ages == null ? LinkAges.Age.UNKNOWN : part.apply(ages).ms();
+    long ms = part.apply(link.ages()).ms();
     return ms == LinkAges.Age.UNKNOWN ? -1 : ms / 1_000;
   }
 

@@ -76,11 +76,10 @@ public final class LinkCommand {
         LinkAges ages = each.ages();
         // The ages of a link that no longer copies anything would suggest that it protects
         // something.
-        if (ages != null
-            && (each.topics().isEmpty()
-                || each.topics().stream()
-                    .map(topic -> topic.mirror().state())
-                    .anyMatch(state -> state.followsSource() || state.returns()))) {
+        if (each.topics().isEmpty()
+            || each.topics().stream()
+                .map(topic -> topic.mirror().state())
+                .anyMatch(state -> state.followsSource() || state.returns())) {
           isStale |= report(each.name() + ": the records", ages.records());
           isStale |= report(each.name() + ": the group offsets", ages.offsets());
         }

@@ -6,9 +6,8 @@ import io.milena.link.LinkedTopic;
 import io.milena.link.client.LocalBrokers;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The ages of one link on this node. The controller of the links measures them, and the other nodes
@@ -24,9 +23,6 @@ public final class LinkAgeMonitor {
 
   /** Whether the times come from a measurement, rather than from the start of the link. */
   private volatile boolean isInformed;
-
-  /** False while the controller runs release 0.4.0, which measures nothing. */
-  private volatile boolean isMeasured = true;
 
   /**
    * Creates a monitor.
@@ -49,19 +45,15 @@ public final class LinkAgeMonitor {
     isInformed = isNew;
   }
 
-  /** Returns the ages without blocking, or null if the controller's release does not have them. */
-  public @Nullable LinkAges ages() {
-    return isMeasured ? new LinkAges(records.at(local.nowMs()), offsets.at(local.nowMs())) : null;
+  /** Returns the ages without blocking. */
+  public LinkAges ages() {
+    return new LinkAges(records.at(local.nowMs()), offsets.at(local.nowMs()));
   }
 
   /** Takes over the ages of the controller. */
   void follow(int controller) {
     try {
-      Map<String, LinkAges> reported = query(controller);
-      isMeasured = reported != null;
-      Stream.ofNullable(reported)
-          .flatMap(all -> Stream.ofNullable(all.get(link)))
-          .forEach(this::adopt);
+      Optional.ofNullable(query(controller).get(link)).ifPresent(this::adopt);
     } catch (KafkaException unavailable) {
       onFailure(
           "node %d, which controls the links, does not respond".formatted(controller),
@@ -71,12 +63,10 @@ public final class LinkAgeMonitor {
 
   /** Prepares the measurements of this node. After a restart, another node knows the ages. */
   void lead() {
-    isMeasured = true;
     List<Integer> others = isInformed ? List.of() : local.ids();
     for (int id : others) {
       try {
-        Map<String, LinkAges> reported = id == local.node().nodeId() ? null : query(id);
-        LinkAges ages = reported == null ? null : reported.get(link);
+        LinkAges ages = id == local.node().nodeId() ? null : query(id).get(link);
         if (ages != null) {
           adopt(ages);
           break;
@@ -93,7 +83,7 @@ public final class LinkAgeMonitor {
     offsets.onFailure(cause, remedy);
   }
 
-  private @Nullable Map<String, LinkAges> query(int nodeId) {
+  private Map<String, LinkAges> query(int nodeId) {
     var request = new LinkReplicasApi.Request(List.of(), false);
     return local
         .await(

@@ -26,7 +26,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 /** LINK_REPLICAS: reports this node's replicas of some topics of a link. */
 public final class LinkReplicasApi
@@ -53,10 +52,9 @@ public final class LinkReplicasApi
   /**
    * The replicas, as of the metadata with an index.
    *
-   * @param ages the ages that the node knows, by link; null in release 0.4.0
+   * @param ages the ages that the node knows, by link
    */
-  public record Response(
-      long metadataIndex, List<Report> replicas, @Nullable Map<String, LinkAges> ages) {}
+  public record Response(long metadataIndex, List<Report> replicas, Map<String, LinkAges> ages) {}
 
   /** The state of one replica; see {@link ReplicaView} and {@link CopyProgress}. */
   public record Report(

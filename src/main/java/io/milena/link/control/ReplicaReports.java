@@ -36,7 +36,7 @@ public final class ReplicaReports {
   ReplicaReports(LocalBrokers local, List<LinkedTopic> topics, boolean withProducers) {
     image = local.image();
     var request = new LinkReplicasApi.Request(LinkedTopic.names(topics), withProducers);
-    var none = new LinkReplicasApi.Response(Long.MAX_VALUE, List.of(), null);
+    var none = new LinkReplicasApi.Response(Long.MAX_VALUE, List.of(), Map.of());
     for (var call :
         local.ids().stream()
             .map(id -> local.node().peers().call(id, LinkReplicasApi.RPC, request, TIMEOUT))

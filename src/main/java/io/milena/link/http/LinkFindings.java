@@ -96,7 +96,7 @@ public final class LinkFindings {
               LinkStatus.SOURCE_REMEDY,
               null));
     }
-    if (link.missingUsers() != null && !link.missingUsers().isEmpty()) {
+    if (!link.missingUsers().isEmpty()) {
       findings.add(
           new Finding(
               Finding.Severity.WARNING,

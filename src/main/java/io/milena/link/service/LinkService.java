@@ -114,8 +114,7 @@ final class LinkService implements Feature.Service {
 
   private Map<String, LinkAges> ages() {
     Map<String, LinkAges> all = new TreeMap<>();
-    monitors.forEach((link, monitor) ->
-        Optional.ofNullable(monitor.ages()).ifPresent(ages -> all.put(link, ages)));
+    monitors.forEach((link, monitor) -> all.put(link, monitor.ages()));
     return all;
   }
 

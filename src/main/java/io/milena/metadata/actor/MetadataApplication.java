@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /**
  * The Raft state machine, which applies committed entries to the metadata image. Only one actor may
@@ -38,23 +37,6 @@ final class MetadataApplication {
     application.install(log.snapshot());
     log.entries().forEach(application::apply);
     return application.image;
-  }
-
-  /**
-   * Returns a task for any thread that computes {@link #replay}. It continues from the current
-   * image if possible, because a second copy of a large snapshot may not fit in the heap.
-   */
-  Supplier<MetadataImage> replayOf(DurableState log) {
-    if (appliedIndex < log.snapshot().position().index()) {
-      return () -> replay(log);
-    }
-    var copy = new MetadataApplication(new MetadataPublisher(), Long.MAX_VALUE);
-    copy.image = image;
-    long fromIndex = appliedIndex;
-    return () -> {
-      log.entries().stream().filter(entry -> entry.index() > fromIndex).forEach(copy::apply);
-      return copy.image;
-    };
   }
 
   /** Returns the image with all entries up to {@link #appliedIndex} applied. */

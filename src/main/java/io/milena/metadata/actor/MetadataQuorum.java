@@ -43,7 +43,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -178,14 +177,14 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    * @param silentMs the milliseconds since each node last made progress; nodes that the member has
    *     never tracked are omitted
    * @param lagMs the milliseconds since each node last had all of the leader's entries; nodes that
-   *     have not caught up in this epoch are omitted, and a leader of 0.4.0 omits all
+   *     have not caught up in this epoch are omitted
    */
   public record LeaderStatus(
       RaftStatus status, Map<Integer, Long> silentMs, Map<Integer, Long> lagMs)
       implements ClusterMessage {
     public LeaderStatus {
       silentMs = Map.copyOf(silentMs);
-      lagMs = lagMs == null ? Map.of() : Map.copyOf(lagMs);
+      lagMs = Map.copyOf(lagMs);
     }
   }
 
@@ -196,9 +195,6 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
    *     journal actor
    */
   record Recovered(ActorRef<RaftJournal.Write> journal, DurableState state) implements Command {}
-
-  /** Requests a task that replays this member's entire log, which the caller runs. */
-  public record GetStoredImage(ActorRef<Supplier<MetadataImage>> replyTo) implements Command {}
 
   /**
    * Reports that all state up to a {@link io.milena.metadata.raft.Persist} is durable.
@@ -494,7 +490,6 @@ public final class MetadataQuorum extends AbstractBehavior<MetadataQuorum.Comman
               core().condition() == RaftStatus.Condition.DIVERGED
                   ? Optional.of(MetadataApplication.replay(core().copyOfLog()))
                   : Optional.empty());
-      case GetStoredImage(var replyTo) -> replyTo.tell(application.replayOf(core().copyOfLog()));
       case GetLeaderStatus request -> onGetLeaderStatus(request);
       case Written(var from, long sequence) -> {
         if (from.equals(journal)) {

@@ -13,7 +13,7 @@ import java.util.List;
  * @param epochs the latest leader epochs of the log with their start offsets, oldest first
  * @param committed the end of the records that the replica knows to be committed. It is outside the
  *     log if the log has lost some of them.
- * @param confirmedEpoch see {@link LogView#confirmedEpoch}; 0 from a node of release 0.4.0
+ * @param confirmedEpoch see {@link LogView#confirmedEpoch}
  */
 public record LogSummary(
     long logStartOffset,

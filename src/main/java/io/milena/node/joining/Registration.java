@@ -11,7 +11,6 @@ import io.milena.metadata.command.MetadataReply;
 import io.milena.metadata.command.MetadataService;
 import io.milena.metadata.config.EffectiveConfigs;
 import io.milena.metadata.config.RegisteredSettings;
-import io.milena.metadata.config.RetentionCheck;
 import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
@@ -29,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -117,7 +115,6 @@ public final class Registration {
       settings.put(
           RegisteredSettings.BOOTSTRAP_NODES, Integer.toString(clusterIdentity.bootstrapNodes()));
     }
-    checkRetention(RegisteredSettings.select(settings));
     MetadataCommand.RegisterNode command =
         new MetadataCommand.RegisterNode(
             self.nodeId(),
@@ -156,30 +153,6 @@ public final class Registration {
     if (metadata.image().members().containsKey(self.nodeId())) {
       FormatsDiagnosis.of(metadata.image())
           .ifPresent(found -> LOG.warn("{}. {} {}", found.title(), found.cause(), found.remedy()));
-    }
-  }
-
-  /**
-   * Compares the retention with the last registration in this node's own metadata. The quorum's
-   * leader does the same, but not while it still runs release 0.4.0 in a rolling upgrade.
-   */
-  private void checkRetention(Map<String, String> settings) {
-    if (!clusterIdentity.hasOthers()) {
-      return;
-    }
-    CompletableFuture<MetadataImage> stored = member.storedImage().toCompletableFuture();
-    try {
-      var _ = CompletableFuture.anyOf(stored, aborted).join();
-    } catch (CompletionException unreadable) {
-      LOG.debug("Only the metadata leader checks the retention of this node", unreadable);
-      return;
-    }
-    MetadataImage image = stored.getNow(MetadataImage.EMPTY);
-    if (image.nodes().containsKey(self.nodeId())) {
-      RetentionCheck.rejectionReason(image, self.nodeId(), settings)
-          .ifPresent(reason -> {
-            throw StartupException.wrongConfiguration(reason);
-          });
     }
   }
 

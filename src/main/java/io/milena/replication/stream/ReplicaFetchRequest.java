@@ -80,7 +80,7 @@ public record ReplicaFetchRequest(
 
     /**
      * Returns whether the stream starts without a grant, which means that its positions must not
-     * admit the follower to the ISR. A leader of release 0.4.0 counts them anyway.
+     * admit the follower to the ISR.
      */
     public boolean isPassive() {
       return grantedBytes == 0;

@@ -173,15 +173,13 @@ class CheckCommandTest {
     assertThat(temporaryTopics()).isEmpty();
   }
 
-  /** No quorum runs, so the node decides alone, as it must under a leader of release 0.4.0. */
   @Test
   void aNodeThatHasLostItsRetentionSettingDoesNotStart() {
     Map<String, String> retention = Map.of("log.retention.hours", "-1");
     start(1, retention);
     assertThatThrownBy(() -> start(2, Map.of())).hasMessageContaining("Node 1 has log.retention");
     start(2, retention);
-    TestNode.closeAll(nodes);
-    nodes.clear();
+    nodes.removeLast().close();
 
     assertThatThrownBy(() -> start(2, Map.of()))
         .hasMessageContaining("This node last ran with log.retention.hours=-1");

@@ -17,7 +17,8 @@ class LinkFindingsTest {
     Mirror mirror = Mirror.starting("dr", Uuid.ONE_UUID, 0, 0).in(Mirror.State.STOPPED, "deleted");
     var topic = new LinkStatus.TopicStatus("orders", Uuid.ONE_UUID, 1, mirror, -1, -1, "deleted");
     var link =
-        new LinkStatus("dr", "a:9092", "id", ".*", 0, List.of(topic), List.of(), null, null, null);
+        new LinkStatus(
+            "dr", "a:9092", "id", ".*", 0, List.of(topic), List.of(), null, null, List.of());
 
     assertThat(LinkFindings.of(link).getFirst().remedy()).contains("#if-a-copy-stops");
   }
@@ -25,7 +26,8 @@ class LinkFindingsTest {
   @Test
   void whatTheLinkHasNotCopiedIsANoteOfLimitedLength() {
     List<String> warnings = List.of("a", "b", "c", "d", "e", "f", "g");
-    var link = new LinkStatus("dr", "a:9092", "id", ".*", 0, List.of(), warnings, null, null, null);
+    var link =
+        new LinkStatus("dr", "a:9092", "id", ".*", 0, List.of(), warnings, null, null, List.of());
 
     assertThat(LinkFindings.of(link))
         .extracting(Finding::severity, Finding::cause)
