@@ -78,6 +78,9 @@ public final class PrivateApiKeys {
   /** Returns the principal and the groups of the caller, for the CLI. */
   public static final short IDENTITY = 0x4D7A;
 
+  /** Returns the clients and groups of a topic that the node knows, for the CLI. */
+  public static final short TOPIC_CLIENTS = 0x4D5B;
+
   /** Reads or changes the state of share-partitions; see the package {@code share.state.api}. */
   public static final short SHARE_STATE = 0x4D20;
 
