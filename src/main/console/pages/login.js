@@ -6,7 +6,7 @@ import { CONSOLE_URL, get, keepSignOn, logIn, NOTICE_KEY, openSession, signOnSte
 import { html, useEffect, useState } from '../lib/html.js';
 import { useAsync } from '../lib/live.js';
 
-/** The sessionStorage key of a login that this tab has begun. No other tab can complete it, so nobody can slip a user their own login. */
+/** The sessionStorage key of a login that this tab has begun. No other tab can complete it, so a link cannot log the user in to another account. */
 const PENDING_KEY = 'milena.pending-login';
 
 function take(key) {

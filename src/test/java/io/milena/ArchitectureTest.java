@@ -626,6 +626,18 @@ class ArchitectureTest {
         .check(classes);
   }
 
+  @Test
+  void onlyTheProvidersClientUsesNimbus() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.oidc\\.(OidcProvider|Seal)(\\$.*)?")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("com.nimbusds..")
+        .because("a node without an identity provider must not load it")
+        .check(classes);
+  }
+
   private static boolean isDivided(String name) {
     return DIVIDED.stream().anyMatch(each -> (name + ".").startsWith("io.milena." + each + "."));
   }

@@ -95,7 +95,7 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   }
 
   /**
-   * A delegation token does not tell the groups of its owner, who may be in any group unless it is
+   * A delegation token does not contain the groups of its owner, who may be in any group unless it is
    * a user with a password.
    */
   private KafkaPrincipal withGroups(KafkaPrincipal principal) {

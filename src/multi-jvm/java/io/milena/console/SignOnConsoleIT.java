@@ -58,7 +58,7 @@ class SignOnConsoleIT {
       visitor.press("Log out");
       visitor.sees("Log in to Milena");
       assertThat(status(visitor, last)).isEqualTo(401);
-      // Keycloak asks for the password again, so its own session has ended too.
+      // Keycloak requires the password again, so its own session has ended too.
       visitor.press(SIGN_ON);
       logInAtKeycloak(visitor);
       visitor.sees("oidc:admin at node 1");

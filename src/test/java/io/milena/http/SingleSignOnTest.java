@@ -261,7 +261,7 @@ class SingleSignOnTest {
             message(
                 first.complete(
                     403, begun, "error=access_denied&error_description=Not+assigned&" + state)))
-        .contains("access_denied: Not assigned", "ask its administrator");
+        .contains("access_denied: Not assigned", "request access");
   }
 
   @Test

@@ -102,12 +102,12 @@ public final class MockProvider implements AutoCloseable {
     return "code=%s&state=%s".formatted(code, request.get("state"));
   }
 
-  /** Refuses to renew the sessions of a user. */
+  /** Rejects the renewals of a user. */
   public void disable(String name) {
     refreshTokens.values().removeIf(claims -> claims.get("sub").equals(name));
   }
 
-  /** Returns an access token, which is valid for ten minutes unless the claims say otherwise. */
+  /** Returns an access token, which is valid for ten minutes unless the claims have an expiry. */
   public String accessToken(Map<String, Object> claims) {
     return sign(Map.of("aud", AUDIENCE), claims);
   }

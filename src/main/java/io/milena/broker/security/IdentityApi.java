@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
-/** The IDENTITY API, which tells a client as whom it has authenticated. */
+/** The IDENTITY API, which returns the principal and the groups of its caller. */
 public final class IdentityApi extends RpcHandler<Empty, IdentityApi.Response> {
 
   public static final Rpc<Empty, Response> RPC =

@@ -36,7 +36,7 @@ final class SignedTokens implements JwtValidator {
   private static final Duration WAIT = PERIOD.dividedBy(5);
   private static final Duration POLL = Duration.ofMillis(50);
 
-  /** Longer than the 300 ms for which jose4j answers a refresh from its cache. */
+  /** Longer than the 300 ms for which jose4j serves a refresh from its cache. */
   private static final Duration SECOND_ATTEMPT = Duration.ofMillis(500);
 
   private static final Executor THREADS = Threads.perTask("signing-keys");
@@ -139,8 +139,8 @@ final class SignedTokens implements JwtValidator {
   }
 
   /**
-   * Kafka's validator looks for each key ID only once a minute, even if that attempt has failed or
-   * was served from a cache. Only another unknown ID makes it look again.
+   * Kafka's validator requests each key ID only once a minute, even if that attempt has failed or
+   * was served from a cache. Only another unknown ID causes another request.
    */
   private static void refresh(JwtValidator validator) {
     String header = "{\"alg\":\"RS256\",\"kid\":\"%s\"}".formatted(Uuid.randomUuid());

@@ -12,7 +12,7 @@ public final class OidcException extends RuntimeException {
     this.isOutage = isOutage;
   }
 
-  /** Returns the failure of a login that is invalid, or that the provider has refused. */
+  /** Returns the failure of a login that is invalid, or that the provider has rejected. */
   public static OidcException rejected(String message) {
     return new OidcException(message, false);
   }
@@ -21,7 +21,7 @@ public final class OidcException extends RuntimeException {
     return new OidcException(message, true);
   }
 
-  /** Returns whether the provider is unusable, which says nothing about the user's credential. */
+  /** Returns whether the provider is unusable, so that the credential may still be valid. */
   public boolean isOutage() {
     return isOutage;
   }

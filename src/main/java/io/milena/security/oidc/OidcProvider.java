@@ -144,7 +144,7 @@ public final class OidcProvider {
       throw foreign;
     }
     if (!response.indicatesSuccess()) {
-      throw refusal(response.toErrorResponse().getErrorObject());
+      throw rejection(response.toErrorResponse().getErrorObject());
     }
     Issuer issuer = response.toSuccessResponse().getIssuer(); // RFC 9207
     AuthorizationCode code = response.toSuccessResponse().getAuthorizationCode();
@@ -154,7 +154,7 @@ public final class OidcProvider {
     return code;
   }
 
-  /** Obtains a new ID token, which the provider refuses once it has ended the user's session. */
+  /** Obtains a new ID token, which the provider denies once it has ended the user's session. */
   public Tokens renew(String refreshToken) {
     Tokens tokens = request(new RefreshTokenGrant(new RefreshToken(refreshToken)), null);
     return tokens.refreshToken.isEmpty()
@@ -204,7 +204,7 @@ public final class OidcProvider {
       throw outage(unusable);
     }
     if (!response.indicatesSuccess()) {
-      throw refusal(response.toErrorResponse().getErrorObject());
+      throw rejection(response.toErrorResponse().getErrorObject());
     }
     OIDCTokens tokens = response.toSuccessResponse().getTokens().toOIDCTokens();
     String idToken = tokens.getIDTokenString();
@@ -306,12 +306,12 @@ public final class OidcProvider {
     return response;
   }
 
-  private OidcException refusal(ErrorObject error) {
+  private OidcException rejection(ErrorObject error) {
     String code =
         Objects.requireNonNullElse(error.getCode(), "status " + error.getHTTPStatusCode());
     String remedy =
         switch (code) {
-          case "access_denied" -> "ask its administrator for access to this application";
+          case "access_denied" -> "request access to this application from its administrator";
           case "invalid_client", "unauthorized_client" ->
               "check milena.oidc.client-id and milena.oidc.client-secret";
           case "invalid_scope" -> "correct milena.oidc.scopes";
@@ -319,7 +319,7 @@ public final class OidcProvider {
         };
     String reason = error.getDescription() == null ? code : code + ": " + error.getDescription();
     return OidcException.rejected(
-        "the identity provider has refused the login (%s): %s".formatted(quote(reason), remedy));
+        "the identity provider has rejected the login (%s): %s".formatted(quote(reason), remedy));
   }
 
   private OidcException invalid(Exception cause) {

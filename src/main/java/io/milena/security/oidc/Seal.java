@@ -24,7 +24,7 @@ import java.util.Optional;
 public final class Seal {
 
   /**
-   * What a seal protects.
+   * The state that a seal protects.
    *
    * @param endsMs when it becomes invalid, in milliseconds since the epoch
    */
