@@ -141,6 +141,7 @@ final class CommandOutputs {
     Files.writeString(directory.resolve("password"), "correct horse battery");
     run("users create ana --password-file $D/password");
     run("users list");
+    run("users whoami");
     run("users delete ana");
     run("acls add --user ana --operation Read --topic orders");
     run("acls list");
@@ -170,9 +171,7 @@ final class CommandOutputs {
     run("debug log-level");
     run("scrub --start --wait");
     run("tier --back-up");
-    if (interfaces.has("command check")) { // Release 0.4.0 lacks it.
-      run("check");
-    }
+    run("check");
   }
 
   private void links() throws Exception {
