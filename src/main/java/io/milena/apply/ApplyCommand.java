@@ -53,7 +53,8 @@ public final class ApplyCommand implements Callable<Integer> {
 
   @Option(
       names = "--prune",
-      description = "Also delete what is not declared, of each kind that has a section in the files.")
+      description =
+          "Also delete what is not declared, of each kind that has a section in the files.")
   private boolean prunes;
 
   @Option(

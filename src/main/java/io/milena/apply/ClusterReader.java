@@ -6,6 +6,7 @@ import io.milena.apply.plan.Actual;
 import io.milena.apply.plan.Declared;
 import io.milena.apply.plan.Kind;
 import io.milena.apply.plan.Losses;
+import io.milena.broker.security.IdentityApi;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
@@ -15,6 +16,7 @@ import io.milena.cli.users.Users;
 import io.milena.link.api.LinkRequest;
 import io.milena.link.api.LinkStatus;
 import io.milena.metadata.image.security.Acl;
+import io.milena.network.rpc.Empty;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaReference;
@@ -22,6 +24,7 @@ import io.milena.schema.client.RegistryClient;
 import io.milena.schema.store.SchemaApi.SchemaResponse;
 import io.milena.schema.store.SchemaChoice;
 import io.milena.schema.store.SubjectsApi;
+import io.milena.security.UserWithGroups;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
@@ -50,7 +53,9 @@ import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.jspecify.annotations.Nullable;
 
-/** Reads parts of a cluster into one {@link Actual}, so that a caller needs only their permissions. */
+/**
+ * Reads parts of a cluster into one {@link Actual}, so that a caller needs only their permissions.
+ */
 final class ClusterReader {
 
   private static final String OPEN = "allow.everyone.if.no.acl.found";
@@ -79,10 +84,12 @@ final class ClusterReader {
       var described = admin.describeTopics(batch).topicNameValues();
       Map<String, Actual.Settings> configs = configs(Kind.TOPIC, batch);
       for (String name : batch) {
-        TopicDescription topic = Failures.await(described.get(name), "describe topic '" + name + "'");
+        TopicDescription topic =
+            Failures.await(described.get(name), "describe topic '" + name + "'");
         IntSummaryStatistics replicas =
             topic.partitions().stream()
-                .mapToInt(each -> replicas(each, moves.get(new TopicPartition(name, each.partition()))))
+                .mapToInt(
+                    each -> replicas(each, moves.get(new TopicPartition(name, each.partition()))))
                 .summaryStatistics();
         actual
             .topics()
@@ -169,10 +176,13 @@ final class ClusterReader {
         throw new CliException(
             ExitCode.FAILURE, "a node is too old to describe schemas: finish the upgrade first");
       }
-      SchemaContent content = new SchemaContent(latest.type(), latest.text(), references, null, null);
+      SchemaContent content =
+          new SchemaContent(latest.type(), latest.text(), references, null, null);
       actual
           .subjects()
-          .put(each.subject(), new Actual.Subject(latest.version(), content, each.compatibility(), 0));
+          .put(
+              each.subject(),
+              new Actual.Subject(latest.version(), content, each.compatibility(), 0));
     }
     for (SubjectsApi.Summary each : summaries) {
       Declared.Schema wanted = declared.get(each.subject());
@@ -209,7 +219,10 @@ final class ClusterReader {
                 .users()
                 .put(
                     name,
-                    user.credentialInfos().stream().map(ScramCredentialInfo::mechanism).sorted().toList()));
+                    user.credentialInfos().stream()
+                        .map(ScramCredentialInfo::mechanism)
+                        .sorted()
+                        .toList()));
   }
 
   /** Reads the ACLs, and returns whether the cluster has an authorizer. */
@@ -225,7 +238,8 @@ final class ClusterReader {
 
   /** Returns whether a resource without ACLs is open to all, or the caller may not know. */
   boolean isOpenWithoutAcls() {
-    ConfigResource node = new ConfigResource(ConfigResource.Type.BROKER, nodes().getFirst().idString());
+    ConfigResource node =
+        new ConfigResource(ConfigResource.Type.BROKER, nodes().getFirst().idString());
     return unless(
             AuthorizationException.class,
             admin.describeConfigs(List.of(node)).values().get(node),
@@ -243,7 +257,10 @@ final class ClusterReader {
   }
 
   void caller() {
-    //CALLER
+    IdentityApi.Response identity =
+        AnyNode.call(connection, nodes(), IdentityApi.RPC, Empty.BODY, "determine your identity");
+    actual.caller().add(identity.principal());
+    identity.groups().forEach(name -> actual.caller().add(UserWithGroups.GROUP_TYPE + ":" + name));
   }
 
   /** Records the topics of links, without those that have been promoted unless all are wanted. */

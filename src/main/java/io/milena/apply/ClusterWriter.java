@@ -65,7 +65,8 @@ final class ClusterWriter {
   private final Map<String, Password> passwords;
   private final Map<String, List<UserScramCredentialAlteration>> credentials = new HashMap<>();
 
-  ClusterWriter(Connection connection, Admin admin, Output output, Map<String, Password> passwords) {
+  ClusterWriter(
+      Connection connection, Admin admin, Output output, Map<String, Password> passwords) {
     this.connection = connection;
     this.admin = admin;
     this.output = output;
@@ -151,7 +152,8 @@ final class ClusterWriter {
       case Step _ when isDryRun -> {} // The cluster cannot validate the other steps.
       case Step.SetReplicas _ -> setReplicas(stage, failed);
       case Step.DeleteTopic _ -> batched(stage, this::deleteTopics, failed);
-      case Step.SetCompatibility _, Step.DeleteSubject _ -> each(stage, this::changeSubject, failed);
+      case Step.SetCompatibility _, Step.DeleteSubject _ ->
+          each(stage, this::changeSubject, failed);
       case Step.SetPassword _ -> setPasswords(stage, failed);
       case Step.DeleteUser _ -> batched(stage, this::deleteUsers, failed);
       case Step.AddAcl _ -> batched(stage, this::addAcls, failed);
@@ -238,9 +240,12 @@ final class ClusterWriter {
 
   private Results grow(List<Change> batch, boolean isDryRun) {
     Map<String, NewPartitions> totals = new HashMap<>();
-    batch.forEach(change -> totals.put(change.name(), NewPartitions.increaseTo(newPartitions(change))));
+    batch.forEach(
+        change -> totals.put(change.name(), NewPartitions.increaseTo(newPartitions(change))));
     var values =
-        admin.createPartitions(totals, new CreatePartitionsOptions().validateOnly(isDryRun)).values();
+        admin
+            .createPartitions(totals, new CreatePartitionsOptions().validateOnly(isDryRun))
+            .values();
     return change -> values.get(change.name());
   }
 
@@ -279,7 +284,9 @@ final class ClusterWriter {
   private Results deleteTopics(List<Change> batch) {
     Function<Change, Uuid> id = change -> ((Step.DeleteTopic) change.step()).id();
     var values =
-        admin.deleteTopics(TopicCollection.ofTopicIds(batch.stream().map(id).toList())).topicIdValues();
+        admin
+            .deleteTopics(TopicCollection.ofTopicIds(batch.stream().map(id).toList()))
+            .topicIdValues();
     return change -> values.get(id.apply(change));
   }
 
@@ -323,7 +330,8 @@ final class ClusterWriter {
   }
 
   private Results addAcls(List<Change> batch) {
-    Function<Change, AclBinding> binding = change -> ((Step.AddAcl) change.step()).acl().toBinding();
+    Function<Change, AclBinding> binding =
+        change -> ((Step.AddAcl) change.step()).acl().toBinding();
     var values = admin.createAcls(batch.stream().map(binding).toList()).values();
     return change -> values.get(binding.apply(change));
   }

@@ -38,8 +38,11 @@ record Comparison(
     cluster.topics(declared.topics()::containsKey);
     if (kinds.contains(Kind.SCHEMA)) {
       Set<String> named = new HashSet<>(declared.schemas().keySet());
-      declared.schemas().values().forEach(schema ->
-          schema.content().references().forEach(each -> named.add(each.subject())));
+      declared
+          .schemas()
+          .values()
+          .forEach(
+              schema -> schema.content().references().forEach(each -> named.add(each.subject())));
       cluster.subjects(subject -> prunes || named.contains(subject), declared.schemas());
     }
     if (kinds.contains(Kind.USER)) {
@@ -65,7 +68,8 @@ record Comparison(
       plan.errors()
           .add(
               declared.acls().values().iterator().next()
-                  + ": the cluster has no authorizer, so it cannot enforce ACLs: secure it, or remove them");
+                  + ": the cluster has no authorizer, so it cannot enforce ACLs: secure it, or"
+                  + " remove them");
     }
     if (!setsPasswords) {
       notePasswords(cluster.actual, plan);
@@ -95,11 +99,14 @@ record Comparison(
   private void notePasswords(Actual cluster, Plan plan) {
     long unused =
         directory.passwords().entrySet().stream()
-            .filter(each -> cluster.users().containsKey(each.getKey()) && each.getValue().isAvailable())
+            .filter(
+                each -> cluster.users().containsKey(each.getKey()) && each.getValue().isAvailable())
             .count();
     if (unused > 0) {
       plan.notes()
-          .add("%d existing user(s) keep their passwords: to replace them, add --set-passwords".formatted(unused));
+          .add(
+              "%d existing user(s) keep their passwords: to replace them, add --set-passwords"
+                  .formatted(unused));
     }
   }
 }

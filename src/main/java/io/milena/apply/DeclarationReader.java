@@ -149,10 +149,12 @@ final class DeclarationReader {
   private static Map<String, String> config(ConfigResource.Type type, @Nullable YamlValue mapping) {
     Map<String, String> config = new TreeMap<>();
     if (mapping != null) {
-      mapping.entries().forEach((name, value) -> {
-        String text = value.text();
-        config.put(name, value.checked(() -> setting(type, name, text)));
-      });
+      mapping
+          .entries()
+          .forEach((name, value) -> {
+            String text = value.text();
+            config.put(name, value.checked(() -> setting(type, name, text)));
+          });
     }
     return config;
   }
@@ -273,7 +275,8 @@ final class DeclarationReader {
     return Explanation.operation(name.text())
         .orElseThrow(() ->
             name.error(
-                "'%s' is not an operation: see 'bin/milena acls add --help'".formatted(name.text())));
+                "'%s' is not an operation: see 'bin/milena acls add --help'"
+                    .formatted(name.text())));
   }
 
   private static YamlValue one(
@@ -281,7 +284,8 @@ final class DeclarationReader {
     List<YamlValue> found =
         fields.values().stream().filter(field -> keys.contains(field.key())).toList();
     if (found.size() != 1) {
-      throw entry.error("%s needs exactly one of %s".formatted(entry.key(), String.join(", ", keys)));
+      throw entry.error(
+          "%s needs exactly one of %s".formatted(entry.key(), String.join(", ", keys)));
     }
     return found.getFirst();
   }
@@ -304,12 +308,15 @@ final class DeclarationReader {
       throw entry.error("this quota applies to nobody: add a key such as user or default-user");
     }
     Map<String, Double> limits = new TreeMap<>();
-    entry.required("limits").entries().forEach((name, value) -> {
-      if (!value.text().matches("\\d+(\\.\\d+)?([eE][-+]?\\d{1,2})?")) {
-        throw value.error(name + " must be a positive number without a unit");
-      }
-      limits.put(name, Double.valueOf(value.text()));
-    });
+    entry
+        .required("limits")
+        .entries()
+        .forEach((name, value) -> {
+          if (!value.text().matches("\\d+(\\.\\d+)?([eE][-+]?\\d{1,2})?")) {
+            throw value.error(name + " must be a positive number without a unit");
+          }
+          limits.put(name, Double.valueOf(value.text()));
+        });
     ClientQuotaEntity entity = new ClientQuotaEntity(names);
     declared.quotas().put(entity, new Declared.Quota(limits, unique(Kind.QUOTA, entity, entry)));
   }

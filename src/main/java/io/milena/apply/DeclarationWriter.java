@@ -67,7 +67,9 @@ final class DeclarationWriter {
       options.setSplitLines(false);
       options.setIndicatorIndent(2);
       options.setIndentWithIndicator(true);
-      files.put(name + ".yaml", new Yaml(new ExactRepresenter(options), options).dump(Map.of(name, content)));
+      files.put(
+          name + ".yaml",
+          new Yaml(new ExactRepresenter(options), options).dump(Map.of(name, content)));
     }
   }
 
@@ -79,9 +81,11 @@ final class DeclarationWriter {
     }
 
     @Override
-    protected Node representScalar(Tag tag, String value, DumperOptions.@Nullable ScalarStyle style) {
+    protected Node representScalar(
+        Tag tag, String value, DumperOptions.@Nullable ScalarStyle style) {
       boolean isPlain = value.chars().allMatch(each -> each >= ' ' && each <= '~');
-      return super.representScalar(tag, value, isPlain ? style : DumperOptions.ScalarStyle.DOUBLE_QUOTED);
+      return super.representScalar(
+          tag, value, isPlain ? style : DumperOptions.ScalarStyle.DOUBLE_QUOTED);
     }
   }
 
@@ -168,7 +172,8 @@ final class DeclarationWriter {
     }
     List<Object> entries = new ArrayList<>();
     byScope.forEach((scope, same) -> {
-      List<String> operations = same.stream().map(acl -> Explanation.title(acl.operation())).toList();
+      List<String> operations =
+          same.stream().map(acl -> Explanation.title(acl.operation())).toList();
       Map<String, Object> entry = new LinkedHashMap<>(scope);
       entry.put(
           permission(same.getFirst()), operations.size() == 1 ? operations.getFirst() : operations);
@@ -186,10 +191,13 @@ final class DeclarationWriter {
     new TreeMap<>(entity.entries())
         .reversed()
         .forEach((type, name) ->
-            fields.put(name == null ? "default-" + type : type, name == null ? Boolean.TRUE : name));
+            fields.put(
+                name == null ? "default-" + type : type, name == null ? Boolean.TRUE : name));
     Map<String, Object> limits = new TreeMap<>();
-    quota.values().forEach((name, value) ->
-        limits.put(name, value % 1 == 0 ? BigDecimal.valueOf(value).toBigInteger() : value));
+    quota
+        .values()
+        .forEach((name, value) ->
+            limits.put(name, value % 1 == 0 ? BigDecimal.valueOf(value).toBigInteger() : value));
     fields.put("limits", limits);
     return fields;
   }

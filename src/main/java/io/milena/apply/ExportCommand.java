@@ -94,14 +94,16 @@ public final class ExportCommand implements Callable<Integer> {
       try (Stream<Path> entries = Files.isDirectory(path) ? Files.list(path) : Stream.of(path)) {
         if (!entries.allMatch(entry -> !entry.equals(path) && Directory.isIgnored(entry))) {
           throw new CliException(
-              ExitCode.CONFLICT, path + " already has files: export to a new directory, and compare the two");
+              ExitCode.CONFLICT,
+              path + " already has files: export to a new directory, and compare the two");
         }
       }
     }
   }
 
   private void addPipelines(WorkerGroup found, Map<String, String> files) {
-    String skipped = Report.printable("the pipelines of group '%s' are not exported: ".formatted(found.name()));
+    String skipped =
+        Report.printable("the pipelines of group '%s' are not exported: ".formatted(found.name()));
     if (!found.equals(group.group())) {
       output.warning(skipped + "select it with --group");
       return;
@@ -118,11 +120,13 @@ public final class ExportCommand implements Callable<Integer> {
 
   private void addSql(List<String> services, Map<String, String> files) {
     if (service == null ? services.size() > 1 : !services.contains(service)) {
-      throw CliException.usage("specify --service with one of the cluster's SQL services: " + services);
+      throw CliException.usage(
+          "specify --service with one of the cluster's SQL services: " + services);
     }
     if (!services.isEmpty()) {
       String script =
-          SqlCatalog.read(connection, Objects.requireNonNullElse(service, services.getFirst())).script();
+          SqlCatalog.read(connection, Objects.requireNonNullElse(service, services.getFirst()))
+              .script();
       if (!script.isEmpty()) {
         files.put(Directory.SQL + "/statements.sql", script);
       }

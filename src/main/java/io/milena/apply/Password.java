@@ -43,7 +43,8 @@ record Password(String variable, @Nullable Path file) {
     }
     String value = System.getenv(variable);
     if (value == null) {
-      throw CliException.usage("the variable %s is not set: set it to the password".formatted(variable));
+      throw CliException.usage(
+          "the variable %s is not set: set it to the password".formatted(variable));
     }
     return value;
   }

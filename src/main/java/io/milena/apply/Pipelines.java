@@ -43,7 +43,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The pipelines of a worker group. A worker compares and applies them, as for {@code connect apply}. */
+/**
+ * The pipelines of a worker group. A worker compares and applies them, as for {@code connect
+ * apply}.
+ */
 final class Pipelines {
 
   /** The end of a line of settings whose secret a worker has hidden. */
@@ -84,7 +87,8 @@ final class Pipelines {
         .replaceFirst("^\\.", "%2E");
   }
 
-  private WorkerResponse request(WorkerRequest.Action action, String subject, List<PipelineFile> sent) {
+  private WorkerResponse request(
+      WorkerRequest.Action action, String subject, List<PipelineFile> sent) {
     try {
       return workers.request(WorkerRequest.of(action, subject, sent));
     } catch (ExecutionException failure) {
@@ -115,14 +119,17 @@ final class Pipelines {
   /** Returns the texts of the running pipelines by their relative paths. */
   Map<String, String> export(Consumer<String> warnings) {
     Map<String, String> texts = new TreeMap<>();
-    running().forEach((name, settings) -> {
-      String path = Directory.PIPELINES + "/" + encodedName(name) + ".properties";
-      texts.put(path, withReferences(name, settings));
-      if (HIDDEN.matcher(settings.text()).find()) {
-        warnings.accept(
-            path + " has references in place of stored secrets: set their variables for the workers before you change it");
-      }
-    });
+    running()
+        .forEach((name, settings) -> {
+          String path = Directory.PIPELINES + "/" + encodedName(name) + ".properties";
+          texts.put(path, withReferences(name, settings));
+          if (HIDDEN.matcher(settings.text()).find()) {
+            warnings.accept(
+                path
+                    + " has references in place of stored secrets: set their variables for the"
+                    + " workers before you change it");
+          }
+        });
     return texts;
   }
 
@@ -131,7 +138,8 @@ final class Pipelines {
         .matcher(settings.text())
         .replaceAll(line ->
             Matcher.quoteReplacement(
-                "%s = ${env:%s}".formatted(line.group(1), Export.variable(name + "_" + line.group(1)))));
+                "%s = ${env:%s}"
+                    .formatted(line.group(1), Export.variable(name + "_" + line.group(1)))));
   }
 
   /** Adds the pipelines that differ to a plan, which has the changes that precede them. */
@@ -152,7 +160,9 @@ final class Pipelines {
       running.forEach((name, settings) -> {
         if (settings.watched()) {
           plan.notes()
-              .add("pipeline %s is not pruned: the worker watches %s".formatted(name, settings.directory()));
+              .add(
+                  "pipeline %s is not pruned: the worker watches %s"
+                      .formatted(name, settings.directory()));
         } else {
           plan.changes()
               .add(
@@ -238,7 +248,8 @@ final class Pipelines {
   }
 
   /** Records the topics that the pipelines of all groups use, and that the given files will use. */
-  static void addUses(Actual cluster, Connection connection, GroupOption own, List<PipelineFile> files) {
+  static void addUses(
+      Actual cluster, Connection connection, GroupOption own, List<PipelineFile> files) {
     files.forEach(file -> addUses(cluster, own.group(), file));
     for (WorkerGroup group : groups(cluster)) {
       Pipelines pipelines = new Pipelines(GroupOption.of(group), connection, List.of());
@@ -246,8 +257,11 @@ final class Pipelines {
         for (PipelineStatus each : pipelines.workers.overview().pipelines()) {
           each.topics().forEach(topic -> cluster.uses().putIfAbsent(topic, use(each.name())));
         }
-        pipelines.running().forEach((name, settings) ->
-            addUses(cluster, group, new PipelineFile("", name + ".properties", settings.text())));
+        pipelines
+            .running()
+            .forEach((name, settings) ->
+                addUses(
+                    cluster, group, new PipelineFile("", name + ".properties", settings.text())));
       } catch (CliException failure) {
         if (failure.exitCode() != ExitCode.UNREACHABLE) {
           throw failure;

@@ -41,7 +41,8 @@ record Queries(ScriptFiles script, SqlClient client, Duration timeout) {
       String reason = String.valueOf(rejected.getMessage());
       if (rejected.exitCode() == ExitCode.UNREACHABLE) {
         throw rejected;
-      } else if (isWellFormed && plan.changes().stream().anyMatch(each -> mayResolve(each, reason))) {
+      } else if (isWellFormed
+          && plan.changes().stream().anyMatch(each -> mayResolve(each, reason))) {
         plan.notes().add(Report.deferred("the SQL", reason));
         plan.changes().add(change("script", List.of("creates what does not exist"), script.text()));
       } else {
@@ -66,8 +67,11 @@ record Queries(ScriptFiles script, SqlClient client, Duration timeout) {
     };
   }
 
-  /** Applies the script once it is valid, because a new source creates its topics a moment later. */
-  void send(List<Change> stage, BiConsumer<Change, CliException> failed) throws InterruptedException {
+  /**
+   * Applies the script once it is valid, because a new source creates its topics a moment later.
+   */
+  void send(List<Change> stage, BiConsumer<Change, CliException> failed)
+      throws InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     try {
       while (!isValid(System.nanoTime() - deadlineNanos >= 0)) {

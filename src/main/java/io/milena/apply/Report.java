@@ -26,7 +26,8 @@ final class Report {
   private static final int ERRORS_MAX = 20;
 
   /** The characters with which a name could control a terminal, or forge a line of the diff. */
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\t]]");
+  private static final Pattern UNPRINTABLE =
+      Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\t]]");
 
   private final Output output;
   private final Plan plan;
@@ -47,7 +48,8 @@ final class Report {
 
   /** Returns the note about a check that fails only until an earlier change has been applied. */
   static String deferred(String what, String reason) {
-    return "%s can be checked only after the changes before it (for now: %s)".formatted(what, reason);
+    return "%s can be checked only after the changes before it (for now: %s)"
+        .formatted(what, reason);
   }
 
   /** Fails with the first errors, if there are any. */
@@ -58,8 +60,13 @@ final class Report {
   }
 
   private static String list(List<String> errors) {
-    return errors.stream().limit(ERRORS_MAX).map(each -> "\n  " + printable(each)).collect(Collectors.joining())
-        + (errors.size() > ERRORS_MAX ? "\n  and %d more".formatted(errors.size() - ERRORS_MAX) : "");
+    return errors.stream()
+            .limit(ERRORS_MAX)
+            .map(each -> "\n  " + printable(each))
+            .collect(Collectors.joining())
+        + (errors.size() > ERRORS_MAX
+            ? "\n  and %d more".formatted(errors.size() - ERRORS_MAX)
+            : "");
   }
 
   static String printable(String text) {
@@ -76,13 +83,17 @@ final class Report {
   void preview() {
     plan.notes().forEach(note -> output.warning(printable(note)));
     if (output.isJson()) {
-      plan.changes().forEach(change ->
-          change.losses().forEach(loss -> output.note(action(change) + ": " + loss)));
+      plan.changes()
+          .forEach(
+              change -> change.losses().forEach(loss -> output.note(action(change) + ": " + loss)));
       return;
     }
     Map<List<Object>, List<Change>> byResource = new LinkedHashMap<>();
-    plan.changes().forEach(each ->
-        byResource.computeIfAbsent(List.of(each.kind(), each.name()), _ -> new ArrayList<>()).add(each));
+    plan.changes()
+        .forEach(each ->
+            byResource
+                .computeIfAbsent(List.of(each.kind(), each.name()), _ -> new ArrayList<>())
+                .add(each));
     List<String> lines = new ArrayList<>();
     for (List<Change> changes : byResource.values()) {
       Change first = changes.getFirst();
@@ -123,7 +134,10 @@ final class Report {
   /** Fails with the failures of the changes, if there are any. */
   void requireSuccess() {
     List<CliException> all =
-        plan.changes().stream().flatMap(each -> Stream.ofNullable(failures.get(each))).distinct().toList();
+        plan.changes().stream()
+            .flatMap(each -> Stream.ofNullable(failures.get(each)))
+            .distinct()
+            .toList();
     if (!all.isEmpty()) {
       int exitCode = all.getFirst().exitCode();
       throw new CliException(
@@ -157,7 +171,9 @@ final class Report {
               .put("name", change.name())
               .putPOJO("details", change.details())
               .putPOJO("losses", change.losses())
-              .put("result", failure != null ? "failed" : sent.contains(change) ? "applied" : "planned");
+              .put(
+                  "result",
+                  failure != null ? "failed" : sent.contains(change) ? "applied" : "planned");
       if (failure != null) {
         entry.put("error", failure.getMessage());
       }

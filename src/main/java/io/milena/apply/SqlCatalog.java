@@ -23,7 +23,8 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the SQL servers of a service have stored. It is read from their topic, so no server must run.
+ * What the SQL servers of a service have stored. It is read from their topic, so no server must
+ * run.
  *
  * @param entries the JSON values by their keys, such as {@code source/ORDERS}
  */
@@ -50,7 +51,8 @@ record SqlCatalog(Map<String, JsonNode> entries) {
           partition,
           consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L),
           consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L),
-          record -> values.put(record.key() == null ? "" : Utils.utf8(record.key()), record.value()));
+          record ->
+              values.put(record.key() == null ? "" : Utils.utf8(record.key()), record.value()));
     }
     Map<String, JsonNode> entries = new TreeMap<>();
     values.forEach((key, value) -> {
@@ -59,7 +61,8 @@ record SqlCatalog(Map<String, JsonNode> entries) {
           entries.put(key, JSON.readTree(value));
         }
       } catch (IOException unreadable) {
-        throw Failures.failed("read the entry %s of topic %s".formatted(key, partition.topic()), unreadable);
+        throw Failures.failed(
+            "read the entry %s of topic %s".formatted(key, partition.topic()), unreadable);
       }
     });
     return new SqlCatalog(entries);
@@ -71,23 +74,30 @@ record SqlCatalog(Map<String, JsonNode> entries) {
         entry
             .findValues("topic")
             .forEach(topic ->
-                cluster.uses().putIfAbsent(topic.asText(), "the SQL %s uses it".formatted(key.replace('/', ' ')))));
+                cluster
+                    .uses()
+                    .putIfAbsent(
+                        topic.asText(), "the SQL %s uses it".formatted(key.replace('/', ' ')))));
   }
 
   /** Returns the statements that create everything, each after those that it needs. */
   String script() {
     StringBuilder script = new StringBuilder();
-    of("type/").forEach(type ->
-        script.append(
-            "CREATE TYPE `%s` AS %s;\n\n"
-                .formatted(type.path("name").asText().replace("`", "``"), type.path("type").asText())));
+    of("type/")
+        .forEach(type ->
+            script.append(
+                "CREATE TYPE `%s` AS %s;\n\n"
+                    .formatted(
+                        type.path("name").asText().replace("`", "``"),
+                        type.path("type").asText())));
     // A statement that has created both a source and its query appears once.
     Map<String, JsonNode> byStatement = new LinkedHashMap<>();
     Stream.concat(of("source/"), of("query/"))
         .forEach(entry -> byStatement.put(entry.path("statement").asText(), entry));
     Map<String, String> settings = Map.of();
     for (String statement :
-        Dependencies.sorted(byStatement.keySet(), each -> needs(requireNonNull(byStatement.get(each))))) {
+        Dependencies.sorted(
+            byStatement.keySet(), each -> needs(requireNonNull(byStatement.get(each))))) {
       JsonNode properties = requireNonNull(byStatement.get(statement)).path("properties");
       if (properties.isObject()) {
         settings = appendSettings(script, settings, properties);

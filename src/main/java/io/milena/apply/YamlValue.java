@@ -51,7 +51,8 @@ record YamlValue(Path file, int line, String key, Node node) {
           "%s:%d: this is not valid YAML (%s): check the indentation, and quote values with special characters, such as '*'"
               .formatted(file, invalid.getProblemMark().getLine() + 1, invalid.getProblem()));
     } catch (YAMLException invalid) {
-      throw CliException.usage("%s: this is not valid YAML: %s".formatted(file, invalid.getMessage()));
+      throw CliException.usage(
+          "%s: this is not valid YAML: %s".formatted(file, invalid.getMessage()));
     }
     return documents.stream().filter(each -> !each.isEmpty()).toList();
   }
@@ -72,7 +73,11 @@ record YamlValue(Path file, int line, String key, Node node) {
   <T> T checked(Supplier<T> check) {
     try {
       return check.get();
-    } catch (CliException | InputException | RegistryException | KafkaException | IllegalArgumentException e) {
+    } catch (CliException
+        | InputException
+        | RegistryException
+        | KafkaException
+        | IllegalArgumentException e) {
       throw error(String.valueOf(e.getMessage()));
     }
   }

@@ -2,10 +2,10 @@ package io.milena.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.milena.node.Await;
 import io.milena.cli.Commands;
 import io.milena.cli.ExitCode;
 import io.milena.connect.FileWorker;
+import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,10 +45,14 @@ class ApplyIT {
     String strings = "value.converter = org.apache.kafka.connect.storage.StringConverter\n";
     write(
         files.resolve("pipelines/in.properties"),
-        strings + "connector.class = FileStreamSource\ntopic = lines\nfile = " + directory.resolve("lines"));
+        strings
+            + "connector.class = FileStreamSource\ntopic = lines\nfile = "
+            + directory.resolve("lines"));
     write(
         files.resolve("pipelines/out.properties"),
-        strings + "connector.class = FileStreamSink\ntopics = LOUD\nfile = " + copy
+        strings
+            + "connector.class = FileStreamSink\ntopics = LOUD\nfile = "
+            + copy
             + "\nmilena.unchecked = credential\ncredential = sesame");
     String sql =
         """
@@ -60,7 +64,8 @@ class ApplyIT {
         """;
     try (TestNode started = TestNode.start(directory.resolve("node"));
         FileWorker _ = new FileWorker(directory.resolve("connect"), started.bootstrap());
-        SqlServerProcess server = new SqlServerProcess(directory.resolve("sql-data"), started.bootstrap())) {
+        SqlServerProcess server =
+            new SqlServerProcess(directory.resolve("sql-data"), started.bootstrap())) {
       node = started;
       server.start();
       write(files.resolve("sql/a.sql"), sql + "CREATE STRAEM later;");
@@ -69,20 +74,34 @@ class ApplyIT {
 
       write(files.resolve("sql/a.sql"), sql);
       assertThat(run(ExitCode.OK, "apply " + files))
-          .containsSubsequence("+ topic lines", "+ pipeline in", "+ sql", "+ pipeline out", "applied");
-      Await.until(() -> Files.exists(copy) && Files.readString(copy).equals("ONE\nTWO\n"), "the sink has written");
-      Await.until(() -> run(ExitCode.OK, "connect status -O json").contains("\"out\""), "the worker reports it");
+          .containsSubsequence(
+              "+ topic lines", "+ pipeline in", "+ sql", "+ pipeline out", "applied");
+      Await.until(
+          () -> Files.exists(copy) && Files.readString(copy).equals("ONE\nTWO\n"),
+          "the sink has written");
+      Await.until(
+          () -> run(ExitCode.OK, "connect status -O json").contains("\"out\""),
+          "the worker reports it");
       Path clone = Files.move(files, directory.resolve("clone"));
       assertThat(run(ExitCode.OK, "apply " + clone + " --dry-run")).endsWith("no differences\n");
 
       Path exported = directory.resolve("exported");
       run(ExitCode.OK, "export " + exported);
-      assertThat(exported.resolve("pipelines/out.properties")).content().contains("credential = ${env:OUT_CREDENTIAL}");
-      assertThat(exported.resolve("sql/statements.sql")).content().containsSubsequence("POINT", "STREAM words", "'250'", "STREAM loud");
-      assertThat(run(ExitCode.OK, "apply " + exported + " --prune --dry-run")).endsWith("no differences\n");
+      assertThat(exported.resolve("pipelines/out.properties"))
+          .content()
+          .contains("credential = ${env:OUT_CREDENTIAL}");
+      assertThat(exported.resolve("sql/statements.sql"))
+          .content()
+          .containsSubsequence("POINT", "STREAM words", "'250'", "STREAM loud");
+      assertThat(run(ExitCode.OK, "apply " + exported + " --prune --dry-run"))
+          .endsWith("no differences\n");
 
-      write(clone.resolve("sql/b.sql"), "CREATE STREAM more (a INT) WITH (KAFKA_TOPIC = 'other', VALUE_FORMAT = 'JSON');");
-      write(clone.resolve("pipelines/in.properties"), Files.readString(clone.resolve("pipelines/in.properties")) + "\nbatch.size = 7");
+      write(
+          clone.resolve("sql/b.sql"),
+          "CREATE STREAM more (a INT) WITH (KAFKA_TOPIC = 'other', VALUE_FORMAT = 'JSON');");
+      write(
+          clone.resolve("pipelines/in.properties"),
+          Files.readString(clone.resolve("pipelines/in.properties")) + "\nbatch.size = 7");
       Files.delete(clone.resolve("pipelines/out.properties"));
       assertThat(run(ExitCode.DIFFERENT, "apply " + clone + " --dry-run"))
           .contains("~ pipeline in\n    batch.size: (not set) -> 7\n+ sql Stream MORE\n")

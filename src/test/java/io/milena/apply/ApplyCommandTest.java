@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code apply} and {@code export} against a secured node, without a worker or a SQL server. */
+/**
+ * Tests {@code apply} and {@code export} against a secured node, without a worker or a SQL server.
+ */
 @Timeout(120)
 class ApplyCommandTest {
 
@@ -35,7 +37,9 @@ class ApplyCommandTest {
 
   @BeforeAll
   static void start() {
-    node = TestNode.start(data, Map.of("milena.secure", "true", "listeners", "SASL_SSL://127.0.0.1:0"));
+    node =
+        TestNode.start(
+            data, Map.of("milena.secure", "true", "listeners", "SASL_SSL://127.0.0.1:0"));
   }
 
   @AfterAll
@@ -45,8 +49,11 @@ class ApplyCommandTest {
 
   private static String run(int exitCode, String command, String... more) {
     String line =
-        "%s -b %s --command-config %s".formatted(command, node.bootstrap(), data.resolve("client.properties"));
-    return Commands.run(exitCode, Stream.concat(Stream.of(line.split(" ", -1)), Stream.of(more)).toArray(String[]::new));
+        "%s -b %s --command-config %s"
+            .formatted(command, node.bootstrap(), data.resolve("client.properties"));
+    return Commands.run(
+        exitCode,
+        Stream.concat(Stream.of(line.split(" ", -1)), Stream.of(more)).toArray(String[]::new));
   }
 
   private String apply(int exitCode, String... options) {
@@ -79,15 +86,20 @@ class ApplyCommandTest {
   void exampleIsAppliedAndExported() throws IOException {
     Path example = Path.of("examples/cluster-in-git");
     assertThat(run(DIFFERENT, "apply " + example + " --dry-run"))
-        .contains("+ topic orders\n    partitions: 6\n", "+ acl Allow User:billing Read on topic orders");
-    assertThat(run(USAGE, "apply " + example)).contains("billing.yaml:2: the variable BILLING_PASSWORD is not set");
+        .contains(
+            "+ topic orders\n    partitions: 6\n", "+ acl Allow User:billing Read on topic orders");
+    assertThat(run(USAGE, "apply " + example))
+        .contains("billing.yaml:2: the variable BILLING_PASSWORD is not set");
     assertThat(node.knows("orders")).isFalse();
 
     // This process cannot set a variable.
     Path password = Files.writeString(scratch.resolve("password"), "correct horse\r\n");
     Files.createSymbolicLink(files.resolve("schemas"), example.resolve("schemas").toAbsolutePath());
     for (String name : List.of("topics.yaml", "billing.yaml")) {
-      write(name, Files.readString(example.resolve(name)).replace("env:BILLING_PASSWORD", "file:" + password));
+      write(
+          name,
+          Files.readString(example.resolve(name))
+              .replace("env:BILLING_PASSWORD", "file:" + password));
     }
     assertThat(apply(OK)).endsWith("applied\n");
 
@@ -97,7 +109,9 @@ class ApplyCommandTest {
     assertThat(run(OK, "groups config mailer")).contains("share.retry.backoff.ms=5000");
     assertThat(run(OK, "schemas compatibility orders-value")).isEqualTo("FULL\n");
     assertExportMatches();
-    assertThat(scratch.resolve("exported/users.yaml")).content().contains("${env:BILLING_PASSWORD}");
+    assertThat(scratch.resolve("exported/users.yaml"))
+        .content()
+        .contains("${env:BILLING_PASSWORD}");
     assertThat(run(CONFLICT, "export " + files)).contains("already has files");
 
     Files.writeString(password, "battery staple");
@@ -121,7 +135,9 @@ class ApplyCommandTest {
     assertThat(List.of("added", "dropped", "newcomer")).allMatch(node::knows);
 
     apply(OK, "--prune", "--yes", "--plan", planId(apply(DIFFERENT, "--dry-run", "--prune")));
-    assertThat(run(OK, "topics list --names").lines()).filteredOn(name -> !name.equals("_schemas")).containsExactly("added", "kept");
+    assertThat(run(OK, "topics list --names").lines())
+        .filteredOn(name -> !name.equals("_schemas"))
+        .containsExactly("added", "kept");
     assertThat(apply(OK, "--prune")).isEqualTo("no differences\n");
   }
 
@@ -154,7 +170,9 @@ class ApplyCommandTest {
   void schemasFollowTheirReferencesAndLevels() throws IOException {
     String money = "syntax = \"proto3\"; message Money { int64 cents = 1; %s }";
     write("money.proto", money.formatted(""));
-    write("bill.proto", "syntax = \"proto3\"; import \"money.proto\"; message Bill { Money sum = 1; }");
+    write(
+        "bill.proto",
+        "syntax = \"proto3\"; import \"money.proto\"; message Bill { Money sum = 1; }");
     write("id.avsc", "\"string\"");
     String yaml =
         """
@@ -174,8 +192,12 @@ class ApplyCommandTest {
     write("id.avsc", "{\"type\": \"string\"}");
     assertThat(apply(OK)).contains("the file is version 1 of 'id', but the latest is 2");
 
-    run(OK, "schemas register ../money " + Files.writeString(scratch.resolve("a.proto"), money.formatted("")
-        .replace("}", "string currency = 2; bool paid = 3; }")));
+    run(
+        OK,
+        "schemas register ../money "
+            + Files.writeString(
+                scratch.resolve("a.proto"),
+                money.formatted("").replace("}", "string currency = 2; bool paid = 3; }")));
     assertExportMatches();
     Files.delete(files.resolve("money.proto"));
     Files.delete(files.resolve("bill.proto"));
@@ -194,13 +216,19 @@ class ApplyCommandTest {
         schemas: {first: {file: a.avsc}, second: {file: b.avsc, references: {A: first}}}
         groups: {"late\\e[2J": {config: {share.order: key}}}
         """);
-    assertThat(apply(DIFFERENT, "--dry-run")).contains("+ group late\\u001b[2J", "schema second can be checked only after");
+    assertThat(apply(DIFFERENT, "--dry-run"))
+        .contains("+ group late\\u001b[2J", "schema second can be checked only after");
 
     List<JsonNode> documents =
-        new ObjectMapper().readerFor(JsonNode.class).<JsonNode>readValues(apply(FAILURE, "-O", "json")).readAll();
+        new ObjectMapper()
+            .readerFor(JsonNode.class)
+            .<JsonNode>readValues(apply(FAILURE, "-O", "json"))
+            .readAll();
 
-    assertThat(documents.get(documents.size() - 2).findValuesAsText("result")).containsExactly("applied", "failed", "planned");
-    assertThat(documents.getLast().path("error").asText()).contains("1 of 3 changes were applied", "cannot create schema 'second'");
+    assertThat(documents.get(documents.size() - 2).findValuesAsText("result"))
+        .containsExactly("applied", "failed", "planned");
+    assertThat(documents.getLast().path("error").asText())
+        .contains("1 of 3 changes were applied", "cannot create schema 'second'");
   }
 
   @Test
@@ -220,7 +248,8 @@ class ApplyCommandTest {
 
     run(OK, "topics create anchor");
     write("a.yaml", "topics: {anchor: }\ngroups: {}\nquotas: []");
-    assertThat(apply(OK, "--prune", "--yes")).contains("topic dlq.jobs is not pruned", "- group jobs");
+    assertThat(apply(OK, "--prune", "--yes"))
+        .contains("topic dlq.jobs is not pruned", "- group jobs");
     assertThat(run(OK, "quotas list")).contains("no quotas");
     assertThat(run(OK, "groups config jobs")).contains("only default settings");
     run(OK, "topics delete dlq.jobs");
@@ -231,14 +260,22 @@ class ApplyCommandTest {
     Files.writeString(scratch.resolve("password"), "correct horse");
     String user = "{password: '${file:%s}'}".formatted(scratch.resolve("password"));
     String acl = "{principal: [%s], cluster: true, allow: All}";
-    write("a.yaml", "users: {ci: %1$s, ana: %1$s, ben: %1$s}\nacls: [%2$s]".formatted(user, acl.formatted("'User:ci', 'User:ana', 'User:ben'")));
+    write(
+        "a.yaml",
+        "users: {ci: %1$s, ana: %1$s, ben: %1$s}\nacls: [%2$s]"
+            .formatted(user, acl.formatted("'User:ci', 'User:ana', 'User:ben'")));
     apply(OK);
     // The other tests need the administrator.
-    write("a.yaml", "users: {admin: %1$s, ana: %1$s}\nacls: [%2$s]".formatted(user, acl.formatted("'User:ana'")));
+    write(
+        "a.yaml",
+        "users: {admin: %1$s, ana: %1$s}\nacls: [%2$s]"
+            .formatted(user, acl.formatted("'User:ana'")));
 
     assertThat(run(OK, "apply " + files + " --prune --yes", loginAs("ci", "correct horse")))
         .contains("user ci is not pruned: you are that user", "- user ben");
 
-    assertThat(run(OK, "acls list", loginAs("ci", "correct horse"))).contains("User:ci", "User:ana").doesNotContain("User:ben");
+    assertThat(run(OK, "acls list", loginAs("ci", "correct horse")))
+        .contains("User:ci", "User:ana")
+        .doesNotContain("User:ben");
   }
 }

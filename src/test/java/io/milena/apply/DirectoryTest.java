@@ -82,12 +82,16 @@ class DirectoryTest {
     Files.write(root.resolve("c.yaml"), "groups: {é: }".getBytes(StandardCharsets.ISO_8859_1));
 
     assertThat(failure())
-        .contains("a.yaml:1: partitions", "team/b.yml:1: this topic is already declared at a.yaml:1", "c.yaml is not UTF-8");
+        .contains(
+            "a.yaml:1: partitions",
+            "team/b.yml:1: this topic is already declared at a.yaml:1",
+            "c.yaml is not UTF-8");
   }
 
   @Test
   void readsFilesAsWindowsSavesThem() throws IOException {
-    Files.writeString(root.resolve("a.yaml"), "\ufefftopics:\r\n  a:\r\n", StandardCharsets.UTF_16LE);
+    Files.writeString(
+        root.resolve("a.yaml"), "\ufefftopics:\r\n  a:\r\n", StandardCharsets.UTF_16LE);
     write("b.YAML", "\ufeff# A comment\r\ntopics:\r\n  no:\r\n---\r\n");
 
     assertThat(Directory.read(root).declared().topics()).containsOnlyKeys("a", "no");
@@ -96,7 +100,14 @@ class DirectoryTest {
   @Test
   void noFileIsSkippedSilently() throws IOException {
     List<String> unknown =
-        List.of("topics.json", "b.yaml.txt", "a.sql", "schemas/a.avsc", "pipelines/a.yaml", "pipelines/old/a.properties", "sql/a.ksql");
+        List.of(
+            "topics.json",
+            "b.yaml.txt",
+            "a.sql",
+            "schemas/a.avsc",
+            "pipelines/a.yaml",
+            "pipelines/old/a.properties",
+            "sql/a.ksql");
     for (String name : unknown) {
       write(name, "");
     }
@@ -122,6 +133,8 @@ class DirectoryTest {
       write("pipelines/" + Pipelines.encodedName(name) + ".properties", "");
     }
 
-    assertThat(Directory.read(root).pipelines()).map(PipelineFile::name).containsExactlyInAnyOrderElementsOf(names);
+    assertThat(Directory.read(root).pipelines())
+        .map(PipelineFile::name)
+        .containsExactlyInAnyOrderElementsOf(names);
   }
 }

@@ -80,7 +80,9 @@ final class Model {
         Actual.Settings config =
             type == ConfigResource.Type.TOPIC
                 ? topic.config()
-                : actual.groups().computeIfAbsent(name, _ -> new Actual.Settings(new TreeMap<>(), DEFAULTS));
+                : actual
+                    .groups()
+                    .computeIfAbsent(name, _ -> new Actual.Settings(new TreeMap<>(), DEFAULTS));
         config.own().putAll(set);
         removed.forEach(config.own()::remove);
         actual.groups().values().removeIf(group -> group.own().isEmpty());
@@ -89,7 +91,8 @@ final class Model {
         assertThat(total).isGreaterThan(topic.partitions());
         put(name, topic.id(), total, topic.replicasMax(), topic.config());
       }
-      case Step.SetReplicas(int factor) -> put(name, topic.id(), topic.partitions(), factor, topic.config());
+      case Step.SetReplicas(int factor) ->
+          put(name, topic.id(), topic.partitions(), factor, topic.config());
       case Step.DeleteTopic(Uuid id) -> assertThat(actual.topics().remove(name).id()).isEqualTo(id);
       case Step.SetCompatibility(String level) -> levels.put(name, level);
       case Step.Register(SchemaContent sent) -> {
@@ -98,11 +101,16 @@ final class Model {
                 .map(each ->
                     each.version() > 0
                         ? each
-                        : new SchemaReference(each.name(), each.subject(), actual.subjects().get(each.subject()).version()))
+                        : new SchemaReference(
+                            each.name(),
+                            each.subject(),
+                            actual.subjects().get(each.subject()).version()))
                 .toList();
         Actual.Subject old = actual.subjects().get(name);
         SchemaContent stored = new SchemaContent(sent.type(), sent.text(), pinned, null, null);
-        actual.subjects().put(name, new Actual.Subject(old == null ? 1 : old.version() + 1, stored, "", 0));
+        actual
+            .subjects()
+            .put(name, new Actual.Subject(old == null ? 1 : old.version() + 1, stored, "", 0));
       }
       case Step.DeleteSubject() -> {
         actual.subjects().remove(name);
@@ -120,12 +128,14 @@ final class Model {
         removed.forEach(values::remove);
         actual.quotas().values().removeIf(Map::isEmpty);
       }
-      case Step.ApplyPipeline _, Step.RemovePipeline _, Step.ApplySql _ -> throw new AssertionError(step);
+      case Step.ApplyPipeline _, Step.RemovePipeline _, Step.ApplySql _ ->
+          throw new AssertionError(step);
     }
     actual
         .subjects()
         .replaceAll((subject, old) ->
-            new Actual.Subject(old.version(), old.content(), levels.getOrDefault(subject, "BACKWARD"), 0));
+            new Actual.Subject(
+                old.version(), old.content(), levels.getOrDefault(subject, "BACKWARD"), 0));
   }
 
   private void put(String name, Uuid id, int partitions, int replicas, Actual.Settings config) {

@@ -78,7 +78,9 @@ class PlannerTest {
                   leader.replication.throttled.replicas: '*'
             """);
     Declared same =
-        parse("topics: {a: {config: {retention.ms: 1d, min.cleanable.dirty.ratio: .5, preallocate: true}}}");
+        parse(
+            "topics: {a: {config: {retention.ms: 1d, min.cleanable.dirty.ratio: .5, preallocate:"
+                + " true}}}");
 
     assertThat(lines(cluster.plan(same, true))).isEmpty();
   }
@@ -86,19 +88,32 @@ class PlannerTest {
   @Test
   void partitionsOnlyGrowAndFewerReplicasAreALoss() {
     Model cluster = cluster("topics: {a: {partitions: 3, replication-factor: 2}}");
-    Function<String, Plan> plan = fields -> cluster.plan(parse("topics: {a: {" + fields + "}}"), false);
+    Function<String, Plan> plan =
+        fields -> cluster.plan(parse("topics: {a: {" + fields + "}}"), false);
 
-    assertThat(plan.apply("partitions: 2").errors()).singleElement().asString().startsWith("a.yaml:1: topic 'a' has 3 partitions");
-    assertThat(plan.apply("partitions: 4").changes()).singleElement().matches(Change::isDestructive);
-    assertThat(plan.apply("replication-factor: 1").changes()).singleElement().matches(Change::isDestructive);
-    assertThat(plan.apply("replication-factor: 3").changes()).hasSize(1).noneMatch(Change::isDestructive);
+    assertThat(plan.apply("partitions: 2").errors())
+        .singleElement()
+        .asString()
+        .startsWith("a.yaml:1: topic 'a' has 3 partitions");
+    assertThat(plan.apply("partitions: 4").changes())
+        .singleElement()
+        .matches(Change::isDestructive);
+    assertThat(plan.apply("replication-factor: 1").changes())
+        .singleElement()
+        .matches(Change::isDestructive);
+    assertThat(plan.apply("replication-factor: 3").changes())
+        .hasSize(1)
+        .noneMatch(Change::isDestructive);
   }
 
   @Test
   void filterIsALossOnlyForAQueueThatExists() {
-    Declared filtered = parse("groups: {q: {config: {share.order: key, share.filter: \"key = 'a'\"}}}");
+    Declared filtered =
+        parse("groups: {q: {config: {share.order: key, share.filter: \"key = 'a'\"}}}");
 
-    assertThat(new Model().plan(filtered, false).changes()).hasSize(1).noneMatch(Change::isDestructive);
+    assertThat(new Model().plan(filtered, false).changes())
+        .hasSize(1)
+        .noneMatch(Change::isDestructive);
     assertThat(cluster("groups: {q: {config: {share.order: key}}}").plan(filtered, false).changes())
         .singleElement()
         .matches(Change::isDestructive);
@@ -116,7 +131,8 @@ class PlannerTest {
 
     assertThat(new Model().plan(acls, false).changes())
         .map(change -> change.name() + " " + change.isDestructive())
-        .containsExactly("Deny User:* Read on topic salaries true", "Allow User:* Read on topic * false");
+        .containsExactly(
+            "Deny User:* Read on topic salaries true", "Allow User:* Read on topic * false");
     assertThat(Planner.plan(acls, new Actual(), new Planner.Options(false, false, true)).changes())
         .allMatch(Change::isDestructive);
   }
@@ -168,7 +184,10 @@ class PlannerTest {
 
     assertThat(lines(cluster.plan(parse(ana), true)))
         .containsExactly("delete user 'ben'", "delete acl 'Allow User:ben Read on topic a'");
-    assertThat(lines(cluster.plan(parse(ana + "acls: [{principal: 'User:ana', topic: a, allow: Read}]"), true)))
+    assertThat(
+            lines(
+                cluster.plan(
+                    parse(ana + "acls: [{principal: 'User:ana', topic: a, allow: Read}]"), true)))
         .containsExactly(
             "delete user 'ben'",
             "delete acl 'Allow User:ben Read on topic a'",
@@ -180,7 +199,10 @@ class PlannerTest {
     Model cluster = cluster("topics: {a: , b: }");
 
     for (String files : List.of("topics: {}", "topics: {c: }")) {
-      assertThat(cluster.plan(parse(files), true).errors()).singleElement().asString().contains("would delete every topic");
+      assertThat(cluster.plan(parse(files), true).errors())
+          .singleElement()
+          .asString()
+          .contains("would delete every topic");
     }
   }
 
@@ -214,7 +236,9 @@ class PlannerTest {
     Declared onlyA = parse("topics: {a: }");
     Plan plan = cluster.plan(onlyA, true);
 
-    assertThat(cluster.plan(onlyA, true).id("one")).isEqualTo(plan.id("one")).isNotEqualTo(plan.id("two"));
+    assertThat(cluster.plan(onlyA, true).id("one"))
+        .isEqualTo(plan.id("one"))
+        .isNotEqualTo(plan.id("two"));
     cluster.apply(plan).apply(parse("topics: {b: }"));
     assertThat(cluster.plan(onlyA, true).id("one")).isNotEqualTo(plan.id("one"));
   }

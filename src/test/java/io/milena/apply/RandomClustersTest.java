@@ -39,10 +39,32 @@ class RandomClustersTest {
   /** Names that YAML, a file system or a terminal would misread. */
   private static final List<String> NAMES =
       List.of(
-          "ana", "Ana", "no", "null", "~", "010", "1e3", "<<", "*", "a: b", "- a", "#a", " a ", "'\"",
-          "../../a", "/a", ".", "a\\b", "${env:A}", "!a", "é😀", "\u00a0\u2028\ufeff", "a".repeat(300));
+          "ana",
+          "Ana",
+          "no",
+          "null",
+          "~",
+          "010",
+          "1e3",
+          "<<",
+          "*",
+          "a: b",
+          "- a",
+          "#a",
+          " a ",
+          "'\"",
+          "../../a",
+          "/a",
+          ".",
+          "a\\b",
+          "${env:A}",
+          "!a",
+          "é😀",
+          "\u00a0\u2028\ufeff",
+          "a".repeat(300));
 
-  private static final List<String> CONTROLS = List.of("a\nb", "a\r\n", "\u001b[2J\0", "\u0085", "\ta");
+  private static final List<String> CONTROLS =
+      List.of("a\nb", "a\r\n", "\u001b[2J\0", "\u0085", "\ta");
 
   @TempDir Path directory;
 
@@ -59,15 +81,19 @@ class RandomClustersTest {
         boolean prunes = random.nextBoolean();
         Plan plan = cluster.plan(declared, prunes);
         if (!plan.errors().isEmpty()) {
-          assertThat(plan.errors()).allMatch(error -> error.matches(".*(would delete every|partitions cannot).*"));
+          assertThat(plan.errors())
+              .allMatch(error -> error.matches(".*(would delete every|partitions cannot).*"));
           continue;
         }
-        assertThat(plan.changes()).noneMatch(each -> !prunes && each.action() == Change.Action.DELETE);
+        assertThat(plan.changes())
+            .noneMatch(each -> !prunes && each.action() == Change.Action.DELETE);
         Map<Object, Long> before = assets(cluster.actual);
         cluster.apply(plan.changes().stream().filter(each -> !each.isDestructive()).toList());
         Map<Object, Long> after = assets(cluster.actual);
         before.forEach((asset, amount) ->
-            assertThat(after.get(asset)).as("seed %d: %s", seed, asset).isGreaterThanOrEqualTo(amount));
+            assertThat(after.get(asset))
+                .as("seed %d: %s", seed, asset)
+                .isGreaterThanOrEqualTo(amount));
 
         cluster.apply(cluster.plan(declared, prunes));
         assertThat(cluster.plan(declared, prunes).changes()).as("seed %d", seed).isEmpty();
@@ -79,26 +105,34 @@ class RandomClustersTest {
   /** Returns what must not shrink without a confirmation, independently of the planner's rules. */
   private static Map<Object, Long> assets(Actual cluster) {
     Map<Object, Long> assets = new HashMap<>();
-    cluster.topics().forEach((name, topic) -> {
-      Map<String, String> own = topic.config().own();
-      for (String limit : List.of("retention.ms", "retention.bytes")) {
-        long value = Long.parseLong(own.getOrDefault(limit, "-1"));
-        assets.put(List.of(topic.id(), limit), value < 0 ? Long.MAX_VALUE : value);
-      }
-      assets.put(List.of(topic.id(), own.getOrDefault("cleanup.policy", "delete")), 1L);
-      assets.put(List.of(topic.id(), topic.partitions()), (long) topic.replicasMin());
-    });
-    cluster.subjects().forEach((name, subject) -> assets.put("subject " + name, (long) subject.version()));
+    cluster
+        .topics()
+        .forEach((name, topic) -> {
+          Map<String, String> own = topic.config().own();
+          for (String limit : List.of("retention.ms", "retention.bytes")) {
+            long value = Long.parseLong(own.getOrDefault(limit, "-1"));
+            assets.put(List.of(topic.id(), limit), value < 0 ? Long.MAX_VALUE : value);
+          }
+          assets.put(List.of(topic.id(), own.getOrDefault("cleanup.policy", "delete")), 1L);
+          assets.put(List.of(topic.id(), topic.partitions()), (long) topic.replicasMin());
+        });
+    cluster
+        .subjects()
+        .forEach((name, subject) -> assets.put("subject " + name, (long) subject.version()));
     cluster.users().keySet().forEach(user -> assets.put("user " + user, 1L));
     cluster.acls().forEach(acl -> assets.put(acl, 1L));
-    assets.put("denials", -cluster.acls().stream().filter(acl -> acl.permission() == AclPermissionType.DENY).count());
+    assets.put(
+        "denials",
+        -cluster.acls().stream().filter(acl -> acl.permission() == AclPermissionType.DENY).count());
     return assets;
   }
 
   private static void assertExportMatches(Model cluster, Path root) throws IOException {
     Map<String, String> files = DeclarationWriter.files(Export.of(cluster.actual));
-    assertThat(files.keySet()).allMatch(path -> path.matches("(schemas/)?\\w[\\w.-]*|schemas/-[\\w.-]*"));
-    assertThat(files.keySet().stream().map(path -> path.toLowerCase(Locale.ROOT))).doesNotHaveDuplicates();
+    assertThat(files.keySet())
+        .allMatch(path -> path.matches("(schemas/)?\\w[\\w.-]*|schemas/-[\\w.-]*"));
+    assertThat(files.keySet().stream().map(path -> path.toLowerCase(Locale.ROOT)))
+        .doesNotHaveDuplicates();
     ExportCommand.write(files, root);
 
     Declared read = Directory.read(root).declared();
@@ -123,9 +157,13 @@ class RandomClustersTest {
     List<String> earlier = new ArrayList<>();
     for (String subject : some(NAMES)) {
       List<SchemaReference> references =
-          some(earlier).stream().limit(2).map(each -> new SchemaReference(each, each, any(-1, 1))).toList();
+          some(earlier).stream()
+              .limit(2)
+              .map(each -> new SchemaReference(each, each, any(-1, 1)))
+              .toList();
       SchemaContent content =
-          new SchemaContent(any("AVRO", "JSON", "PROTOBUF"), any("one", "two\r\n"), references, null, null);
+          new SchemaContent(
+              any("AVRO", "JSON", "PROTOBUF"), any("one", "two\r\n"), references, null, null);
       all.schemas().put(subject, new Declared.Schema(content, any(null, "FULL", "NONE"), ""));
       earlier.add(subject);
     }
@@ -144,7 +182,8 @@ class RandomClustersTest {
       all.acls().put(acl, "");
       all.quotas()
           .put(
-              new ClientQuotaEntity(Collections.singletonMap(any("user", "client-id"), any(name, "", null))),
+              new ClientQuotaEntity(
+                  Collections.singletonMap(any("user", "client-id"), any(name, "", null))),
               new Declared.Quota(Map.of(any("a_rate", "b_rate"), any(1.0, 0.0001, 9e18)), ""));
     }
     return all;

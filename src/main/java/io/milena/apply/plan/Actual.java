@@ -70,7 +70,10 @@ public record Actual(
     return found != null
         && found.content().type().equals(schema.type())
         && found.content().text().equals(schema.text())
-        && found.content().references().equals(schema.references().stream().map(this::pinned).toList());
+        && found
+            .content()
+            .references()
+            .equals(schema.references().stream().map(this::pinned).toList());
   }
 
   private SchemaReference pinned(SchemaReference reference) {

@@ -18,17 +18,24 @@ public final class Export {
   /** Returns the declarations, without the internal topics and those that have a use. */
   public static Declared of(Actual actual) {
     Declared all = new Declared();
-    actual.topics().forEach((name, topic) -> {
-      if (!InternalTopics.contains(name, actual) && !actual.uses().containsKey(name)) {
-        Map<String, String> config = new TreeMap<>(topic.config().own());
-        config.keySet().removeIf(Planner::isTransient);
-        Integer replicas = topic.replicasMin() == topic.replicasMax() ? topic.replicasMax() : null;
-        all.topics().put(name, new Declared.Topic(topic.partitions(), replicas, config, ""));
-      }
-    });
-    actual.subjects().forEach((name, subject) ->
-        all.schemas()
-            .put(name, new Declared.Schema(unpinned(subject, actual), subject.compatibility(), "")));
+    actual
+        .topics()
+        .forEach((name, topic) -> {
+          if (!InternalTopics.contains(name, actual) && !actual.uses().containsKey(name)) {
+            Map<String, String> config = new TreeMap<>(topic.config().own());
+            config.keySet().removeIf(Planner::isTransient);
+            Integer replicas =
+                topic.replicasMin() == topic.replicasMax() ? topic.replicasMax() : null;
+            all.topics().put(name, new Declared.Topic(topic.partitions(), replicas, config, ""));
+          }
+        });
+    actual
+        .subjects()
+        .forEach((name, subject) ->
+            all.schemas()
+                .put(
+                    name,
+                    new Declared.Schema(unpinned(subject, actual), subject.compatibility(), "")));
     Set<String> variables = new HashSet<>();
     for (String user : actual.users().keySet()) {
       String variable = variable(user + "_PASSWORD");
@@ -39,10 +46,14 @@ public final class Export {
       all.users().put(user, new Declared.User("${env:" + variable + "}", ""));
     }
     actual.acls().forEach(acl -> all.acls().put(acl, ""));
-    actual.quotas().forEach((entity, values) ->
-        all.quotas().put(entity, new Declared.Quota(new TreeMap<>(values), "")));
-    actual.groups().forEach((name, config) ->
-        all.groups().put(name, new Declared.Group(new TreeMap<>(config.own()), "")));
+    actual
+        .quotas()
+        .forEach((entity, values) ->
+            all.quotas().put(entity, new Declared.Quota(new TreeMap<>(values), "")));
+    actual
+        .groups()
+        .forEach((name, config) ->
+            all.groups().put(name, new Declared.Group(new TreeMap<>(config.own()), "")));
     return all;
   }
 

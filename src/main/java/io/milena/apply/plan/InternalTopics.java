@@ -4,7 +4,9 @@ import io.milena.connect.pipeline.WorkerGroup;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Recognizes the topics in which programs keep their own state. They are not pruned or exported. */
+/**
+ * Recognizes the topics in which programs keep their own state. They are not pruned or exported.
+ */
 public final class InternalTopics {
 
   /** The names that Kafka Streams and SQL give to their topics. */

@@ -120,7 +120,8 @@ public final class Planner {
                   .formatted(isLower ? found.replicasMax() : found.replicasMin(), replicas)),
           isLower
               ? List.of(
-                  "replicas are deleted: first verify the others with 'bin/milena scrub --start --wait'")
+                  "replicas are deleted: first verify the others with 'bin/milena scrub --start"
+                      + " --wait'")
               : List.of(),
           origin,
           new Step.SetReplicas(replicas));
@@ -163,7 +164,14 @@ public final class Planner {
       }
     }
     if (!details.isEmpty()) {
-      add(found == null, kind, name, details, losses, origin, new Step.Configure(type, set, removed));
+      add(
+          found == null,
+          kind,
+          name,
+          details,
+          losses,
+          origin,
+          new Step.Configure(type, set, removed));
     }
   }
 
@@ -231,7 +239,8 @@ public final class Planner {
       }
     }
     if (found != null && details.isEmpty()) {
-      if (actual.isLatest(subject, wanted.content()) || found.declaredVersion() == found.version()) {
+      if (actual.isLatest(subject, wanted.content())
+          || found.declaredVersion() == found.version()) {
         return;
       }
       if (found.declaredVersion() > 0) {
@@ -269,27 +278,39 @@ public final class Planner {
   private void acls() {
     Set<Object> restricted = new HashSet<>();
     actual.acls().forEach(acl -> restricted.add(acl.toBinding().pattern()));
-    declared.acls().forEach((acl, origin) -> {
-      if (actual.acls().contains(acl)) {
-        return;
-      }
-      if (!ResourceOperations.applies(acl.operation(), acl.type())) {
-        plan.errors().add(origin + ": " + ResourceOperations.mismatch(acl.operation(), acl.type()));
-      }
-      if (!acl.host().equals("*") && !IpNetwork.isValid(acl.host())) {
-        plan.errors()
-            .add(
-                "%s: the host '%s' would never match: specify an IP address or a network, such as 10.0.0.0/8"
-                    .formatted(origin, acl.host()));
-      }
-      List<String> losses = List.of();
-      if (acl.permission() == AclPermissionType.DENY) {
-        losses = List.of("clients may lose this access");
-      } else if (options.isOpenWithoutAcls() && !restricted.contains(acl.toBinding().pattern())) {
-        losses = List.of("others may lose the access that allow.everyone.if.no.acl.found gives");
-      }
-      add(true, Kind.ACL, Explanation.describe(acl), List.of(), losses, origin, new Step.AddAcl(acl));
-    });
+    declared
+        .acls()
+        .forEach((acl, origin) -> {
+          if (actual.acls().contains(acl)) {
+            return;
+          }
+          if (!ResourceOperations.applies(acl.operation(), acl.type())) {
+            plan.errors()
+                .add(origin + ": " + ResourceOperations.mismatch(acl.operation(), acl.type()));
+          }
+          if (!acl.host().equals("*") && !IpNetwork.isValid(acl.host())) {
+            plan.errors()
+                .add(
+                    "%s: the host '%s' would never match: specify an IP address or a network, such as 10.0.0.0/8"
+                        .formatted(origin, acl.host()));
+          }
+          List<String> losses = List.of();
+          if (acl.permission() == AclPermissionType.DENY) {
+            losses = List.of("clients may lose this access");
+          } else if (options.isOpenWithoutAcls()
+              && !restricted.contains(acl.toBinding().pattern())) {
+            losses =
+                List.of("others may lose the access that allow.everyone.if.no.acl.found gives");
+          }
+          add(
+              true,
+              Kind.ACL,
+              Explanation.describe(acl),
+              List.of(),
+              losses,
+              origin,
+              new Step.AddAcl(acl));
+        });
   }
 
   private void quota(ClientQuotaEntity entity, Declared.Quota wanted) {
@@ -301,7 +322,10 @@ public final class Planner {
     List<String> details =
         Stream.concat(set.keySet().stream(), removed.stream())
             .map(key ->
-                key + ": " + (found.isEmpty() ? "" : number(found.get(key)) + " -> ") + number(set.get(key)))
+                key
+                    + ": "
+                    + (found.isEmpty() ? "" : number(found.get(key)) + " -> ")
+                    + number(set.get(key)))
             .toList();
     if (!details.isEmpty()) {
       Step step = new Step.SetQuotas(entity, set, removed);

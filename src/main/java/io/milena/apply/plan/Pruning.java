@@ -76,21 +76,23 @@ record Pruning(Declared declared, Actual actual, Plan plan) {
   }
 
   private void topics(Map<String, String> uses) {
-    actual.topics().forEach((name, topic) -> {
-      if (declared.topics().containsKey(name) || InternalTopics.contains(name, actual)) {
-        return;
-      }
-      String use = uses.get(name);
-      if (use != null) {
-        keep(Kind.TOPIC, name, use);
-      } else {
-        delete(
-            Kind.TOPIC,
-            name,
-            "its records and its dead letters are deleted",
-            new Step.DeleteTopic(topic.id()));
-      }
-    });
+    actual
+        .topics()
+        .forEach((name, topic) -> {
+          if (declared.topics().containsKey(name) || InternalTopics.contains(name, actual)) {
+            return;
+          }
+          String use = uses.get(name);
+          if (use != null) {
+            keep(Kind.TOPIC, name, use);
+          } else {
+            delete(
+                Kind.TOPIC,
+                name,
+                "its records and its dead letters are deleted",
+                new Step.DeleteTopic(topic.id()));
+          }
+        });
   }
 
   private void subjects(Map<String, String> uses) {
@@ -132,17 +134,20 @@ record Pruning(Declared declared, Actual actual, Plan plan) {
   /** Returns the principals of the deleted users. */
   private Set<String> users() {
     Set<String> deleted = new HashSet<>();
-    actual.users().forEach((name, mechanisms) -> {
-      if (declared.users().containsKey(name)) {
-        return;
-      }
-      if (actual.caller().contains("User:" + name)) {
-        keep(Kind.USER, name, "you are that user");
-      } else {
-        delete(Kind.USER, name, "its connections and tokens end", new Step.DeleteUser(mechanisms));
-        deleted.add(UserGrants.of(name).entryFilter().principal());
-      }
-    });
+    actual
+        .users()
+        .forEach((name, mechanisms) -> {
+          if (declared.users().containsKey(name)) {
+            return;
+          }
+          if (actual.caller().contains("User:" + name)) {
+            keep(Kind.USER, name, "you are that user");
+          } else {
+            delete(
+                Kind.USER, name, "its connections and tokens end", new Step.DeleteUser(mechanisms));
+            deleted.add(UserGrants.of(name).entryFilter().principal());
+          }
+        });
     return deleted;
   }
 
@@ -172,27 +177,32 @@ record Pruning(Declared declared, Actual actual, Plan plan) {
   }
 
   private void quotas() {
-    actual.quotas().forEach((entity, values) -> {
-      if (!declared.quotas().containsKey(entity)) {
-        delete(
-            Kind.QUOTA,
-            Planner.describe(entity),
-            "its limits are removed",
-            new Step.SetQuotas(entity, Map.of(), values.keySet().stream().sorted().toList()));
-      }
-    });
+    actual
+        .quotas()
+        .forEach((entity, values) -> {
+          if (!declared.quotas().containsKey(entity)) {
+            delete(
+                Kind.QUOTA,
+                Planner.describe(entity),
+                "its limits are removed",
+                new Step.SetQuotas(entity, Map.of(), values.keySet().stream().sorted().toList()));
+          }
+        });
   }
 
   private void groups() {
-    actual.groups().forEach((name, config) -> {
-      if (!declared.groups().containsKey(name) && !config.own().isEmpty()) {
-        List<String> settings = config.own().keySet().stream().sorted().toList();
-        delete(
-            Kind.GROUP,
-            name,
-            "its settings are removed (%s); its offsets remain".formatted(String.join(", ", settings)),
-            new Step.Configure(ConfigResource.Type.GROUP, Map.of(), settings));
-      }
-    });
+    actual
+        .groups()
+        .forEach((name, config) -> {
+          if (!declared.groups().containsKey(name) && !config.own().isEmpty()) {
+            List<String> settings = config.own().keySet().stream().sorted().toList();
+            delete(
+                Kind.GROUP,
+                name,
+                "its settings are removed (%s); its offsets remain"
+                    .formatted(String.join(", ", settings)),
+                new Step.Configure(ConfigResource.Type.GROUP, Map.of(), settings));
+          }
+        });
   }
 }

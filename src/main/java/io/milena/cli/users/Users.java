@@ -57,7 +57,8 @@ public final class Users {
     }
     if (password.length() < SHORT) {
       output.warning(
-          "the password of '%s' has fewer than %d characters and is easy to guess".formatted(user, SHORT));
+          "the password of '%s' has fewer than %d characters and is easy to guess"
+              .formatted(user, SHORT));
     }
     return ScramPasswords.MECHANISMS.stream()
         .<UserScramCredentialAlteration>map(mechanism ->

@@ -78,7 +78,8 @@ public final class Workers {
   }
 
   /** Sends a request to a worker and waits for the response. */
-  public WorkerResponse request(WorkerRequest request) throws ExecutionException, InterruptedException {
+  public WorkerResponse request(WorkerRequest request)
+      throws ExecutionException, InterruptedException {
     String worker = overview().workerForRequests().orElseThrow();
     TopicPartition partition = option.group().requests();
     try (KafkaConsumer<byte[], byte[]> consumer = consumer();

@@ -68,11 +68,14 @@ public final class ScriptFiles {
       client
           .execute("SHOW TYPES")
           .at("/0/types")
-          .forEachEntry((name, type) -> types.put(name, Parser.parseType(type.path("type").asText())));
+          .forEachEntry(
+              (name, type) -> types.put(name, Parser.parseType(type.path("type").asText())));
       for (Script.Entry entry : Script.split(text())) {
         switch (Parser.parse(Script.substitute(entry, variables), types)) {
-          case Statement.Define define -> variables.compute(define.name(), (_, _) -> define.value());
-          case Statement.CreateType create -> types.putIfAbsent(create.name().name(), create.type());
+          case Statement.Define define ->
+              variables.compute(define.name(), (_, _) -> define.value());
+          case Statement.CreateType create ->
+              types.putIfAbsent(create.name().name(), create.type());
           default -> {}
         }
       }
