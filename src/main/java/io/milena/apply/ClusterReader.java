@@ -164,7 +164,7 @@ final class ClusterReader {
     Batches.of(names).forEach(batch -> actual.groups().putAll(configs(Kind.GROUP, batch)));
   }
 
-  /** Reads the latest versions of some subjects, and looks for the declared schemas in them. */
+  /** Reads the latest versions of some subjects, and finds the declared schemas in them. */
   void subjects(Predicate<String> isWanted, Map<String, Declared.Schema> declared) {
     RegistryClient registry = connection.registry();
     List<SubjectsApi.Summary> summaries =

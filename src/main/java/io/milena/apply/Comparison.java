@@ -95,7 +95,7 @@ record Comparison(
     Pipelines.addUses(cluster.actual, connection, group, directory.pipelines());
   }
 
-  /** Whoever provides a password may believe that it replaces one that has leaked. */
+  /** A caller who provides a password may believe that it replaces one that has leaked. */
   private void notePasswords(Actual cluster, Plan plan) {
     long unused =
         directory.passwords().entrySet().stream()

@@ -305,7 +305,7 @@ final class DeclarationReader {
       }
     }
     if (names.isEmpty()) {
-      throw entry.error("this quota applies to nobody: add a key such as user or default-user");
+      throw entry.error("this quota names no client: add a key such as user or default-user");
     }
     Map<String, Double> limits = new TreeMap<>();
     entry

@@ -129,10 +129,10 @@ class ApplyCommandTest {
     assertThat(apply(USAGE)).contains("retention.ms: 259200000 (3d) -> 86400000 (1d)", "add --yes");
     assertThat(node.knows("added")).isFalse();
     String previewed = planId(apply(DIFFERENT, "--dry-run", "--prune"));
-    run(OK, "topics create newcomer");
+    run(OK, "topics create unseen");
     apply(CONFLICT, "--prune", "--yes", "--plan", previewed);
     apply(OK, "--yes");
-    assertThat(List.of("added", "dropped", "newcomer")).allMatch(node::knows);
+    assertThat(List.of("added", "dropped", "unseen")).allMatch(node::knows);
 
     apply(OK, "--prune", "--yes", "--plan", planId(apply(DIFFERENT, "--dry-run", "--prune")));
     assertThat(run(OK, "topics list --names").lines())

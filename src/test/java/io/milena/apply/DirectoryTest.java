@@ -65,7 +65,7 @@ class DirectoryTest {
           acls: [{principal: 'User:a', topic: a, deny: x}] | :1: 'x' is not an operation
           acls: [{principal: 'User:a', cluster: false, allow: All}] | :1: this names no resource
           acls:¶- principal: User:a¶  topic: *             | :3: this is not valid YAML
-          quotas: [{limits: {producer_byte_rate: 1}}]      | :1: this quota applies to nobody
+          quotas: [{limits: {producer_byte_rate: 1}}]      | :1: this quota names no client
           quotas: [{user: a, default-user: true}]          | :1: an entry of quotas needs exactly one of user, default-user
           quotas: [{user: a, limits: {a: 1MB}}]            | :1: a must be a positive number
           """)

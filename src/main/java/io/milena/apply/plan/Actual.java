@@ -16,7 +16,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 
 /**
- * What a cluster has, as far as it was read. The collections are mutable, and are filled by the
+ * A cluster, as far as it was read. The collections are mutable, and are filled by the
  * reader.
  *
  * @param groups the groups that have settings, and the declared ones that exist without any

@@ -27,7 +27,7 @@ public record Change(
    */
   public static final Comparator<Change> ORDER = Comparator.comparingInt(Change::stage);
 
-  /** What happens to a resource. */
+  /** The effect on a resource. */
   public enum Action {
     CREATE,
     UPDATE,

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class Planner {
 
   /**
-   * What a comparison includes and assumes.
+   * The scope and the assumptions of a comparison.
    *
    * @param prunes whether undeclared resources are deleted
    * @param setsPasswords whether existing users get the declared passwords

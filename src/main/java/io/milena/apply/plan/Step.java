@@ -11,7 +11,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a change sends to the cluster. Its text identifies it in a {@linkplain Plan#id plan's ID},
+ * The request that performs a change. Its text identifies it in a {@linkplain Plan#id plan's ID},
  * so it has no secret and no path, and its maps are sorted.
  */
 public sealed interface Step {
