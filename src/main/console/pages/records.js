@@ -108,6 +108,7 @@ function SearchResults({ topic, criteria, query, view, onRestart }) {
       ...search.downloadQuery,
       follow: false,
       stored: true,
+      incomparable: search.incomparable.length ? 'skip' : 'fail', // The page has shown that such records are left out.
       as,
     });
     if (records.some(record => record.transaction))

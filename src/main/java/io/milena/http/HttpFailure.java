@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpFailure extends RuntimeException {
 
+  /** The error code of {@link #incomparable}. */
+  public static final int INCOMPARABLE = 42231;
+
   /** The REST Proxy's {@code error_code} for an authorization failure. */
   public static final int NOT_AUTHORIZED = 40301;
 
@@ -54,6 +57,15 @@ public final class HttpFailure extends RuntimeException {
         41001,
         "offsets %d to %d of %s were deleted before they were read: add gaps=skip to accept the loss"
             .formatted(offset, end - 1, partition));
+  }
+
+  /** Returns the failure of a stream whose filter can neither accept nor reject a record. */
+  public static HttpFailure incomparable(TopicPartition partition, long offset, String reason) {
+    return new HttpFailure(
+        422,
+        INCOMPARABLE,
+        "at offset %d of %s, %s: correct the filter, or add incomparable=skip to omit such records"
+            .formatted(offset, partition, reason));
   }
 
   /** Returns a 503 failure for a client that a {@link SharedBudget} has stopped. */

@@ -284,6 +284,28 @@ class SharedStreamsTest {
   }
 
   @Test
+  void recordThatTheFilterCannotCompareEndsAStreamAndIsNotCommitted() throws Exception {
+    create("mixed", 1);
+    String records =
+        "{'records':[{'value':{'kind':'a','total':9}},{'value':{'kind':'b','total':'n/a'}},{'value':{'kind':'a','total':7}}]}";
+    http.send(
+        "POST", "/topics/mixed", "application/vnd.kafka.json.v2+json", records.replace('\'', '"'));
+    String stream = "/stream?topics=mixed&follow=false&from=earliest&field=total%3E5";
+
+    assertThat(http.get(stream).body())
+        .contains("\"offset\":0", "42231", "at offset 1 of mixed-0", "incomparable=skip")
+        .doesNotContain("\"offset\":2");
+    assertThat(http.get(stream + "&field=kind%3Da").body().lines())
+        .hasSize(2)
+        .noneMatch(line -> line.contains("42231"));
+    assertThat(http.get(stream + "&group=strict").body()).contains("42231");
+    assertThat(http.get(stream + "&group=strict").body()).contains("42231");
+    assertThat(http.get(stream + "&group=strict&incomparable=skip").body())
+        .contains("\"offset\":2")
+        .doesNotContain("42231");
+  }
+
+  @Test
   void deletedOffsetsEndAStreamUnlessItAcceptsTheLoss() throws Exception {
     create("trimmed", 1);
     send("trimmed", 0, 5);

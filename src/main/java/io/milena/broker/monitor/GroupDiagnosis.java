@@ -189,11 +189,11 @@ public record GroupDiagnosis(
         Severity.WARNING,
         group,
         title,
-        "Member %s is alive, but has not committed beyond offset %d, with %s waiting."
+        "Member %s is alive, but has not committed beyond offset %d, and lags by %s."
             .formatted(
                 Objects.requireNonNull(readers.get(position.partition())).name(),
                 position.committed(),
-                Finding.count(led.lag(position.committed()), "record")),
+                Finding.count(led.lag(position.committed()), "offset")),
         "Check that member's log and the record at this offset. To skip the record, stop the"
             + " members and reset the offset.",
         sinceMs);

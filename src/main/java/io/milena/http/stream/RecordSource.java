@@ -498,7 +498,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
           && encoder.sizeBytes() < CHUNK_BYTES
           && (current != null || takeNext())) {
         PartitionReader reading = Objects.requireNonNull(current);
-        if (!reading.cursor.poll(plan.decoding().usesSchemas(), record -> offer(reading, record))) {
+        if (!poll(reading)) {
           putBack();
         } else if (reading.isAtEnd()) {
           reading.cursor.close();
@@ -511,12 +511,34 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
     }
 
+    /** Offers the next buffered record, and returns whether there was one. */
+    private boolean poll(PartitionReader reading) {
+      try {
+        return reading.cursor.poll(plan.decoding().usesSchemas(), record -> offer(reading, record));
+      } catch (HttpFailure failure) {
+        if (failure.code() != HttpFailure.INCOMPARABLE) {
+          throw failure;
+        }
+        gap = failure; // The position stays before the record.
+        return false;
+      }
+    }
+
     /** Adds a record to the output, unless it is beyond the end or the filter rejects it. */
     private void offer(PartitionReader reading, Record record) {
       DecodedRecord decoded = plan.decoding().show(record);
-      if (record.offset() >= reading.end
-          || !plan.query().times().contains(record.timestamp())
-          || !plan.query().filter().accepts(decoded)) {
+      boolean isInRange =
+          record.offset() < reading.end && plan.query().times().contains(record.timestamp());
+      if (!isInRange || !plan.query().filter().accepts(decoded)) {
+        if (isInRange && !plan.skipsIncomparable()) {
+          plan.query()
+              .filter()
+              .undecided(decoded)
+              .ifPresent(field -> {
+                throw HttpFailure.incomparable(
+                    reading.cursor.partition(), record.offset(), field.whyIncomparable());
+              });
+        }
         rejectedBytes += record.sizeInBytes();
         return;
       }

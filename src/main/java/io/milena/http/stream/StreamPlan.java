@@ -29,6 +29,8 @@ import org.apache.kafka.common.Uuid;
  * @param group the group to join and commit for; empty for none
  * @param commitsOnTimer whether records count as processed some time after they were sent
  * @param skipsGaps whether the reader accepts the loss of records that were deleted unread
+ * @param skipsIncomparable whether it accepts the omission of records that its filter cannot
+ *     compare
  * @param sessionTimeoutMs the time after which the group reassigns the partitions if this node
  *     fails
  * @param follow whether to wait for new records; otherwise the stream ends when its partitions, or
@@ -47,6 +49,7 @@ record StreamPlan(
     String group,
     boolean commitsOnTimer,
     boolean skipsGaps,
+    boolean skipsIncomparable,
     int sessionTimeoutMs,
     boolean follow) {
 

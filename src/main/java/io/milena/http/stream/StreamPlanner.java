@@ -103,6 +103,7 @@ final class StreamPlanner {
       throw HttpFailure.badRequest("commit=timer requires a group that the stream joins");
     }
     boolean skipsGaps = exchange.selects("gaps", "skip", "fail");
+    boolean skipsIncomparable = exchange.selects("incomparable", "skip", "fail");
     boolean committedOnly = query.committedOnly();
     boolean resumes = !query.position().isEmpty();
     Map<TopicPartition, Long> resumed = Positions.parse(query.position(), image::topic);
@@ -184,6 +185,7 @@ final class StreamPlanner {
                   group,
                   commitsOnTimer,
                   skipsGaps,
+                  skipsIncomparable,
                   (int)
                       exchange.queryLong(
                           "session.timeout.ms",

@@ -20,7 +20,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.common.header.Header;
@@ -150,13 +152,25 @@ public final class RecordFilter {
    */
   public boolean accepts(DecodedRecord record) {
     try {
-      return matches(record);
+      return matches(record, record::matches);
     } catch (OversizedRecordException _) {
       return true;
     }
   }
 
-  private boolean matches(DecodedRecord record) {
+  /**
+   * Returns the comparison that cannot be applied to a record, if the filter has rejected the
+   * record for no other reason.
+   */
+  public Optional<FieldCondition> undecided(DecodedRecord record) {
+    return fields.stream()
+        .filter(field -> field.isOrdering() && record.isIncomparable(field))
+        .findFirst()
+        .filter(
+            _ -> matches(record, field -> record.matches(field) || record.isIncomparable(field)));
+  }
+
+  private boolean matches(DecodedRecord record, Predicate<FieldCondition> isSatisfied) {
     if (!keys.isEmpty() && !hasKey(record)) {
       return false;
     }
@@ -166,7 +180,7 @@ public final class RecordFilter {
       }
     }
     for (FieldCondition field : fields) {
-      if (!record.matches(field)) {
+      if (!isSatisfied.test(field)) {
         return false;
       }
     }

@@ -85,7 +85,7 @@ class GroupDiagnosisTest {
         .contains(
             "is stalled in orders-0 since 70000",
             "billing-1 at 10.0.0.7",
-            "offset 10, with 1,204 records");
+            "offset 10, and lags by 1,204 offsets");
     assertThat(at(131_000, group(GroupState.STABLE, 1, 11, 131_000))).isEmpty();
   }
 
