@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +37,7 @@ import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -244,7 +246,12 @@ class SqlRecoveryIT {
     client.execute("INSERT INTO in_${sink} VALUES (1)");
     assertThat(rows(client, "SELECT v FROM ${sink}")).containsExactly("[1]");
     server.produce("in_" + sink, null, "{\"v\":2}");
-    Await.until(() -> server.query(sink).path("lag").asLong(-1) == 0, "the record was processed");
+    try (Admin admin = server.admin()) {
+      Await.until(
+          () -> openTransaction(admin, new TopicPartition(sink, 0)).isPresent(),
+          "the row is written");
+    }
+    assertThat(server.query(sink).path("lag").asLong()).as("the lag until the commit").isOne();
     Files.delete(file("lease"));
     String id = server.query(sink).path("id").asText();
     client.execute("PAUSE " + id);
@@ -260,23 +267,82 @@ class SqlRecoveryIT {
         .pollInterval(Duration.ofMillis(500))
         .ignoreException(SqlClient.RejectedException.class)
         .until(() -> rows(client, "SELECT v FROM ${sink}").contains("[2]"));
+    assertThat(server.query(sink).path("queryErrors").isEmpty())
+        .as("the transaction of the checkpoint was committed")
+        .isEqualTo(intervention == Intervention.NONE);
     client.execute("TERMINATE " + id);
     assertThat(numbers(sink)).containsExactly(1, 2);
+  }
+
+  private static Optional<ProducerState> openTransaction(Admin admin, TopicPartition partition)
+      throws Exception {
+    return admin
+        .describeProducers(List.of(partition))
+        .partitionResult(partition)
+        .get()
+        .activeProducers()
+        .stream()
+        .filter(producer -> producer.currentTransactionStartOffset().isPresent())
+        .findAny();
+  }
+
+  /**
+   * A job that is killed during a checkpoint can leave a transaction open under an ID that the
+   * previous checkpoint has committed. This test opens that transaction in the job's place.
+   */
+  @Test
+  void transactionThatReusesAnIdOfTheCheckpointIsAbortedAtTheRestart() throws Exception {
+    SqlClient client = server.client();
+    client.execute(
+        """
+        CREATE STREAM in_reused (v INT) WITH (KAFKA_TOPIC = 'in_reused', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        SET 'commit.interval.ms' = '99999999';
+        CREATE STREAM reused AS SELECT * FROM in_reused\
+        """);
+    TopicPartition sink = new TopicPartition("REUSED", 0);
+    String query = server.query("REUSED").path("id").asText();
+    server.produce("in_reused", null, "{\"v\":1}");
+    try (Admin admin = server.admin()) {
+      Await.until(() -> openTransaction(admin, sink).isPresent(), "the row is written");
+      long producerId = openTransaction(admin, sink).orElseThrow().producerId();
+      client.execute("PAUSE " + query);
+      String id =
+          admin.listTransactions().all().get().stream()
+              .filter(each -> each.producerId() == producerId)
+              .findAny()
+              .orElseThrow()
+              .transactionalId();
+      KafkaProducer<String, String> killed =
+          new KafkaProducer<>(
+              Map.of(
+                  "bootstrap.servers",
+                  server.bootstrap(),
+                  "transactional.id",
+                  id,
+                  "transaction.timeout.ms",
+                  900_000),
+              new StringSerializer(),
+              new StringSerializer());
+      try {
+        killed.initTransactions();
+        killed.beginTransaction();
+        killed.send(new ProducerRecord<>("REUSED", "{\"V\":99}")).get();
+      } finally {
+        killed.close(Duration.ZERO);
+      }
+
+      client.execute("RESUME " + query);
+
+      Await.until(() -> openTransaction(admin, sink).isEmpty(), "the transaction is aborted");
+    }
+    assertThat(numbers("REUSED")).containsExactly(1);
+    assertThat(server.query("REUSED").path("queryErrors")).isEmpty();
   }
 
   private static void intervene(Intervention intervention, TopicPartition partition)
       throws Exception {
     try (Admin admin = server.admin()) {
-      ProducerState open =
-          admin
-              .describeProducers(List.of(partition))
-              .partitionResult(partition)
-              .get()
-              .activeProducers()
-              .stream()
-              .filter(producer -> producer.currentTransactionStartOffset().isPresent())
-              .findAny()
-              .orElseThrow();
+      ProducerState open = openTransaction(admin, partition).orElseThrow();
       switch (intervention) {
         case NONE -> {}
         case FENCE_PRODUCER ->

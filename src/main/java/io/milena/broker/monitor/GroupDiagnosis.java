@@ -176,7 +176,10 @@ public record GroupDiagnosis(
     long sinceMs =
         Math.max(since.getOrDefault(position, 0L), stuck.getFirst().getValue().oldestMs());
     String title = "is stalled in " + position.partition() + andMore(stuck.size());
-    if (position.committed() >= led.lastStableOffset()) {
+    // Many clients commit the offset after their last record, which is that of a marker.
+    if (position.committed() >= led.lastStableOffset()
+        || (position.committed() + 1 == led.lastStableOffset()
+            && led.lastStableOffset() < led.highWatermark())) {
       return finding(
           Severity.WARNING,
           group,

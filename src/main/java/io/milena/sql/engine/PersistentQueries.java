@@ -25,10 +25,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListTransactionsOptions;
-import org.apache.kafka.clients.admin.TransactionListing;
-import org.apache.kafka.clients.admin.TransactionState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -166,30 +162,15 @@ final class PersistentQueries implements AutoCloseable {
         run.checkpoints().delete();
       }
       if (QueryRun.isExactlyOnce(query)) {
-        abortTransactions(query);
+        users
+            .apply(query.owner())
+            .cluster()
+            .abortTransactions(QueryRun.transactionalIdPrefix(query));
       }
       metastore.putPositions(query, null);
     } catch (IOException | StatementException failure) {
       LOG.warn("Cannot clean up after query {}", query.id(), failure);
     }
-  }
-
-  /** An open transaction would block the consumers of the query's topic until its timeout. */
-  private void abortTransactions(StoredQuery query) {
-    Admin admin = users.apply(query.owner()).cluster().admin();
-    List<String> open =
-        StatementException.await(
-                admin
-                    .listTransactions(
-                        new ListTransactionsOptions()
-                            .filterStates(List.of(TransactionState.ONGOING)))
-                    .all(),
-                "list the transactions")
-            .stream()
-            .map(TransactionListing::transactionalId)
-            .filter(id -> id.startsWith(QueryRun.transactionalIdPrefix(query)))
-            .toList();
-    var _ = StatementException.await(admin.fenceProducers(open).all(), "abort the transactions");
   }
 
   private synchronized void supervise() {

@@ -402,7 +402,7 @@ final class QueryRun {
   private void count(JobReport report) throws IOException {
     QueryTotals stored = tally.totals();
     QueryTotals totals = tally.with(report).totals();
-    tally = new Tally(isComplete(report) ? totals.at(report.positions()) : totals, report);
+    tally = new Tally(isComplete(report) ? totals.at(report.committed()) : totals, report);
     if (!tally.totals().equals(stored)) {
       tally.totals().write(checkpoints.totals());
     }
@@ -465,16 +465,21 @@ final class QueryRun {
     Optional<JobReport> current = job().map(RunningJob::report);
     boolean isReading = current.filter(report -> !report.positions().isEmpty()).isPresent();
     QueryTotals totals = current.map(counted::with).orElse(counted).totals();
-    JobReport positions = current.filter(this::isComplete).orElse(JobReport.at(totals.positions()));
+    JobReport read = current.filter(this::isComplete).orElse(JobReport.at(totals.positions()));
+    JobReport committed = JobReport.at(read.committed());
     Long lag = null;
     Long delayMs = null;
     try {
-      if (!positions.positions().isEmpty()) {
+      if (!committed.positions().isEmpty()) {
         // This fails quietly without a permission, whereas a request for offsets logs an error.
         query.topicIds().keySet().forEach(topic -> cluster.require(topic, AclOperation.READ));
-        Map<TopicPartition, Long> ends = cluster.endOffsets(positions.partitions());
-        lag = positions.lag(ends);
-        delayMs = delayMs(positions.behind(ends), cluster);
+        Map<TopicPartition, Long> ends = cluster.endOffsets(committed.partitions());
+        lag = committed.unfetched(ends);
+        delayMs = delayMs(committed.behind(ends), cluster);
+        if (read.unfetched(ends) == 0) {
+          // Whatever their timestamps are, the records were read after the last checkpoint.
+          delayMs = Math.min(delayMs, checkpointAgeMs().orElse(delayMs));
+        }
       }
     } catch (StatementException | KafkaException _) {
       // The query reports the same problem as its failure.

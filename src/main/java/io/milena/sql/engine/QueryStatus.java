@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The health of a persistent query.
  *
- * @param lag the number of offsets that remain to be read, or null if that is unknown
- * @param delayMs the age of the oldest unread record, or null if that is unknown
+ * @param lag the number of offsets whose results are not committed, or null if that is unknown
+ * @param delayMs the age of the oldest of those records, or null if that is unknown
  * @param checkpointAgeMs the age of the newest checkpoint, or null if there is none
  * @param failure the most recent failure since the server started, even if the query has recovered
  */

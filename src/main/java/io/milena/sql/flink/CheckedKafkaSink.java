@@ -34,9 +34,15 @@ import org.jspecify.annotations.Nullable;
  * the same thread, can reuse the transactional ID. The coordinator therefore still has the outcome
  * of any transaction that is missing from the log.
  *
+ * <p>Flink's writer aborts the open transactions of earlier runs, except those with an ID that the
+ * checkpoint lists. A later transaction can have reused that ID, and would hide all further rows
+ * until its timeout (FLINK-40626). This sink therefore aborts every transaction that is still open
+ * after the committer, which Flink restores first, has committed those of the checkpoint.
+ *
  * @param directory the path of the {@link RunDirectory}
+ * @param idPrefix the prefix of the query's transactional IDs
  */
-record CheckedKafkaSink(String jobId, String directory, QuietlyClosingSink sink)
+record CheckedKafkaSink(String jobId, String directory, String idPrefix, QuietlyClosingSink sink)
     implements TwoPhaseCommittingStatefulSink<RowData, KafkaWriterState, KafkaCommittable> {
 
   @Override
@@ -48,8 +54,9 @@ record CheckedKafkaSink(String jobId, String directory, QuietlyClosingSink sink)
   @Override
   public PrecommittingStatefulSinkWriter<RowData, KafkaWriterState, KafkaCommittable> restoreWriter(
       WriterInitContext context, Collection<KafkaWriterState> state) throws IOException {
-    // A new writer aborts the open transactions, which could be those of a later run.
+    // Without the lease, the open transactions could be those of a later run.
     new RunDirectory(Path.of(directory)).requireLease();
+    JobContext.of(jobId).cluster().abortTransactions(idPrefix);
     return sink.restoreWriter(context, state);
   }
 

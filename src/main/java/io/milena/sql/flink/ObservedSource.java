@@ -126,7 +126,7 @@ record ObservedSource(
       progress.requireNoLoss();
       StreamTimes times = progress.streamTimes(scan.name());
       List<KafkaPartitionSplit> splits = reader.snapshotState(checkpointId);
-      progress.checkpointed(scan.name()).onSnapshot(checkpointId, offsets(splits));
+      progress.onSnapshot(scan.name(), checkpointId, offsets(splits));
       return splits.stream()
           .<KafkaPartitionSplit>map(split -> new TimedSplit(split, times.of(split.getPartition())))
           .toList();
@@ -152,7 +152,7 @@ record ObservedSource(
     @Override
     public void notifyCheckpointComplete(long checkpointId) throws Exception {
       reader.notifyCheckpointComplete(checkpointId);
-      progress.checkpointed(scan.name()).onComplete(checkpointId);
+      progress.onCheckpointComplete(scan.name(), checkpointId);
     }
 
     @Override

@@ -25,17 +25,23 @@ import org.jspecify.annotations.Nullable;
 /** How far the sources of a job have read in this process. This class is thread-safe. */
 public final class Progress {
 
-  private record Reader(String scan, TopicPartition partition) {}
+  private record Reader(String scan, TopicPartition partition) {
+    JobReport.Position at(long offset) {
+      return new JobReport.Position(scan, partition.topic(), partition.partition(), offset);
+    }
+  }
 
   private final Cluster cluster;
   private final Tolerance tolerance;
   private final Map<Reader, Long> positions = new ConcurrentHashMap<>();
+  private final Map<Reader, Long> firstPositions = new ConcurrentHashMap<>();
   private final Map<Reader, Long> lastFetched = new ConcurrentHashMap<>();
   private final Map<Reader, Long> lastEmitted = new ConcurrentHashMap<>();
   private final Map<String, StreamTimes> streamTimes = new ConcurrentHashMap<>();
   private final AtomicLong eventTime = new AtomicLong(JobReport.NONE.eventTime());
   private final Map<String, AtomicLong> closedTimes = new ConcurrentHashMap<>();
   private final Map<String, CheckpointedOffsets> checkpointed = new ConcurrentHashMap<>();
+  private final Map<String, CheckpointedOffsets> committed = new ConcurrentHashMap<>();
   private final AtomicLong fetches = new AtomicLong();
   private final AtomicLong fetched = new AtomicLong();
   private final LongAdder processed = new LongAdder();
@@ -99,6 +105,7 @@ public final class Progress {
             acceptsLoss);
         deleted.add(start - offset);
       }
+      firstPositions.putIfAbsent(new Reader(scan, partition), Math.max(offset, start));
       positions.put(new Reader(scan, partition), Math.max(offset, start));
     });
   }
@@ -168,6 +175,31 @@ public final class Progress {
     eventTime.accumulateAndGet(timestamp, Math::max);
   }
 
+  /**
+   * Records the offsets that a checkpoint has for a scan. They follow the last emitted records, so
+   * the transaction markers that the consumer has passed since then count as committed too.
+   */
+  void onSnapshot(String scan, long checkpointId, Map<TopicPartition, Long> offsets) {
+    checkpointed(scan).onSnapshot(checkpointId, offsets);
+    Map<TopicPartition, Long> passed = new HashMap<>(offsets);
+    passed.replaceAll((partition, offset) -> {
+      Reader reader = new Reader(scan, partition);
+      // A fetch sets the position last, so it must be read first.
+      long position = positions.getOrDefault(reader, offset);
+      return offset > lastFetched.getOrDefault(reader, Long.MIN_VALUE) ? position : offset;
+    });
+    committed(scan).onSnapshot(checkpointId, passed);
+  }
+
+  void onCheckpointComplete(String scan, long checkpointId) {
+    checkpointed(scan).onComplete(checkpointId);
+    committed(scan).onComplete(checkpointId);
+  }
+
+  private CheckpointedOffsets committed(String scan) {
+    return committed.computeIfAbsent(scan, _ -> new CheckpointedOffsets());
+  }
+
   CheckpointedOffsets checkpointed(String scan) {
     return checkpointed.computeIfAbsent(scan, _ -> new CheckpointedOffsets());
   }
@@ -192,16 +224,12 @@ public final class Progress {
   JobReport report(long invalid, long invalidInTables, long late, long errors) {
     // The positions are read first, so that the count includes all records before them.
     List<JobReport.Position> current =
-        positions.entrySet().stream()
-            .map(entry ->
-                new JobReport.Position(
-                    entry.getKey().scan(),
-                    entry.getKey().partition().topic(),
-                    entry.getKey().partition().partition(),
-                    entry.getValue()))
-            .toList();
+        positions.entrySet().stream().map(each -> each.getKey().at(each.getValue())).toList();
     return new JobReport(
         current,
+        firstPositions.entrySet().stream()
+            .map(first -> committedPosition(first.getKey(), first.getValue()))
+            .toList(),
         fetched.get(),
         processed.sum(),
         invalid + deleted.sum(),
@@ -210,6 +238,11 @@ public final class Progress {
         errors,
         eventTime.get(),
         problem);
+  }
+
+  private JobReport.Position committedPosition(Reader reader, long first) {
+    return reader.at(
+        Math.max(first, committed(reader.scan()).newest().getOrDefault(reader.partition(), first)));
   }
 
   /**

@@ -60,6 +60,7 @@ final class TopicSink {
     return new CheckedKafkaSink(
         job.id(),
         runSettings.run().path().toAbsolutePath().toString(),
+        transactions.idPrefix(),
         new QuietlyClosingSink(
             sink.setKafkaProducerConfig(producer)
                 .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)

@@ -24,11 +24,12 @@ public record QueryCollector(Supplier<List<ServiceHealth>> services) implements 
                 + " no server runs it");
     Samples lag =
         new Samples(
-            "milena_sql_query_lag_records", "Offsets that a persistent query has yet to read");
+            "milena_sql_query_lag_records",
+            "Offsets whose results a persistent query has yet to commit");
     Samples delay =
         new Samples(
             "milena_sql_query_lag_seconds",
-            "Age of the oldest record that a persistent query has yet to read");
+            "Age of the oldest record whose results a persistent query has yet to commit");
     Samples skipped =
         new Samples(
             "milena_sql_query_skipped_records",

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * The state of a persistent query, as its server reports it to the nodes.
  *
  * @param state running, starting, paused or error, or {@link #STOPPED}
- * @param lag the number of offsets that remain to be read, or null if that is unknown
- * @param delayMs the age of the oldest unread record, or null if that is unknown
+ * @param lag the number of offsets whose results are not committed, or null if that is unknown
+ * @param delayMs the age of the oldest of those records, or null if that is unknown
  * @param skipped the number of invalid or deleted records since the query was created
  * @param late the number of records that missed the grace period
  * @param errors the number of failed expressions

@@ -18,6 +18,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
   /** For this long after a skipped record, its finding is a warning rather than a note. */
   private static final Duration RECENT = Duration.ofDays(1);
 
+  private static final Duration DELAY_MAX = Duration.ofMinutes(5);
+
   /** Combines the IDs of the stored queries with what the servers report. */
   static ServiceHealth of(String service, int servers, Set<String> ids, List<QueryHealth> reports) {
     Map<String, QueryHealth> queries = new TreeMap<>();
@@ -70,6 +72,15 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                 "Its result is not updated, and retention can delete the records that it has not"
                     + " read.",
                 "Run `RESUME %s` in `bin/milena sql`.".formatted(query.id())));
+      } else if (query.delayMs() instanceof Long delayMs && delayMs > DELAY_MAX.toMillis()) {
+        findings.add(
+            finding(
+                Finding.Severity.WARNING,
+                query,
+                "is behind",
+                "Its result lacks the records of the last %s."
+                    .formatted(Finding.count(Duration.ofMillis(delayMs).toMinutes(), "minute")),
+                "`SHOW QUERIES` in `bin/milena sql` shows whether it is catching up."));
       }
       if (query.hasOldRules()) {
         findings.add(

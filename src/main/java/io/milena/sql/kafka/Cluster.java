@@ -23,9 +23,12 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -165,6 +168,22 @@ public final class Cluster implements AutoCloseable {
           StatementException.await(
               results.get(i), "write to topic '" + records.get(i).topic() + "'");
     }
+  }
+
+  /**
+   * Aborts the open transactions whose IDs have a prefix. They would block the consumers of their
+   * topics until their timeout.
+   */
+  public void abortTransactions(String idPrefix) {
+    ListTransactionsOptions ongoing =
+        new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING));
+    List<String> open =
+        StatementException.await(admin.listTransactions(ongoing).all(), "list the transactions")
+            .stream()
+            .map(TransactionListing::transactionalId)
+            .filter(id -> id.startsWith(idPrefix))
+            .toList();
+    var _ = StatementException.await(admin.fenceProducers(open).all(), "abort the transactions");
   }
 
   /** Returns the names of the topics that the user can see, except Kafka's internal topics. */

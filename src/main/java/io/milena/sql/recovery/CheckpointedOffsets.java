@@ -35,6 +35,11 @@ public final class CheckpointedOffsets {
     }
   }
 
+  /** Returns the offsets of the newest checkpoint, which are empty until this job has one. */
+  public synchronized Map<TopicPartition, Long> newest() {
+    return completed.isEmpty() ? Map.of() : snapshots.getOrDefault(completed.getLast(), Map.of());
+  }
+
   /**
    * Returns the offsets of the oldest retained checkpoint. They are empty while that may belong to
    * an earlier job.

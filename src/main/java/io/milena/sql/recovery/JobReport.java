@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The progress of a job at one moment. The counts begin when the job starts.
  *
  * @param positions the partitions that the sources have begun to read
+ * @param committed the positions before which a checkpoint has committed the results
  * @param fetched the number of records that the sources have fetched
  * @param processed the number of those that they have passed on or skipped
  * @param skipped the number of invalid records, of rows with a NULL group, and of offsets that were
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record JobReport(
     List<Position> positions,
+    List<Position> committed,
     long fetched,
     long processed,
     long skipped,
@@ -46,7 +48,7 @@ public record JobReport(
 
   /** Returns the report of a job that has stopped at some positions. */
   public static JobReport at(List<Position> positions) {
-    return new JobReport(positions, 0, 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
+    return new JobReport(positions, positions, 0, 0, 0, 0, 0, 0, Long.MIN_VALUE, null);
   }
 
   /** Returns the lowest position in each partition that has offsets left before the given ends. */
@@ -74,11 +76,6 @@ public record JobReport(
   public boolean hasFetchedBeyond(Map<TopicPartition, Long> ends) {
     return positions.stream()
         .anyMatch(each -> each.offset() > ends.getOrDefault(each.topicPartition(), 0L));
-  }
-
-  /** Returns the number of offsets before the given end offsets that remain to be processed. */
-  public long lag(Map<TopicPartition, Long> ends) {
-    return unfetched(ends) + Math.max(0, fetched - processed);
   }
 
   /** Returns the number of offsets before the given end offsets that remain to be fetched. */

@@ -14,7 +14,7 @@ import java.util.List;
  * @param late the number of records that missed the grace period
  * @param errors the number of failed expressions
  * @param lastLossMs when one of these numbers last increased, in milliseconds since the epoch, or 0
- * @param positions how far the sources had read when the last job ended
+ * @param positions the positions before which the results were committed
  */
 public record QueryTotals(
     long skipped, long late, long errors, long lastLossMs, List<JobReport.Position> positions) {

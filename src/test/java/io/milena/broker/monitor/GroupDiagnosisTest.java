@@ -20,6 +20,8 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupDiagnosisTest {
 
@@ -120,10 +122,11 @@ class GroupDiagnosisTest {
         .contains("In orders-0, it has yet to read the records of 2 minutes.");
   }
 
-  @Test
-  void anOpenTransactionIsNotTheMembersFault() {
+  @ParameterizedTest
+  @ValueSource(ints = {9, 10})
+  void anOpenTransactionIsNotTheMembersFault(int beforeOrAfterTheLastMarker) {
     led = orders(0, 10, 20);
-    assertThat(at(100_000, group(GroupState.STABLE, 1, 10, 0)))
+    assertThat(at(100_000, group(GroupState.STABLE, 1, beforeOrAfterTheLastMarker, 0)))
         .contains("transaction that began at offset 10")
         .doesNotContain("billing-1");
   }

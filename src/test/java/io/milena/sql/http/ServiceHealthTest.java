@@ -20,13 +20,14 @@ class ServiceHealthTest {
         ServiceHealth.of(
             "default",
             1,
-            Set.of("A", "B", "C", "D", "E", "F"),
+            Set.of("A", "B", "C", "D", "E", "F", "G"),
             List.of(
                 query("A", "running", 0),
                 query("B", "paused", 0),
                 query("C", "error", 0),
                 query("D", "running", NOW_MS),
                 query("E", "running", 1),
+                new QueryHealth("G", "starting", 7L, 360_000L, 0, 0, 0, 0, false),
                 query("TERMINATED", "error", 0)));
 
     assertThat(health.findings(NOW_MS))
@@ -36,7 +37,8 @@ class ServiceHealthTest {
             "WARNING Query B is paused",
             "CRITICAL Query C has failed",
             "WARNING Query D has rejected records",
-            "NOTE Query E has rejected records");
+            "NOTE Query E has rejected records",
+            "WARNING Query G is behind");
   }
 
   @Test
