@@ -189,6 +189,7 @@ final class ClientQueries {
     try {
       JobContext context =
           new JobContext(
+              "select",
               translation,
               request.cluster(),
               tables,
@@ -357,7 +358,7 @@ final class ClientQueries {
     Map<TopicPartition, Long> starts =
         print.fromBeginning() ? Map.of() : cluster.endOffsets(topic.partitions());
     RecordText text = new RecordText(topic.name(), new CachedSchemas(cluster.schemas()));
-    KafkaConsumer<byte[], byte[]> consumer = cluster.consumer(topic.partitions());
+    KafkaConsumer<byte[], byte[]> consumer = cluster.consumer("print", topic.partitions());
     String id = null;
     try {
       id = admit(request.user());

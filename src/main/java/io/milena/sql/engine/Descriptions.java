@@ -209,7 +209,8 @@ record Descriptions(TableCache tables, PersistentQueries persistent) {
     Entities.addFields(
         description, translation.output().columns().subList(0, translation.output().visible()));
     JobContext unused =
-        new JobContext(translation, request.cluster(), tables, Tolerance.of(false), null);
+        new JobContext(
+            "explain", translation, request.cluster(), tables, Tolerance.of(false), null);
     description.put(
         "executionPlan",
         translation.direct() == null

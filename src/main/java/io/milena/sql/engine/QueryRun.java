@@ -208,7 +208,7 @@ final class QueryRun {
             acceptsDowntime,
             Duration.ofMillis(checkpointAgeMs().orElse(0L)));
     return JobPlanner.forTopic(
-        new JobContext(translation, owner.cluster(), tables, tolerance, writers),
+        new JobContext(query.id(), translation, owner.cluster(), tables, tolerance, writers),
         new Offsets(startOffsets(), Map.of()),
         new RunSettings(
             "Milena SQL " + query.id(),

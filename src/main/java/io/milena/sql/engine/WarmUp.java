@@ -55,7 +55,8 @@ public final class WarmUp {
             null,
             null);
     JobContext context =
-        new JobContext(translation, cluster, new TableCache(0), Tolerance.of(false), null);
+        new JobContext(
+            "warm-up", translation, cluster, new TableCache(0), Tolerance.of(false), null);
     var _ = flink.submit(JobPlanner.forClient(context, new Offsets(Map.of(), Map.of())));
   }
 }

@@ -46,6 +46,7 @@ public final class JobContext implements Rejections {
   private static final Map<String, JobContext> RUNNING = new ConcurrentHashMap<>();
 
   private final String id = UUID.randomUUID().toString();
+  private final String name;
   private final Translation translation;
   private final Cluster cluster;
   private final TableCache tables;
@@ -63,14 +64,17 @@ public final class JobContext implements Rejections {
   /**
    * Creates the context of a job that has the permissions of {@code cluster}.
    *
+   * @param name the ID of a persistent query, or the kind of another one, for its client IDs
    * @param writers the queries that lookups wait for, or null if they do not wait
    */
   public JobContext(
+      String name,
       Translation translation,
       Cluster cluster,
       TableCache tables,
       Tolerance tolerance,
       @Nullable TableWriters writers) {
+    this.name = name;
     this.translation = translation;
     this.cluster = cluster;
     this.tables = tables;
@@ -99,6 +103,10 @@ public final class JobContext implements Rejections {
 
   String id() {
     return id;
+  }
+
+  String name() {
+    return name;
   }
 
   /** Returns the threads that have used this context, which include the sources and the sink. */

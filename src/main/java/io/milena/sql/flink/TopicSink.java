@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.format.RowCodec;
-import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.TopicLimits;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
@@ -40,7 +39,7 @@ final class TopicSink {
 
   static Sink<RowData> of(
       Definition definition, ChangeTime changeTime, JobContext job, RunSettings runSettings) {
-    Properties producer = Cluster.producerProperties(job.cluster().settings());
+    Properties producer = job.cluster().producerProperties(job.name());
     producer.put("register.producer.metrics", "false");
     int sizeMax = TopicLimits.of(job.cluster(), definition.topic()).sizeMax();
     producer.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(Math.min(BATCH_SIZE, sizeMax)));

@@ -126,14 +126,13 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
   private Source<RowData, ?, ?> source(TypeInformation<RowData> type) {
     KafkaSourceBuilder<RowData> source =
         KafkaSource.<RowData>builder()
-            .setProperties(Cluster.consumerProperties(job.cluster().settings()))
+            .setProperties(job.cluster().consumerProperties(job.name()))
             .setProperty(
                 ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, Progress.Interceptor.class.getName())
             .setProperty(Progress.Interceptor.JOB, job.id())
             .setProperty(Progress.Interceptor.SCAN, scan.name())
             .setProperty("register.consumer.metrics", "false")
-            .setClientIdPrefix(
-                "milena-sql-%x-%x".formatted(job.id().hashCode(), scan.name().hashCode()))
+            .setClientIdPrefix(Cluster.clientId(job.name() + "-" + scan.name()))
             .setTopics(scan.definition().topic())
             .setStartingOffsets(
                 scan.kind() == Scan.Kind.CHANGELOG

@@ -87,11 +87,11 @@ public final class Cluster implements AutoCloseable {
   public Cluster(Map<String, String> settings, SchemaLookup schemas) {
     this.settings = Map.copyOf(settings);
     this.schemas = schemas;
-    Properties adminProperties = properties(settings);
+    Properties adminProperties = properties("admin");
     adminProperties.put(
         CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
     this.admin = Admin.create(adminProperties);
-    Properties producerProperties = producerProperties(settings);
+    Properties producerProperties = producerProperties("writer");
     producerProperties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
     this.producer =
         new KafkaProducer<>(
@@ -99,21 +99,22 @@ public final class Cluster implements AutoCloseable {
     this.deadLetters = new DeadLetters(this);
   }
 
-  /** Returns the bootstrap servers and the security settings of this user's clients. */
-  public Map<String, String> settings() {
-    return settings;
+  /** Returns the client ID by which operators recognize a query, or another use of a client. */
+  public static String clientId(String use) {
+    return "milena-sql-" + use.replaceAll("[^\\w.-]", "_");
   }
 
-  private static Properties properties(Map<String, String> settings) {
+  private Properties properties(String use) {
     Properties properties = Utils.mkProperties(settings);
+    properties.put(CommonClientConfigs.CLIENT_ID_CONFIG, clientId(use));
     properties.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
     properties.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
     return properties;
   }
 
   /** Returns the settings of a consumer that reads committed records and has no group. */
-  public static Properties consumerProperties(Map<String, String> settings) {
-    Properties consumer = properties(settings);
+  public Properties consumerProperties(String use) {
+    Properties consumer = properties(use);
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -126,8 +127,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Returns the settings of a producer that favors latency and uses little memory. */
-  public static Properties producerProperties(Map<String, String> settings) {
-    Properties producer = properties(settings);
+  public Properties producerProperties(String use) {
+    Properties producer = properties(use);
     producer.put(ProducerConfig.LINGER_MS_CONFIG, "0");
     producer.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(BATCH_SIZE_MAX));
     producer.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.toString(BATCH_SIZE_MAX));
@@ -135,10 +136,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Creates a consumer that is assigned the given partitions. */
-  public KafkaConsumer<byte[], byte[]> consumer(Collection<TopicPartition> partitions) {
+  public KafkaConsumer<byte[], byte[]> consumer(String use, Collection<TopicPartition> partitions) {
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
-            consumerProperties(settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            consumerProperties(use), new ByteArrayDeserializer(), new ByteArrayDeserializer());
     consumer.assign(partitions);
     return consumer;
   }
@@ -371,7 +372,7 @@ public final class Cluster implements AutoCloseable {
             sample.add(record);
           }
         };
-    KafkaConsumer<byte[], byte[]> consumer = consumer(headEnds.keySet());
+    KafkaConsumer<byte[], byte[]> consumer = consumer("sample", headEnds.keySet());
     try {
       // In a compacted topic, the first offsets may have no records.
       Map<Integer, Integer> counts = new HashMap<>();
@@ -399,7 +400,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Returns the lowest timestamp of the next record in some partitions, if one of them has any. */
   public OptionalLong nextTimestamp(Map<TopicPartition, Long> positions) {
-    KafkaConsumer<byte[], byte[]> consumer = consumer(positions.keySet());
+    KafkaConsumer<byte[], byte[]> consumer = consumer("delay", positions.keySet());
     try {
       positions.forEach(consumer::seek);
       Map<TopicPartition, Long> ends = new HashMap<>(positions);

@@ -105,7 +105,7 @@ public final class MaterializedTable implements AutoCloseable {
     this.skipped = new SkippedRecords(cluster.deadLetters(), false, "invalid");
     this.memory = memory;
     this.rowtimeColumn = definition.scannedColumns().indexOf(Column.ROWTIME);
-    this.consumer = cluster.consumer(topic.partitions());
+    this.consumer = cluster.consumer("table-" + definition.name(), topic.partitions());
   }
 
   /** Applies at least the records that were committed before this call. */
