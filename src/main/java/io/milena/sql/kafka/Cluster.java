@@ -1,7 +1,13 @@
 package io.milena.sql.kafka;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.common.budget.RecordLimits;
+import io.milena.network.peer.BlockingPeerConnection;
+import io.milena.network.peer.PrivateClient;
 import io.milena.sql.format.SchemaLookup;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,6 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
@@ -40,6 +47,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
@@ -59,8 +67,8 @@ public final class Cluster implements AutoCloseable {
   /** The size in bytes of a producer's buffer, and of the largest batch that it can send. */
   static final int BATCH_SIZE_MAX = 4 << 20;
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
+  static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   /** How long some nodes may not know a topic that another node has already described. */
   private static final Duration PROPAGATION_TIME = Duration.ofSeconds(5);
@@ -71,6 +79,7 @@ public final class Cluster implements AutoCloseable {
   private static final long SAMPLED_BYTES_MAX = RecordLimits.RECORD_BYTES_MAX / 2;
 
   private final Map<String, String> settings;
+  private final Supplier<PrivateClient> client;
   private final Admin admin;
   private final Producer<byte[], byte[]> producer;
   private final SchemaLookup schemas;
@@ -83,10 +92,14 @@ public final class Cluster implements AutoCloseable {
    * Creates the clients without waiting for the cluster.
    *
    * @param settings the bootstrap servers and the security settings
+   * @param client supplies a client with the user's current credentials
    */
-  public Cluster(Map<String, String> settings, SchemaLookup schemas) {
+  public Cluster(Map<String, String> settings, Supplier<PrivateClient> client) {
     this.settings = Map.copyOf(settings);
-    this.schemas = schemas;
+    this.client = client;
+    this.schemas =
+        new RegistrySchemas(
+            settings.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, ""), client);
     Properties adminProperties = properties("admin");
     adminProperties.put(
         CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
@@ -147,6 +160,26 @@ public final class Cluster implements AutoCloseable {
   /** Closes a consumer without waiting for its pending fetch. */
   public static void close(KafkaConsumer<?, ?> consumer) {
     consumer.close(CloseOptions.timeout(Duration.ZERO));
+  }
+
+  /** Connects to a node for a request that Kafka's clients cannot send. */
+  BlockingPeerConnection connect(Node node) throws IOException {
+    return client
+        .get()
+        .connect(
+            new InetSocketAddress(node.host(), node.port()),
+            (int) TIMEOUT.toMillis(),
+            Integer.MAX_VALUE);
+  }
+
+  Optional<Node> leader(TopicPartition partition) {
+    String name = partition.topic();
+    TopicDescription topic =
+        StatementException.await(
+            requireNonNull(admin.describeTopics(List.of(name)).topicNameValues().get(name)),
+            "describe topic '" + name + "'");
+    return Optional.ofNullable(topic.partitions().get(partition.partition()).leader())
+        .filter(node -> !node.isEmpty());
   }
 
   public Admin admin() {

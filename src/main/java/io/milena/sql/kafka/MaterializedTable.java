@@ -69,6 +69,7 @@ public final class MaterializedTable implements AutoCloseable {
   private final SkippedRecords skipped;
   private final LongConsumer memory;
   private final KafkaConsumer<byte[], byte[]> consumer;
+  private final LogGaps gaps;
   private final Map<List<?>, Row> rows = new LinkedHashMap<>();
   private final List<Index> indexes = new ArrayList<>();
 
@@ -104,6 +105,7 @@ public final class MaterializedTable implements AutoCloseable {
     this.keyColumns = RowCodec.identityIndexes(definition);
     this.skipped = new SkippedRecords(cluster.deadLetters(), false, "invalid");
     this.memory = memory;
+    this.gaps = new LogGaps(cluster);
     this.rowtimeColumn = definition.scannedColumns().indexOf(Column.ROWTIME);
     this.consumer = cluster.consumer("table-" + definition.name(), topic.partitions());
   }
@@ -132,8 +134,6 @@ public final class MaterializedTable implements AutoCloseable {
       List.copyOf(rows.keySet()).forEach(key -> replace(key, null));
       reported.putAll(applied);
       applied.clear();
-      incomplete.clear();
-      pastCompaction.clear();
       consumer.seekToBeginning(consumer.assignment());
       refresh();
     }
@@ -141,8 +141,11 @@ public final class MaterializedTable implements AutoCloseable {
 
   private void apply(ConsumerRecord<byte[], byte[]> record) {
     TopicPartition partition = new TopicPartition(topic, record.partition());
-    if (record.offset() != applied.getOrDefault(partition, 0L)
-        && !pastCompaction.contains(partition)) {
+    if (history != null
+        && record.offset() != applied.getOrDefault(partition, 0L)
+        && !pastCompaction.contains(partition)
+        && !incomplete.contains(partition)
+        && !gaps.isIntactBefore(partition, record.offset())) {
       incomplete.add(partition);
     }
     try {
@@ -187,9 +190,8 @@ public final class MaterializedTable implements AutoCloseable {
   }
 
   /**
-   * Transaction markers leave gaps in the offsets, as compaction does. Once a key appears twice,
-   * the compacted part of the log has ended, so a key without a row had none, unless retention
-   * deleted it.
+   * Once a key appears twice, the compacted part of the log has ended, so a key without a row had
+   * none, unless retention deleted it.
    */
   private void onReplacement(TopicPartition partition) {
     if (pastCompaction.add(partition)
@@ -295,6 +297,7 @@ public final class MaterializedTable implements AutoCloseable {
   @Override
   public synchronized void close() {
     Cluster.close(consumer);
+    gaps.close();
     memory.accept(-bytes);
     bytes = 0;
   }

@@ -56,12 +56,9 @@ final class Users {
         new User(User.OPERATOR, cluster(settings.client(), settings::client), () -> true);
   }
 
-  private Cluster cluster(
+  private static Cluster cluster(
       Map<String, String> properties, Supplier<Map<String, String>> currentCredentials) {
-    return new Cluster(
-        properties,
-        new RegistrySchemas(
-            settings.bootstrap(), () -> Credentials.privateClient(currentCredentials.get())));
+    return new Cluster(properties, () -> Credentials.privateClient(currentCredentials.get()));
   }
 
   User operator() {
