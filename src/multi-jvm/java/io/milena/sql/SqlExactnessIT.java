@@ -9,6 +9,7 @@ import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests on default settings that a value arrives exactly, or its record is rejected visibly. */
 @Tag("sql")
@@ -59,6 +61,9 @@ class SqlExactnessIT {
           .field(
               "at",
               SchemaBuilder.int64().name("io.debezium.time.MicroTimestamp").optional().build())
+          .field(
+              "paid",
+              SchemaBuilder.string().name("io.debezium.time.ZonedTimestamp").optional().build())
           .build();
 
   private final String n = "X" + System.nanoTime();
@@ -115,6 +120,7 @@ class SqlExactnessIT {
                 .put("id", id)
                 .put("amount", new BigDecimal(amount))
                 .put("at", 1_769_853_600_123_456L)
+                .put("paid", "2026-01-31T1%d:00:00.000001+01:00".formatted(id))
                 .put(
                     "fx",
                     new Struct(NUMERIC)
@@ -224,6 +230,31 @@ class SqlExactnessIT {
         .contains("\"keyFormat\":\"AVRO\",\"valueFormat\":\"AVRO\"");
     assertThat(rows(client, "PRINT ${n}_R FROM BEGINNING LIMIT 1").getFirst().replace("\\\"", ""))
         .contains("{id:1}", "10:00:00.123456");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"AVRO", "PROTOBUF", "JSON_SR"})
+  void aTimestampWithATimeZoneKeepsItsType(String format) throws Exception {
+    captureChanges();
+    client.execute(
+        """
+        CREATE TABLE ${n}_R WITH (VALUE_FORMAT = '%s') AS
+        SELECT paid, MAX(TIMESTAMPADD(HOURS, 1, paid)) AS due, MAX(at) AS at, MIN(COALESCE(paid, at)) AS either
+        FROM ${n} WHERE paid < at AND UNIX_TIMESTAMP(paid) > 0 AND paid > '2026-01-31T09:00' GROUP BY paid\
+        """
+            .formatted(format));
+
+    assertThat(rows(client, "SELECT paid, due FROM ${n}_R"))
+        .containsExactly("[\"2026-01-31T10:00:00.000001\",\"2026-01-31T11:00:00.000001\"]");
+    assertThat(client.execute("DESCRIBE ${n}_R").findValuesAsText("sqlType"))
+        .containsExactly("TIMESTAMPTZ", "TIMESTAMPTZ", "TIMESTAMP", "TIMESTAMPTZ");
+    for (String part : List.of("key", "value")) {
+      URI schema =
+          URI.create("%s/subjects/%s_R-%s/versions/latest".formatted(server.nodeUrl(), n, part));
+      assertThat(schema.toURL().openStream())
+          .asString(UTF_8)
+          .contains("io.debezium.time.ZonedTimestamp");
+    }
   }
 
   @Test

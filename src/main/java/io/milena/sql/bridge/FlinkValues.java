@@ -53,7 +53,7 @@ public record FlinkValues(PlanVersion version) implements Serializable {
       case Primitive.DATE -> DataTypes.DATE();
       // Flink's TIME has milliseconds, whatever its precision is.
       case Primitive.TIME -> hasNanos() ? DataTypes.BIGINT() : DataTypes.TIME(precision());
-      case Primitive.TIMESTAMP -> DataTypes.TIMESTAMP(precision());
+      case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> DataTypes.TIMESTAMP(precision());
       case SqlType.Decimal decimal -> DataTypes.DECIMAL(decimal.precision(), decimal.scale());
       case SqlType.ArrayOf array -> DataTypes.ARRAY(external(array.element()));
       case SqlType.MapOf map -> DataTypes.MAP(external(map.key()), external(map.value()));
@@ -118,7 +118,7 @@ public record FlinkValues(PlanVersion version) implements Serializable {
           hasNanos()
               ? (Object) ((LocalTime) value).toNanoOfDay()
               : (Object) ((LocalTime) value).get(ChronoField.MILLI_OF_DAY);
-      case TIMESTAMP ->
+      case TIMESTAMP, TIMESTAMPTZ ->
           hasNanos()
               ? TimestampData.fromInstant((Instant) value)
               : TimestampData.fromEpochMillis(((Instant) value).toEpochMilli());
@@ -173,7 +173,7 @@ public record FlinkValues(PlanVersion version) implements Serializable {
           hasNanos()
               ? LocalTime.ofNanoOfDay((Long) value)
               : LocalTime.MIDNIGHT.with(ChronoField.MILLI_OF_DAY, (Integer) value);
-      case TIMESTAMP -> ((TimestampData) value).toInstant();
+      case TIMESTAMP, TIMESTAMPTZ -> ((TimestampData) value).toInstant();
     };
   }
 
@@ -198,7 +198,7 @@ public record FlinkValues(PlanVersion version) implements Serializable {
           case Primitive.DOUBLE -> row.getDouble(i);
           case Primitive.STRING, Primitive.DECIMAL -> row.getString(i);
           case Primitive.BYTES -> row.getBinary(i);
-          case Primitive.TIMESTAMP -> row.getTimestamp(i, precision());
+          case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> row.getTimestamp(i, precision());
           case SqlType.Decimal decimal -> row.getDecimal(i, decimal.precision(), decimal.scale());
           case SqlType.ArrayOf _ -> row.getArray(i);
           case SqlType.MapOf _ -> row.getMap(i);
@@ -223,7 +223,7 @@ public record FlinkValues(PlanVersion version) implements Serializable {
       case Primitive.DOUBLE -> array.getDouble(i);
       case Primitive.STRING, Primitive.DECIMAL -> array.getString(i);
       case Primitive.BYTES -> array.getBinary(i);
-      case Primitive.TIMESTAMP -> array.getTimestamp(i, precision());
+      case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> array.getTimestamp(i, precision());
       case SqlType.Decimal decimal -> array.getDecimal(i, decimal.precision(), decimal.scale());
       case SqlType.ArrayOf _ -> array.getArray(i);
       case SqlType.MapOf _ -> array.getMap(i);

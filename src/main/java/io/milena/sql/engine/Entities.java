@@ -53,7 +53,9 @@ final class Entities {
 
   private static ObjectNode schema(SqlType type) {
     ObjectNode schema =
-        JsonNodeFactory.instance.objectNode().put("type", type.toString().split("[<(]")[0]);
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("type", type.withoutZones().toString().split("[<(]")[0]);
     switch (type) {
       case SqlType.Struct struct ->
           addFields(

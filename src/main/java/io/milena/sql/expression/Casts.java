@@ -218,9 +218,10 @@ public final class Casts {
       case Primitive.STRING -> explicit && from != Primitive.BYTES;
       case Primitive.BYTES, Primitive.NULL -> false;
       case Primitive.BOOLEAN -> from == Primitive.STRING;
-      case Primitive.TIMESTAMP -> from == Primitive.STRING || from == Primitive.DATE;
+      case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ ->
+          from == Primitive.STRING || from == Primitive.DATE || from.isTimestamp();
       case Primitive.DATE, Primitive.TIME ->
-          from == Primitive.STRING || (explicit && from == Primitive.TIMESTAMP);
+          from == Primitive.STRING || (explicit && from.isTimestamp());
       default -> from == Primitive.STRING || from.isNumeric();
     };
   }
@@ -257,7 +258,7 @@ public final class Casts {
       case Primitive.STRING -> Values.text(from, value);
       case Primitive.BOOLEAN ->
           exact ? parseBoolean((String) value) : "true".equalsIgnoreCase((String) value);
-      case Primitive.TIMESTAMP -> toInstant(value);
+      case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ -> toInstant(value);
       case Primitive.DATE -> LocalDate.ofInstant(toInstant(value), ZoneOffset.UTC);
       case Primitive.TIME ->
           value instanceof String text

@@ -11,12 +11,15 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The rules for combining types. */
 public final class Types {
+
+  /** Each of these types widens to the following ones. */
+  private static final List<SqlType> TIME_POINTS =
+      List.of(Primitive.DATE, Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ);
 
   private Types() {}
 
@@ -32,8 +35,8 @@ public final class Types {
       return b;
     } else if (a.isNumeric() && b.isNumeric()) {
       return commonNumber(a, b);
-    } else if (Set.of(a, b).equals(Set.of(Primitive.DATE, Primitive.TIMESTAMP))) {
-      return Primitive.TIMESTAMP;
+    } else if (TIME_POINTS.contains(a) && TIME_POINTS.contains(b)) {
+      return TIME_POINTS.get(Math.max(TIME_POINTS.indexOf(a), TIME_POINTS.indexOf(b)));
     } else if (a instanceof ArrayOf x && b instanceof ArrayOf y) {
       SqlType element = common(x.element(), y.element());
       return element == null ? null : new ArrayOf(element);
@@ -117,8 +120,8 @@ public final class Types {
     return type instanceof MapOf || type.components().stream().anyMatch(Types::hasMap);
   }
 
-  /** Returns whether the type is DATE, TIME or TIMESTAMP. */
+  /** Returns whether the type is DATE, TIME or a timestamp. */
   public static boolean isTemporal(SqlType type) {
-    return type == Primitive.DATE || type == Primitive.TIME || type == Primitive.TIMESTAMP;
+    return type == Primitive.DATE || type == Primitive.TIME || type.isTimestamp();
   }
 }

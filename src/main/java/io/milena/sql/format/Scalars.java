@@ -68,7 +68,7 @@ final class Scalars {
                 ? date(LocalDate.ofEpochDay(Long.parseLong(text)), text)
                 : inRange(LocalDate.parse(text));
         case Primitive.TIME -> isCount(text) ? timeOfDay(millis(text)) : LocalTime.parse(text);
-        case Primitive.TIMESTAMP ->
+        case Primitive.TIMESTAMP, Primitive.TIMESTAMPTZ ->
             inRange(isCount(text) ? Instant.EPOCH.plus(millis(text)) : timestamp(text));
         case SqlType _ when type.isNumeric() -> exact(number(text), type);
         default -> throw mismatch(text, type);

@@ -86,7 +86,7 @@ public final class SchemaTypes {
     return switch (type.logical()) {
       case Decimal decimal -> decimal(decimal);
       case Temporal temporal -> temporal(temporal);
-      case Logical.Semantic.ZONED_TIMESTAMP -> Primitive.TIMESTAMP;
+      case Logical.Semantic.ZONED_TIMESTAMP -> Primitive.TIMESTAMPTZ;
       case Logical.Semantic.BITS -> Primitive.BYTES;
       case Logical.Semantic _ -> Primitive.STRING;
       case null -> convert(type.shape());
@@ -169,6 +169,7 @@ public final class SchemaTypes {
       case Primitive.DATE -> DataType.of(Temporal.DATE);
       case Primitive.TIME -> DataType.of(new Temporal(Temporal.Kind.TIME, unit));
       case Primitive.TIMESTAMP -> DataType.of(new Temporal(Temporal.Kind.INSTANT, unit));
+      case Primitive.TIMESTAMPTZ -> DataType.of(Logical.Semantic.ZONED_TIMESTAMP);
       case Primitive.DECIMAL -> DataType.of(Decimal.VARIABLE);
       case SqlType.Decimal decimal ->
           DataType.of(new Decimal(decimal.precision(), decimal.scale()));

@@ -119,7 +119,7 @@ interface TypedReader {
       case Number number when to.isNumeric() -> Scalars.exact(Numbers.decimal(number), to);
       case ByteBuffer _ when to == Primitive.BYTES -> value;
       case LocalDate date when to == Primitive.DATE -> Scalars.inRange(date);
-      case Instant time when to == Primitive.TIMESTAMP -> Scalars.inRange(time);
+      case Instant time when to.isTimestamp() -> Scalars.inRange(time);
       case Duration time when to == Primitive.TIME -> Scalars.timeOfDay(time);
       case LocalDate _, Instant _, Duration _
           when to.isNumeric() && from.toStored(value) instanceof Number count ->

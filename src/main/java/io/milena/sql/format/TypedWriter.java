@@ -11,6 +11,7 @@ import io.milena.sql.model.Format;
 import io.milena.sql.model.Names;
 import io.milena.sql.model.SqlType;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -86,6 +87,7 @@ final class TypedWriter {
   private static @Nullable Object toData(@Nullable Object value, SqlType from, SqlType to) {
     return switch (value) {
       case LocalTime time -> Duration.ofNanos(time.toNanoOfDay());
+      case Instant time when to == SqlType.Primitive.TIMESTAMPTZ -> time.toString();
       case List<?> fields
           when from instanceof SqlType.Struct(var own)
               && to instanceof SqlType.Struct(var theirs) -> {
@@ -172,6 +174,7 @@ final class TypedWriter {
           withNamesOf(schema, new SqlType.ArrayOf(MapEntries.entry(map)));
       case SqlType _ when type.isNumeric() && schema == SqlType.Primitive.DECIMAL ->
           Optional.of(type);
+      case SqlType _ when type.isTimestamp() && schema.isTimestamp() -> Optional.of(schema);
       default -> Optional.of(type).filter(schema::equals);
     };
   }

@@ -112,7 +112,7 @@ record Signature(String name, List<Parameter> parameters, String result) {
           && accepts(parts[1], map.value(), variables);
     } else if (pattern.length() > 1) {
       SqlType expected = resolve(pattern, variables);
-      return expected.equals(Types.common(expected, type))
+      return expected.equals(Types.common(expected, type.withoutZones()))
           || (Types.isTemporal(expected) && type == Primitive.STRING);
     }
     SqlType common = common(variables.getOrDefault(pattern, type), type);

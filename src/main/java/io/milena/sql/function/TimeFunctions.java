@@ -1,8 +1,11 @@
 package io.milena.sql.function;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.sql.expression.Arguments;
 import io.milena.sql.expression.InvalidCallException;
 import io.milena.sql.expression.Term;
+import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimePatterns;
 import java.time.Duration;
 import java.time.Instant;
@@ -155,12 +158,20 @@ final class TimeFunctions {
 
   private static void arithmetic(Section s, String suffix, String verb, int sign) {
     String parameters = suffix + "(unit UNIT, amount BIGINT, ";
-    s.strict(
-        "TIMESTAMP" + parameters + "timestamp TIMESTAMP) TIMESTAMP",
+    String signature = "TIMESTAMP" + parameters + "timestamp TIMESTAMP) TIMESTAMP";
+    s.custom(
+        signature,
         verb + " MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS.",
-        a ->
-            Instant.ofEpochMilli(Math.addExact(instant(a, 2).toEpochMilli(), millis(a, sign)))
-                .plusNanos(instant(a, 2).get(ChronoField.NANO_OF_SECOND) % 1_000_000));
+        (call, terms, type) -> {
+          SqlType given = requireNonNull(call.argument(2)).type();
+          return Term.strict(
+              signature,
+              given.isTimestamp() ? given : type,
+              terms,
+              a ->
+                  Instant.ofEpochMilli(Math.addExact(instant(a, 2).toEpochMilli(), millis(a, sign)))
+                      .plusNanos(instant(a, 2).get(ChronoField.NANO_OF_SECOND) % 1_000_000));
+        });
     s.strict(
         "DATE" + parameters + "date DATE) DATE",
         verb + " the whole days of a duration.",

@@ -40,7 +40,9 @@ public sealed interface SqlType extends Serializable {
     /** A {@link java.time.LocalTime} with nanoseconds. */
     TIME,
     /** A {@link java.time.Instant} whose milliseconds fit in a long. */
-    TIMESTAMP
+    TIMESTAMP,
+    /** Like {@link #TIMESTAMP}, but its schema tells a sink that it has a time zone. */
+    TIMESTAMPTZ
   }
 
   /** A {@link java.math.BigDecimal} with exactly this scale and at most this precision. */
@@ -117,6 +119,16 @@ public sealed interface SqlType extends Serializable {
         || this == Primitive.DOUBLE
         || this == Primitive.DECIMAL
         || this instanceof Decimal;
+  }
+
+  /** Returns whether this is TIMESTAMP or TIMESTAMPTZ. */
+  default boolean isTimestamp() {
+    return this == Primitive.TIMESTAMP || this == Primitive.TIMESTAMPTZ;
+  }
+
+  /** Returns this type with TIMESTAMP for each TIMESTAMPTZ, which ksqlDB's clients do not know. */
+  default SqlType withoutZones() {
+    return rewrite(each -> each.isTimestamp() ? Primitive.TIMESTAMP : each);
   }
 
   /** Returns whether the values of this type have an order. Arrays, maps and structs have none. */

@@ -66,7 +66,7 @@ final class ResultWriter implements RowSink {
     ObjectNode header = object().put("queryId", queryId);
     columns.stream().map(Column::name).forEach(header.putArray("columnNames")::add);
     columns.stream()
-        .map(column -> column.type().toString())
+        .map(column -> column.type().withoutZones().toString())
         .forEach(header.putArray("columnTypes")::add);
     if (protocol == Protocol.MESSAGES) {
       header
@@ -74,7 +74,7 @@ final class ResultWriter implements RowSink {
           .put(
               "schema",
               columns.stream()
-                  .map(column -> Names.quote(column.name()) + " " + column.type())
+                  .map(column -> Names.quote(column.name()) + " " + column.type().withoutZones())
                   .collect(joining(", ")));
       if (key != null) {
         key.forEach(header.putArray("keyIndexes")::add);

@@ -122,7 +122,9 @@ final class TypeParser {
   private SqlType named() {
     Identifier name = tokens.anyIdentifier();
     SqlType type = PRIMITIVES.getOrDefault(name.name(), customTypes.get(name.name()));
-    if (type == null) {
+    if (type == null && name.name().equals(Primitive.TIMESTAMPTZ.name())) {
+      return Primitive.TIMESTAMPTZ; // ksqlDB lacks it, so a custom type can have this name.
+    } else if (type == null) {
       Set<String> known = new TreeSet<>(PRIMITIVES.keySet());
       known.addAll(customTypes.keySet());
       throw new SqlException(

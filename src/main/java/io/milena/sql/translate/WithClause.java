@@ -139,7 +139,7 @@ final class WithClause {
     Column column = column(name, columns);
     SqlType type = column.type();
     if (format == null
-        ? type != Primitive.BIGINT && type != Primitive.TIMESTAMP
+        ? type != Primitive.BIGINT && !type.isTimestamp()
         : type != Primitive.STRING) {
       throw error(
           "TIMESTAMP",
