@@ -344,11 +344,86 @@ class SqlExactnessIT {
     assertThat(rows(client, query)).containsExactlyInAnyOrder(expected);
     assertThat(rows(client, query + " EMIT CHANGES LIMIT 2")).containsExactly(expected);
     assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly(expected[0]);
-    assertThat(server.consume(n + "_R-sql-dead-letters"))
+    assertThat(deadLetters("_R"))
         .singleElement()
-        .extracting(ConsumerRecord::value)
         .asString()
-        .contains("\"G\":null");
+        .startsWith("{'G':null} {'G':null,'TS':'1970-01-01T00:00:01.000'")
+        .contains("the column `G` of the table's primary key is NULL", "GROUP BY COALESCE");
+    awaitCounter("_R", "skippedRecords", 1);
+    client.execute(
+        "CREATE TABLE ${n}_ALL AS SELECT COALESCE(g, '') AS g, COUNT(*) FROM ${n}_D GROUP BY"
+            + " COALESCE(g, '')");
+    assertThat(rows(client, "SELECT * FROM ${n}_ALL")).containsExactly("[\"a\",1]", "[\"\",1]");
+  }
+
+  /** Returns the key, the value and the reason of each dead letter of a topic. */
+  private List<String> deadLetters(String suffix) {
+    return server.consume(n + suffix + "-sql-dead-letters").stream()
+        .map(letter ->
+            String.join(
+                    " ",
+                    letter.key(),
+                    letter.value(),
+                    new String(
+                        letter.headers().lastHeader("__streams.errors.message").value(), UTF_8))
+                .replace('"', '\''))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "GROUP BY g",
+        "GROUP BY g, v",
+        "WINDOW TUMBLING (SIZE 1 DAY) GROUP BY g",
+        "WINDOW SESSION (1 DAY) GROUP BY g"
+      })
+  void theGroupNullIsADeadLetterWithEveryKindOfKey(String grouping) throws Exception {
+    produce("{'v':1}");
+    declare("STREAM", "g STRING, v INT");
+    client.properties().put("cache.max.bytes.buffering", "1");
+    client.execute(
+        "CREATE TABLE ${n}_R WITH (VALUE_FORMAT = 'AVRO') AS SELECT g, COUNT(*) AS c FROM ${n}_D "
+            + grouping);
+
+    awaitCounter("_R", "skippedRecords", 1);
+    assertThat(deadLetters("_R"))
+        .singleElement()
+        .asString()
+        .startsWith("{'G':null")
+        .contains("'C':1", "COALESCE");
+  }
+
+  @Test
+  void theDeadLetterOfAGroupHasItsKeyAndNamesTheExpression() throws Exception {
+    produce("{'g':'a','v':6,'w':0}", "{'g':'b','v':0,'w':3}");
+    declare("STREAM", "g STRING, v INT, w INT");
+    client.execute(
+        """
+        CREATE TABLE ${n}_R AS SELECT g, SUM(v) / SUM(w) AS q FROM ${n}_D GROUP BY g HAVING 1 / MAX(v) >= 0\
+        """);
+
+    awaitCounter("_R", "skippedRecords", 2);
+    assertThat(deadLetters("_R"))
+        .containsExactly(
+            "{'G':'a'} {'SUM(V)':6,'SUM(W)':0} the expression SUM(V) / SUM(W) of the column `Q` has"
+                + " failed: / by zero",
+            "{'G':'b'} {'MAX(V)':0} the expression (1 / MAX(V)) >= 0 has failed: / by zero");
+  }
+
+  @Test
+  void theDeadLetterOfAJoinOfTablesHasItsKey() throws Exception {
+    capture(7, "0.00", "1");
+    client.execute(
+        "CREATE TABLE ${n}_R AS SELECT a.id, a.fx / b.amount AS q FROM ${n} a JOIN ${n} b ON a.id ="
+            + " b.id");
+
+    awaitCounter("_R", "skippedRecords", 1);
+    assertThat(deadLetters("_R"))
+        .singleElement()
+        .asString()
+        .contains(
+            "':7} {'A.FX':1,'B.AMOUNT':0.00} the expression A.FX / B.AMOUNT of the column `Q`");
   }
 
   @Test
@@ -380,6 +455,11 @@ class SqlExactnessIT {
     capture(1, "1.00", "1");
     awaitRows("SELECT c, s FROM ${n}_R", "[2,12]");
     awaitCounter("_R", "skippedRecords", 1);
+    assertThat(deadLetters("_R"))
+        .singleElement()
+        .asString()
+        .startsWith(
+            "{'id':1} {'amount':0.00} the expression CAST(10 / AMOUNT AS INTEGER) has failed");
   }
 
   @Test

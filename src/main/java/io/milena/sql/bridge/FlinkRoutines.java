@@ -8,6 +8,7 @@ import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.Routine;
 import io.milena.sql.plan.Translation;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.flink.table.api.DataTypes;
 import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
 import org.apache.flink.table.catalog.DataTypeFactory;
@@ -70,7 +71,9 @@ public final class FlinkRoutines {
   }
 
   private static List<SqlType> inputs(Routine.Scalar routine) {
-    return routine.inputs().stream().map(Slot::type).toList();
+    return Stream.concat(
+            routine.inputs().stream().map(Slot::type), routine.origin().key().components().stream())
+        .toList();
   }
 
   /** Calls a {@link Routine.Scalar}. */

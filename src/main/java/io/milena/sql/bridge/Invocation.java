@@ -24,12 +24,12 @@ final class Invocation {
 
   @Nullable Object call(@Nullable Object[] arguments) {
     List<Slot> inputs = routine.inputs();
-    for (int i = 0; i < arguments.length; i++) {
+    for (int i = 0; i < inputs.size(); i++) {
       frame[inputs.get(i).index()] = flink.fromFlink(inputs.get(i).type(), arguments[i]);
     }
     Object result = routine.evaluator().evaluate(frame);
     if (!errors.isEmpty()) {
-      report();
+      report(arguments);
     }
     return result;
   }
@@ -37,14 +37,22 @@ final class Invocation {
   /**
    * Runs after the evaluation, because an enclosing function would catch the failure of the job.
    */
-  private void report() {
+  private void report(@Nullable Object[] arguments) {
     List<Slot> inputs = routine.inputs();
     Throwable first = errors.getFirst();
     errors.clear();
+    Routine.Origin origin = routine.origin();
+    List<@Nullable Object> key = new ArrayList<>();
+    for (SqlType type : origin.key().components()) {
+      key.add(flink.fromFlink(type, arguments[inputs.size() + key.size()]));
+    }
     rejections.onError(
         first,
-        new SqlType.Struct(
-            inputs.stream().map(slot -> new SqlType.Field(slot.name(), slot.type())).toList()),
-        inputs.stream().map(slot -> frame[slot.index()]).toList());
+        origin.expression(),
+        new ComputedRow(
+            origin.key(),
+            key,
+            origin.inputs(),
+            inputs.stream().map(slot -> frame[slot.index()]).toList()));
   }
 }

@@ -236,12 +236,17 @@ final class ProcessorOperator extends AbstractStreamOperator<RowData>
 
     @Override
     public void onError(Throwable error) {
-      rejections.value.get().onError(error, Types.tuple(inputTypes), inputValues());
+      rejections.value.get().onError(error, "the join condition", rejected());
     }
 
     @Override
     public void onExpired() {
-      rejections.value.get().onExpired(Types.tuple(inputTypes), inputValues());
+      rejections.value.get().onExpired(rejected());
+    }
+
+    private ComputedRow rejected() {
+      return new ComputedRow(
+          Types.tuple(routine.value.keys()), key, Types.tuple(inputTypes), inputValues());
     }
 
     private List<?> inputValues() {

@@ -1,8 +1,6 @@
 package io.milena.sql.bridge;
 
-import io.milena.sql.model.SqlType;
 import java.io.Serializable;
-import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -13,11 +11,15 @@ public interface Rejections {
   @FunctionalInterface
   interface Locator extends Supplier<Rejections>, Serializable {}
 
-  /** Reports that an expression has failed for the given values. It may fail the job. */
-  void onError(Throwable error, SqlType.Struct type, List<?> values);
+  /**
+   * Reports that an expression has failed for a row. It may fail the job.
+   *
+   * @param expression names it, as the subject of a sentence
+   */
+  void onError(Throwable error, String expression, ComputedRow row);
 
   /** Reports a row whose window has expired, although it was not late in its own partition. */
-  void onExpired(SqlType.Struct type, List<?> values);
+  void onExpired(ComputedRow row);
 
   /** Reports a row that is dropped because its group is NULL. */
   void onNullGroup();

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toSet;
 
 import io.milena.schema.payload.InvalidPayloadException;
-import io.milena.sql.expression.Types;
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.format.Defect;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.MaterializedTable;
@@ -188,7 +188,7 @@ record CurrentRowsSource(Scan scan, Rows rows, String jobId)
         return found;
       } catch (InvalidPayloadException unknown) {
         requireNonNull(job)
-            .reject(String.valueOf(unknown.getMessage()), Types.tuple(keys.types()), key);
+            .reject(String.valueOf(unknown.getMessage()), ComputedRow.of(keys.types(), key));
         return List.of();
       }
     }

@@ -2,6 +2,7 @@ package io.milena.sql.flink;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.bridge.Rejections;
@@ -133,7 +134,7 @@ public final class JobContext implements Rejections {
   }
 
   @Override
-  public void onError(Throwable error, SqlType.Struct type, List<?> values) {
+  public void onError(Throwable error, String expression, ComputedRow row) {
     counters.onError(error);
     if (makesErrorsNull()) {
       return;
@@ -141,21 +142,24 @@ public final class JobContext implements Rejections {
     if (translation.mode() == Mode.ONE_SHOT) {
       throw new StatementException(counters.failure().orElseThrow());
     }
-    reject("an expression has failed: " + StatementException.describe(error), type, values);
+    reject(expression + " has failed: " + StatementException.describe(error), row);
   }
 
-  /** Rejects the row that the calling task is processing. The values replace an unknown record. */
-  void reject(String reason, SqlType.Struct type, List<?> values) {
+  /**
+   * Rejects the row that the calling task is processing. It is reported as its record, if that is
+   * known.
+   */
+  void reject(String reason, ComputedRow computed) {
     CurrentRow row = CurrentRow.get();
     if (row.reject()) {
       ConsumerRecord<byte[], byte[]> record = row.record();
-      skipped.add(record == null ? asRecord(type, values) : record, reason);
+      skipped.add(record == null ? asRecord(computed) : record, reason);
     }
   }
 
   @Override
-  public void onExpired(SqlType.Struct type, List<?> values) {
-    late.add(asRecord(type, values), "its window was closed while its partition was idle");
+  public void onExpired(ComputedRow row) {
+    late.add(asRecord(row), "its window was closed while its partition was idle");
   }
 
   @Override
@@ -164,7 +168,7 @@ public final class JobContext implements Rejections {
   }
 
   /** Returns a computed row as a JSON record of the query's sink, or else of its first source. */
-  ConsumerRecord<byte[], byte[]> asRecord(SqlType.Struct type, List<?> values) {
+  ConsumerRecord<byte[], byte[]> asRecord(ComputedRow row) {
     Translation.Sink sink = translation.sink();
     Definition definition =
         sink == null ? translation.scans().getFirst().definition() : sink.definition();
@@ -172,8 +176,12 @@ public final class JobContext implements Rejections {
         definition.topic(),
         -1,
         -1,
-        null,
-        Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT))));
+        row.key().isEmpty() ? null : json(row.key(), row.keyType()),
+        json(row.values(), row.type()));
+  }
+
+  private static byte[] json(List<?> values, SqlType.Struct type) {
+    return Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT)));
   }
 
   /** Notes that the sink has written a row. */

@@ -3,6 +3,7 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.TopicLimits;
@@ -10,6 +11,7 @@ import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Scan;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -137,13 +139,19 @@ final class TopicSink {
     }
 
     private void skip(List<@Nullable Object> values, String reason) {
-      SqlType.Struct type =
-          new SqlType.Struct(
-              definition.writtenColumns().stream()
-                  .map(column -> new SqlType.Field(column.name(), column.type()))
-                  .toList());
+      List<SqlType.Field> fields =
+          definition.writtenColumns().stream()
+              .map(column -> new SqlType.Field(column.name(), column.type()))
+              .toList();
+      int[] key = RowCodec.identityIndexes(definition);
+      ComputedRow row =
+          new ComputedRow(
+              new SqlType.Struct(Arrays.stream(key).mapToObj(fields::get).toList()),
+              RowCodec.select(values, key),
+              new SqlType.Struct(fields),
+              values);
       JobContext context = requireNonNull(job);
-      context.skipped().add(context.asRecord(type, values), reason);
+      context.skipped().add(context.asRecord(row), reason);
     }
 
     private ProducerRecord<byte[], byte[]> checked(ProducerRecord<byte[], byte[]> record) {

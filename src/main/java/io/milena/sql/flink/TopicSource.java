@@ -3,10 +3,10 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.expression.Slot;
-import io.milena.sql.expression.Types;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
@@ -269,7 +269,8 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         return isMet;
       }
       filterError = null;
-      requireNonNull(job).onError(error, Types.tuple(rows.types()), decoded.row());
+      requireNonNull(job)
+          .onError(error, "the WHERE condition", ComputedRow.of(rows.types(), decoded.row()));
       return isMet && requireNonNull(job).makesErrorsNull();
     }
 

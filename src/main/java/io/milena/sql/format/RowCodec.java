@@ -7,6 +7,7 @@ import io.milena.schema.data.InvalidValue;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
+import io.milena.sql.model.Names;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
 import io.milena.sql.plan.Scan;
@@ -153,7 +154,7 @@ public final class RowCodec {
                 ? invalidColumns.values().iterator().next()
                 : "the record has no key, which a table or a window requires");
       }
-      requireCompleteKey(Arrays.asList(row));
+      requireCompleteKey(Arrays.asList(row), "");
     }
     decodeHeaders(record.headers(), row);
     row[rowtimeIndex] = record.timestamp();
@@ -199,9 +200,13 @@ public final class RowCodec {
     return true;
   }
 
-  private void requireCompleteKey(List<?> row) {
-    if (definition.kind() == Definition.Kind.TABLE && select(row, keyIndexes).contains(null)) {
-      throw new InvalidPayloadException("a column of the table's primary key is NULL");
+  private void requireCompleteKey(List<?> row, String remedy) {
+    for (int index : keyIndexes) {
+      if (definition.kind() == Definition.Kind.TABLE && row.get(index) == null) {
+        throw new InvalidPayloadException(
+            "the column %s of the table's primary key is NULL%s"
+                .formatted(Names.quote(definition.writtenColumns().get(index).name()), remedy));
+      }
     }
   }
 
@@ -294,7 +299,9 @@ public final class RowCodec {
    * Like {@link #encode(List, boolean)}, but omits the key columns unless {@code hasKey} is set.
    */
   public ProducerRecord<byte[], byte[]> encode(List<?> row, boolean hasKey, boolean isTombstone) {
-    requireCompleteKey(row);
+    requireCompleteKey(
+        row,
+        ", which a table cannot store: give it a value, as with GROUP BY COALESCE(column, value)");
     byte[] key = keys == null || !hasKey ? null : keys.encode(select(row, keyIndexes));
     Window window = appendedWindow;
     Long timestamp = (Long) row.get(rowtimeIndex);

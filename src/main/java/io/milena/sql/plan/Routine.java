@@ -16,14 +16,25 @@ import java.util.List;
  */
 public sealed interface Routine extends Serializable {
 
-  /** A scalar function. It is called with the values of its inputs. */
-  record Scalar(List<Slot> inputs, SqlType type, Evaluator evaluator, boolean deterministic)
+  /**
+   * What the dead letter says about a row for which a function has failed.
+   *
+   * @param expression the subject of a sentence, such as "the expression 10 / V"
+   * @param inputs a field for each input of the function
+   * @param key a field for each column that identifies the row, if these are known
+   */
+  record Origin(String expression, SqlType.Struct inputs, SqlType.Struct key)
+      implements Serializable {}
+
+  /** A scalar function. It is called with the values of its inputs, and then of the row's key. */
+  record Scalar(
+      List<Slot> inputs, SqlType type, Evaluator evaluator, boolean deterministic, Origin origin)
       implements Routine {
 
     /** Returns the routine that evaluates a term. */
-    public static Scalar of(Term term) {
+    public static Scalar of(Term term, Origin origin) {
       return new Scalar(
-          List.copyOf(term.inputs()), term.type(), term.evaluator(), term.deterministic());
+          List.copyOf(term.inputs()), term.type(), term.evaluator(), term.deterministic(), origin);
     }
   }
 

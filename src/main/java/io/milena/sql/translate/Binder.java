@@ -66,6 +66,10 @@ final class Binder {
     this.explosion = explosion;
   }
 
+  Plan plan() {
+    return plan;
+  }
+
   Scope scope() {
     return scope;
   }
@@ -76,7 +80,13 @@ final class Binder {
   }
 
   Term bind(Expression expression) {
-    return verified(expression.position(), bindPart(expression));
+    return verified(expression.position(), bindWhole(expression));
+  }
+
+  private Term bindWhole(Expression expression) {
+    Term term = bindPart(expression);
+    plan.origins().add(term, expression);
+    return term;
   }
 
   /** Returns a column that {@code *} selects. */
@@ -105,7 +115,9 @@ final class Binder {
   }
 
   private Term bindPart(Expression expression) {
-    return grouped(checked(expression.position(), () -> Casts.storable(build(expression))));
+    Term term = grouped(checked(expression.position(), () -> Casts.storable(build(expression))));
+    plan.origins().addOperand(term, expression);
+    return term;
   }
 
   private Term build(Expression expression) {
@@ -249,7 +261,8 @@ final class Binder {
       Expression operand = operands.get(index);
       return operand instanceof Expression.Lambda
           ? null
-          : bound.computeIfAbsent(index, _ -> binder.bindPart(operand));
+          : bound.computeIfAbsent(
+              index, _ -> binder == Binder.this ? bindPart(operand) : binder.bindWhole(operand));
     }
 
     @Override

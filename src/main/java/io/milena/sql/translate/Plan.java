@@ -54,6 +54,8 @@ final class Plan {
   /** The slots of the scanned columns, by the name of their scan in the SQL. */
   private final Map<String, List<Slot>> scannedSlots = new HashMap<>();
 
+  private final Origins origins = new Origins();
+
   private boolean selectsAll;
   private int slots;
   private int routineNumbers;
@@ -72,6 +74,10 @@ final class Plan {
 
   Mode mode() {
     return mode;
+  }
+
+  Origins origins() {
+    return origins;
   }
 
   boolean isContinuous() {
@@ -250,13 +256,34 @@ final class Plan {
   }
 
   String sql(Term term) {
+    return sql(term, List.of());
+  }
+
+  /**
+   * Returns the SQL for a term whose failure is reported with the key of its row. Flink must need
+   * those columns anyway, or else the state of the query would depend on them.
+   */
+  String sql(Term term, List<Slot> key) {
     Slot slot = term.slot();
-    return slot != null ? sql(slot) : call("EXPRESSION", Routine.Scalar.of(term), term.inputs());
+    if (slot != null) {
+      return sql(slot);
+    }
+    boolean canReject = isContinuous() && version != PlanVersion.V2 && !term.inputs().isEmpty();
+    List<Slot> passed = canReject ? key : List.of();
+    return call(
+        "EXPRESSION",
+        Routine.Scalar.of(term, origins.of(term, passed)),
+        Grouping.concat(term.inputs(), passed));
+  }
+
+  /** Returns the routine that evaluates a term without the key of its row. */
+  Routine.Scalar routine(Term term) {
+    return Routine.Scalar.of(term, origins.of(term, List.of()));
   }
 
   /** Returns the call of a table function that returns the structs of an array as rows. */
   String tableCall(Term rows) {
-    return call("ROWS", new Routine.Table(Routine.Scalar.of(rows)), rows.inputs());
+    return call("ROWS", new Routine.Table(routine(rows)), rows.inputs());
   }
 
   String aggregateCall(Aggregator aggregator, Slot input) {

@@ -4,7 +4,6 @@ import io.milena.sql.expression.Casts;
 import io.milena.sql.expression.Slot;
 import io.milena.sql.expression.Term;
 import io.milena.sql.plan.DirectQuery;
-import io.milena.sql.plan.Routine;
 import io.milena.sql.syntax.Expression;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +18,8 @@ final class PullQueries {
     return new DirectQuery(
         table.slots(),
         where == null ? null : key(table.relation(), where, binder),
-        where == null ? null : Routine.Scalar.of(binder.condition(where)),
-        items.stream().map(item -> Routine.Scalar.of(item.term())).toList());
+        where == null ? null : binder.plan().routine(binder.condition(where)),
+        items.stream().map(item -> binder.plan().routine(item.term())).toList());
   }
 
   private static @Nullable List<Object> key(Relation table, Expression where, Binder binder) {

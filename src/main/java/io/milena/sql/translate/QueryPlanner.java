@@ -132,6 +132,7 @@ final class QueryPlanner {
     Term condition = having == null ? null : binder.condition(having);
     List<Term> order = order(query, items, binder);
     Relation groups = aggregation.apply();
+    groups.stage().identifyBy(groups.identity());
     if (having != null && condition != null) {
       boolean isFinal = query.emit() == Query.Emit.FINAL;
       groups

@@ -74,6 +74,7 @@ final class SelectList {
   }
 
   private void add(Position position, String name, Term term) {
+    binder.plan().origins().addColumn(term, name);
     items.add(new Item(position, name, term));
     taken.add(name);
   }

@@ -65,6 +65,9 @@ final class Source {
     Relation.Time time =
         new Relation.Time(rowtime, streamTime, slot(Column.ROWOFFSET), attribute, 0);
     relation = new Relation(stage, definition.kind(), fields(alias), keys(), bounds(), time);
+    if (kind == Scan.Kind.CHANGELOG) {
+      stage.identifyBy(relation.identity());
+    }
   }
 
   Definition definition() {

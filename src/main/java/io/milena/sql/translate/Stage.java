@@ -15,6 +15,7 @@ final class Stage {
   private final List<String> pendingColumns = new ArrayList<>();
   private final List<Slot> pendingSlots = new ArrayList<>();
   private String query;
+  private List<Slot> key = List.of();
   private boolean isProjection = true;
 
   Stage(Plan plan, String query) {
@@ -35,7 +36,13 @@ final class Stage {
   /** Replaces the SQL with a query that reads {@link #from}. */
   void replace(String outer) {
     query = outer;
+    key = List.of();
     isProjection = false;
+  }
+
+  /** Sets the key with which a failed expression is reported, until the rows are replaced. */
+  void identifyBy(List<Slot> columns) {
+    key = columns;
   }
 
   /** Returns whether the SQL only adds columns to the rows of its scan. */
@@ -53,7 +60,7 @@ final class Stage {
         .anyMatch(input -> pendingSlots.contains(input) || !plan.isColumn(input))) {
       from();
     }
-    Slot added = add(name, term.type(), plan.sql(term));
+    Slot added = add(name, term.type(), plan.sql(term, key));
     if (plan.readsValue(term)) {
       plan.markValue(added);
     }
@@ -69,17 +76,18 @@ final class Stage {
   }
 
   void filter(Term condition) {
-    filter(plan.sql(condition));
+    filter(plan.sql(condition, key));
   }
 
   void filter(String condition) {
-    replace("SELECT * FROM " + from() + " WHERE " + condition);
+    query = "SELECT * FROM " + from() + " WHERE " + condition;
+    isProjection = false;
   }
 
   /** Returns a SELECT of the values of terms, which are named by their position. */
   String select(List<Term> terms) {
     List<String> columns = new ArrayList<>();
-    terms.forEach(term -> columns.add(plan.sql(term) + " AS f" + columns.size()));
+    terms.forEach(term -> columns.add(plan.sql(term, key) + " AS f" + columns.size()));
     return "SELECT " + String.join(", ", columns) + " FROM " + from();
   }
 

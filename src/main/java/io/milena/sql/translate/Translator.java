@@ -358,6 +358,8 @@ public final class Translator {
 
   private String sql(List<Term> terms) {
     terms.forEach(term -> plan.markUsed(term.inputs()));
+    List<@Nullable Slot> selected = terms.stream().map(Term::slot).toList();
+    rows.stage().identifyBy(rows.identity().stream().filter(selected::contains).toList());
     return rows.stage().select(terms) + planned.suffix();
   }
 }
