@@ -229,6 +229,17 @@ public final class ConsumeCommand implements Callable<Integer> {
   @Mixin private Output output = new Output();
   @Mixin private Connection connection = new Connection();
 
+  private final OutputStream destination;
+
+  public ConsumeCommand() {
+    this(new FileOutputStream(FileDescriptor.out));
+  }
+
+  /** Creates a command that prints the records to a stream instead of standard output. */
+  public ConsumeCommand(OutputStream destination) {
+    this.destination = destination;
+  }
+
   @Override
   public Integer call() {
     RecordFormat format = decoding(format());
@@ -238,9 +249,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     CountDownLatch isDone = new CountDownLatch(1);
     // The stream is not closed, because standard output belongs to the process. Each poll flushes
     // it.
-    OutputStream out =
-        new BufferedOutputStream(
-            new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_SIZE_BYTES);
+    OutputStream out = new BufferedOutputStream(destination, OUTPUT_BUFFER_SIZE_BYTES);
     try {
       if (shareGroup == null) {
         read(format, start, out, isDone);

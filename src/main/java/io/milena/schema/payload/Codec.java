@@ -53,13 +53,13 @@ public sealed interface Codec permits AvroCodec, JsonCodec, ProtobufCodec {
    */
   String toJson(byte[] payload);
 
-  /** Converts JSON to a payload. */
+  /** Converts JSON to a payload. A number that a floating-point field would round is rejected. */
   byte[] fromJson(String json);
 
   /**
    * Returns the codec whose JSON is meant for people. Logical types have their {@link
    * ReadableForm}, and an Avro union has no wrapper unless its value would be ambiguous without
-   * one. A number that a floating-point field would round is rejected.
+   * one.
    */
   Codec readable();
 

@@ -35,7 +35,13 @@ final class JsonToAvro {
 
   private final AvroCodec codec;
 
-  private JsonToAvro(Budget budget, AvroCodec codec) {
+  /**
+   * Whether the value is a default of the schema, which means the nearest floating-point number.
+   */
+  private final boolean isDefault;
+
+  private JsonToAvro(Budget budget, AvroCodec codec, boolean isDefault) {
+    this.isDefault = isDefault;
     this.budget = budget;
     this.codec = codec;
   }
@@ -43,7 +49,7 @@ final class JsonToAvro {
   static byte[] convert(AvroCodec codec, JsonNode value, Budget budget) {
     Schema schema = codec.schema();
     if (schema.getType() != Schema.Type.BYTES) {
-      return new JsonToAvro(budget, codec).whole(schema, value, "$");
+      return new JsonToAvro(budget, codec, false).whole(schema, value, "$");
     }
     // Confluent's serializers write top-level bytes without their length.
     DataType type = codec.logicalType(schema);
@@ -129,11 +135,8 @@ final class JsonToAvro {
     }
   }
 
-  /** Avro specifies the nearest value, but readable JSON is written exactly or not at all. */
   private <N extends Number> N floating(N nearest, JsonNode value, String path) {
-    if (codec.isReadable()
-        && value.isNumber()
-        && !Numbers.reproduces(nearest, value.numberValue())) {
+    if (!isDefault && value.isNumber() && !Numbers.reproduces(nearest, value.numberValue())) {
       throw new InvalidPayloadException(
           "%s: %s would be rounded to %s".formatted(path, Excerpts.of(value.asText()), nearest));
     }
@@ -186,9 +189,10 @@ final class JsonToAvro {
             "%s.%s is missing, and has no default".formatted(path, each.name()));
       }
       String field = path + "." + each.name();
-      if (codec.isReadable() && !value.has(each.name())) {
+      if (!value.has(each.name())) {
         // A schema's defaults are always in Avro's encoding.
-        out.writeFixed(new JsonToAvro(budget, codec.standard()).whole(each.schema(), given, field));
+        out.writeFixed(
+            new JsonToAvro(budget, codec.standard(), true).whole(each.schema(), given, field));
       } else {
         write(each.schema(), given, field);
       }
@@ -209,7 +213,8 @@ final class JsonToAvro {
     for (int i = 0; mayBeUnwrapped && i < branches.size() && !budget.isSpent(); i++) {
       try {
         if (codec.logicalType(branches.get(i)) != null || fits(branches.get(i), value)) {
-          byte[] written = new JsonToAvro(budget, codec).whole(branches.get(i), value, path);
+          byte[] written =
+              new JsonToAvro(budget, codec, isDefault).whole(branches.get(i), value, path);
           out.writeIndex(i);
           out.writeFixed(written);
           return;

@@ -11,14 +11,17 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.WireFormat;
+import io.milena.common.notation.Excerpts;
 import io.milena.schema.data.Numbers;
 import io.milena.schema.data.Shape.Primitive;
 import io.milena.schema.type.ExactJson;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -43,11 +46,15 @@ final class ProtobufCheck {
   private static final Pattern WRAPPER =
       Pattern.compile("google\\.protobuf\\.(U?Int..|Float|Double)Value");
 
+  private static final Set<String> TIMES =
+      Set.of("google.protobuf.Timestamp", "google.protobuf.Duration");
+  private static final Pattern FINER_THAN_NANOS = Pattern.compile("\\.\\d{9}0*+[1-9]");
+
   private final TypeRegistry types;
   private final Budget budget;
 
   /** The JSON numbers of floating-point fields. */
-  private final IdentityHashMap<JsonNode, Primitive> floats = new IdentityHashMap<>(0);
+  private final Set<JsonNode> floats = Collections.newSetFromMap(new IdentityHashMap<>(0));
 
   /**
    * @param size the size of the input, in bytes
@@ -151,21 +158,13 @@ final class ProtobufCheck {
 
   /**
    * Checks the JSON form of a message, and returns the text for the library's parser. Numbers may
-   * be quoted there, in which case the JSON parser has not limited their size.
-   *
-   * @param rounds whether a floating-point field takes the nearest value, as Protobuf specifies
+   * be quoted there, in which case the JSON parser has not limited their size. The library would
+   * also round a float, and drop the digits of a time after the ninth.
    */
-  String json(Descriptor type, String text, boolean rounds) {
+  String json(Descriptor type, String text) {
     JsonNode value = JsonPayload.tree(text);
     json(type, value);
-    for (Map.Entry<JsonNode, Primitive> each : floats.entrySet()) {
-      if (!rounds) {
-        var _ = Numbers.convert(each.getKey().numberValue(), each.getValue());
-      }
-    }
-    return floats.keySet().stream().anyMatch(JsonNode::isDouble)
-        ? withSignedZeros(value).toString()
-        : text;
+    return floats.stream().anyMatch(JsonNode::isDouble) ? withSignedZeros(value).toString() : text;
   }
 
   /** The library's parser drops the sign of -0.0, but keeps that of a number that underflows. */
@@ -177,7 +176,7 @@ final class ProtobufCheck {
         array.set(i, withSignedZeros(array.get(i)));
       }
     }
-    return value.isDouble() && floats.containsKey(value)
+    return value.isDouble() && floats.contains(value)
         ? JsonNodeFactory.instance.numberNode(UNDERFLOW)
         : value;
   }
@@ -190,6 +189,11 @@ final class ProtobufCheck {
       json(held, held.getFullName().equals(ANY) || isWrapper(held) ? value.path("value") : value);
     } else if (isWrapper(type)) {
       type.getFields().forEach(each -> json(each, value));
+    } else if (value.isTextual()
+        && TIMES.contains(type.getFullName())
+        && FINER_THAN_NANOS.matcher(value.asText()).find()) {
+      throw new InvalidPayloadException(
+          Excerpts.of(value.asText()) + " is more precise than a nanosecond");
     } else {
       for (FieldDescriptor each : type.getFields()) {
         json(each, value.path(each.getName()));
@@ -223,18 +227,29 @@ final class ProtobufCheck {
         case INT, LONG -> number(field, value, _ -> false);
         case FLOAT, DOUBLE -> {
           number(field, value, JsonCodec.NOT_FINITE::contains);
-          if (value.isNumber()) {
-            floats.put(
-                value,
-                field.getType() == FieldDescriptor.Type.FLOAT
-                    ? Primitive.FLOAT32
-                    : Primitive.FLOAT64);
+          if (value.isNumber()
+              || (value.isTextual() && !JsonCodec.NOT_FINITE.contains(value.asText()))) {
+            requireExact(field, value);
+            floats.add(value);
           }
         }
         case ENUM ->
             number(field, value, name -> field.getEnumType().findValueByName(name) != null);
         case BOOLEAN, STRING, BYTE_STRING -> {}
       }
+    }
+  }
+
+  private static void requireExact(FieldDescriptor field, JsonNode value) {
+    try {
+      var _ =
+          Numbers.convert(
+              value.isNumber() ? value.numberValue() : new BigDecimal(value.asText()),
+              field.getType() == FieldDescriptor.Type.FLOAT
+                  ? Primitive.FLOAT32
+                  : Primitive.FLOAT64);
+    } catch (InvalidPayloadException rounded) {
+      throw rounded.inField(field.getName());
     }
   }
 

@@ -206,7 +206,7 @@ record ProtobufCodec(
 
   private byte[] parse(String json) {
     try {
-      String checked = new ProtobufCheck(types, json.length()).json(type, json, !isReadable);
+      String checked = new ProtobufCheck(types, json.length()).json(type, json);
       DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
       JsonFormat.parser().usingTypeRegistry(types).merge(checked, message);
       return message.build().toByteArray();

@@ -36,12 +36,12 @@ class EveryRouteTest {
   private static final int VALUES = 4;
 
   /** The reasons for which a valid value may be rejected. Avro has none. */
-  private static final String LIMITATIONS =
+  static final String LIMITATIONS =
       "(?s).*(Protobuf cannot express|years 1 to 9999|out of range for a time of day|the value is"
           + " null|JSON cannot express the number|Time values must use).*";
 
   /** A key or value with its schema. */
-  private record Stored(LoadedSchema schema, byte[] bytes) {
+  record Stored(LoadedSchema schema, byte[] bytes) {
     Envelope.Payload payload(Codec codec) {
       return Envelope.of(ByteBuffer.wrap(bytes), new Header[0], false).orElseThrow().open(codec);
     }
