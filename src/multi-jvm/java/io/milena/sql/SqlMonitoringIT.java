@@ -46,6 +46,7 @@ class SqlMonitoringIT {
           server,
           "milena_sql_query_skipped_records_total" + LABELS + "} 1.0",
           LABELS + ",state=\"running\"} 1.0");
+      awaitClients(server, "s", "milena-sql-CSAS_COPY_1-S_0-0");
       server.client().execute("PAUSE ALL");
       server.command(0, "sql stop");
 
@@ -71,6 +72,19 @@ class SqlMonitoringIT {
       assertThat(server.command(1, "check"))
           .contains("Query CSAS_COPY_1 is paused", "Query CSAS_COPY_1 has rejected records");
     }
+  }
+
+  private static void awaitClients(SqlServerProcess server, String topic, String clientId) {
+    Await.await("the clients of " + topic)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() ->
+            assertThat(
+                    URI.create(server.nodeUrl() + "/live/topics/" + topic + "?follow=false")
+                        .toURL()
+                        .openStream())
+                .asString(UTF_8)
+                .contains(clientId)
+                .doesNotContain("consumer-null"));
   }
 
   private static void awaitMetrics(SqlServerProcess server, String... texts) {
