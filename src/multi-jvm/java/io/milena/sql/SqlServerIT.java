@@ -503,7 +503,7 @@ class SqlServerIT {
         "exists with 1 partitions");
     assertRejected("SET 'table.dynamic-table-options.enabled' = 'true'", "cannot be set");
     assertRejected("SET 'parallelism.default' = '2'", "cannot be set");
-    assertRejected("SET 'sql.dialect' = 'flink'", "Use ksql.");
+    assertRejected("SET 'sql.dialect' = 'flink'", "cannot be set");
     assertRejected("RUN SCRIPT '/etc/passwd'", "does not read files");
     assertRejected("SELECT * FROM ${n}", "/query");
   }

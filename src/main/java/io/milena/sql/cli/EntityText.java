@@ -56,7 +56,7 @@ final class EntityText {
         };
     return lines.stream()
         .flatMap(line -> Stream.of(line.split("\n", -1)))
-        .map(RowPrinter::printable)
+        .map(Table::printable)
         .toList();
   }
 

@@ -9,7 +9,6 @@ import io.milena.cli.Table;
 import io.milena.sql.format.JsonValues;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -21,7 +20,6 @@ final class RowPrinter {
 
   private static final int PAGE_ROWS = 1_000;
   private static final int STREAMED_WIDTH_MIN = 12;
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
   private static final String DELETED = "<deleted>";
 
   private final List<String> names;
@@ -33,7 +31,7 @@ final class RowPrinter {
 
   RowPrinter(List<String> names, boolean isStreamed, Output output) {
     // The names of inferred columns come from records.
-    this.names = output.isJson() ? names : names.stream().map(RowPrinter::printable).toList();
+    this.names = output.isJson() ? names : names.stream().map(Table::printable).toList();
     this.isStreamed = isStreamed;
     this.output = output;
     this.widths =
@@ -71,19 +69,12 @@ final class RowPrinter {
   }
 
   private static String text(JsonNode value) {
-    return printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
-  }
-
-  /** Escapes control characters, with which a record could otherwise manipulate the terminal. */
-  static String printable(String text) {
-    return CONTROL
-        .matcher(text)
-        .replaceAll(match -> "\\\\x%02x".formatted((int) match.group().charAt(0)));
+    return Table.printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
   }
 
   /** Escapes control characters other than line feeds. */
   static String printableLines(String text) {
-    return Stream.of(text.split("\n", -1)).map(RowPrinter::printable).collect(joining("\n"));
+    return Stream.of(text.split("\n", -1)).map(Table::printable).collect(joining("\n"));
   }
 
   private void printStreamed(List<String> cells) {

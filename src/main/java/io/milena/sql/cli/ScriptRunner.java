@@ -5,6 +5,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.cli.Table;
 import io.milena.sql.client.SqlClient;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.syntax.Parser;
@@ -137,7 +138,7 @@ final class ScriptRunner {
           if (message.has("row")) {
             printer.add(message.path("row"));
           } else if (message.has("warning")) {
-            output.warning(RowPrinter.printable(message.path("warning").asText()));
+            output.warning(Table.printable(message.path("warning").asText()));
           }
         }
       } finally {

@@ -19,8 +19,6 @@ public enum Setting {
   /** The name and the values are those of Kafka Connect. */
   TOLERANCE("errors.tolerance", "none", "none|all"),
   TRANSACTION_TIMEOUT("transaction.timeout.ms", "900000", "[1-9]\\d{3,8}"),
-  /** Scripts for earlier releases, which also had Flink's dialect, may set this. */
-  DIALECT("sql.dialect", "ksql", "ksql"),
   /** Any size above 0 enables the cache, which has a fixed number of rows. */
   CACHE_BYTES("cache.max.bytes.buffering", "0", "\\d{1,18}"),
   STATE_CACHE_BYTES("statestore.cache.max.bytes", "0", "\\d{1,18}"),
