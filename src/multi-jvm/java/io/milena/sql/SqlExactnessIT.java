@@ -481,6 +481,26 @@ class SqlExactnessIT {
   }
 
   @Test
+  void aJoinWithTheResultOfAQueryFindsNoRowBeforeItsTime() throws Exception {
+    declare("TABLE", "id STRING PRIMARY KEY, v INT");
+    client.execute(
+        """
+        CREATE STREAM ${n}_S (id STRING) WITH (KAFKA_TOPIC = '${n}_S', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
+        CREATE TABLE ${n}_T AS SELECT * FROM ${n}_D;
+        INSERT INTO ${n}_D (ROWTIME, id, v) VALUES (10, 'a', 1)\
+        """);
+    assertThat(rows(client, "SELECT v FROM ${n}_T")).containsExactly("[1]");
+    client.execute(
+        """
+        INSERT INTO ${n}_D (ROWTIME, id, v) VALUES (30, 'b', 2);
+        INSERT INTO ${n}_S (ROWTIME, id) VALUES (20, 'b'), (30, 'b')\
+        """);
+
+    assertThat(rows(client, "SELECT s.ROWTIME, t.v FROM ${n}_S s LEFT JOIN ${n}_T t ON s.id = t.id"))
+        .containsExactly("[20,null]", "[30,2]");
+  }
+
+  @Test
   void onlyARecordThatMissesItsWindowIsADeadLetter() throws Exception {
     produce("{'t':15000}", "{'t':11000}", "{'t':9000}");
     client.execute(
