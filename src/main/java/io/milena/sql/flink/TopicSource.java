@@ -3,10 +3,10 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.expression.Slot;
-import io.milena.sql.expression.Types;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
@@ -126,14 +126,13 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
   private Source<RowData, ?, ?> source(TypeInformation<RowData> type) {
     KafkaSourceBuilder<RowData> source =
         KafkaSource.<RowData>builder()
-            .setProperties(Cluster.consumerProperties(job.cluster().settings()))
+            .setProperties(job.cluster().consumerProperties(job.name()))
             .setProperty(
                 ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG, Progress.Interceptor.class.getName())
             .setProperty(Progress.Interceptor.JOB, job.id())
             .setProperty(Progress.Interceptor.SCAN, scan.name())
             .setProperty("register.consumer.metrics", "false")
-            .setClientIdPrefix(
-                "milena-sql-%x-%x".formatted(job.id().hashCode(), scan.name().hashCode()))
+            .setClientIdPrefix(Cluster.clientId(job.name() + "-" + scan.name()))
             .setTopics(scan.definition().topic())
             .setStartingOffsets(
                 scan.kind() == Scan.Kind.CHANGELOG
@@ -270,7 +269,8 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         return isMet;
       }
       filterError = null;
-      requireNonNull(job).onError(error, Types.tuple(rows.types()), decoded.row());
+      requireNonNull(job)
+          .onError(error, "the WHERE condition", ComputedRow.of(rows.types(), decoded.row()));
       return isMet && requireNonNull(job).makesErrorsNull();
     }
 
