@@ -26,7 +26,7 @@ export default function Pipelines({ query }) {
     <//>
     <div class="toolbar"><${Filter} label="Filter pipelines" query=${query} /></div>
     <${Status} of=${live} />
-    ${workers.length === 0 && pipelines.length > 0 && html`<p class="notice warning">No worker is running, so no records are copied.</p>`}
+    ${workers.length === 0 && pipelines.length > 0 && html`<p class="notice warning">No worker is running, so no records are copied. To start one, run <code>bin/milena connect start --daemon</code></p>`}
     ${
       live.view &&
       html`
@@ -35,7 +35,7 @@ export default function Pipelines({ query }) {
         query,
       )} id=${row => row.name}>
         ${
-          workers.length === 0
+          workers.length === 0 && pipelines.length === 0
             ? html`Pipelines copy data to and from other systems. No worker is running. To start one, run <code>bin/milena connect start --daemon</code>`
             : query.filter
               ? 'No pipelines match the filter.'

@@ -6,7 +6,6 @@ import io.milena.broker.monitor.Finding;
 import io.milena.broker.monitor.Reader;
 import io.milena.broker.retention.ReaderSource;
 import io.milena.connect.cli.ConnectCommand;
-import io.milena.connect.http.PipelineCollector;
 import io.milena.connect.http.PipelineDiagnosis;
 import io.milena.connect.http.PipelineEndpoints;
 import io.milena.connect.pipeline.ConnectorSettings;
@@ -65,7 +64,7 @@ public final class ConnectFeature implements Feature {
 
       @Override
       public List<MultiCollector> metrics(HttpServices http) {
-        return List.of(new PipelineCollector(requireNonNull(diagnosis)::overviews));
+        return List.of(requireNonNull(diagnosis).collector());
       }
 
       @Override

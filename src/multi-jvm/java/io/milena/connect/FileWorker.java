@@ -16,6 +16,7 @@ public final class FileWorker implements AutoCloseable {
   final Path pipelines;
   final int port = FreePorts.next();
   private final Scripts scripts;
+  private boolean isKilled;
 
   /** Starts the worker, with its files in the given directory. */
   public FileWorker(Path directory, String bootstrap) throws IOException, InterruptedException {
@@ -36,8 +37,17 @@ public final class FileWorker implements AutoCloseable {
             .formatted(port, pipelines));
   }
 
+  /** Kills the worker without letting it report that it leaves. */
+  public void kill() throws IOException {
+    Scripts.killWorker(pipelines.resolveSibling("worker"));
+    isKilled = true;
+  }
+
   @Override
   public void close() throws IOException, InterruptedException {
+    if (isKilled) {
+      return;
+    }
     assertThat(scripts.run(0, "bin/milena connect stop")).startsWith("stopped");
   }
 }

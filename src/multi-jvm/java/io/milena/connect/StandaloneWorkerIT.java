@@ -75,6 +75,7 @@ class StandaloneWorkerIT {
                 .path("cause")
                 .asText()
                 .matches("followed.properties:4: .*batch.size.*is still running.*"));
+    assertThat(read(node.http() + "/metrics")).contains("pipeline=\"followed\"");
     Files.delete(file);
     await("followed", JsonNode::isMissingNode);
   }
@@ -245,8 +246,12 @@ class StandaloneWorkerIT {
   }
 
   private static JsonNode get(String url) throws IOException {
+    return new ObjectMapper().readTree(read(url));
+  }
+
+  private static String read(String url) throws IOException {
     try (InputStream body = URI.create(url).toURL().openStream()) {
-      return new ObjectMapper().readTree(body);
+      return new String(body.readAllBytes(), UTF_8);
     }
   }
 

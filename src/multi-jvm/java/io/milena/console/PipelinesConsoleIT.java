@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.connect.FileWorker;
 import io.milena.node.TestNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ class PipelinesConsoleIT {
     String sink =
         "connector.class = FileStreamSinkConnector\ntopics = orders\nfile = %s\nerrors.tolerance = all\n"
             .formatted(copy);
+    String later = "connector.class = FileStreamSinkConnector\ntopics = later\n";
     try (TestNode node =
             TestNode.start(
                 directory.resolve("data"),
@@ -73,6 +75,14 @@ class PipelinesConsoleIT {
         visitor.sees("State Running");
         editWithoutSeeingTheSecret(visitor, sink, copy);
       }
+      try (FileWorker worker = new FileWorker(directory, node.bootstrap())) {
+        Files.writeString(directory.resolve("pipelines/later.properties"), later);
+        visitor.open("/pipelines", "1 pipeline on 1 worker", "later sink Running");
+        worker.kill();
+      }
+      visitor.sees("No worker is running, so no records are copied", "later Waiting");
+      assertThat(visitor.text()).doesNotContain("Pipelines copy data", "archive");
+      visitor.open("/diagnostics", "No Connect worker is running", "later");
       assertThat(copy).hasContent("{id=1}\n{id=2}\n{id=3}\noops\nouch");
     }
   }

@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -197,7 +198,9 @@ final class MetricsPage {
             List.of(new QueryHealth("REVENUE", "running", 0L, 0L, 0, 0, 0, 0, false)));
     PrometheusRegistry registry = new PrometheusRegistry();
     registry.register(
-        new PipelineCollector(() -> Map.of(new WorkerGroup(WorkerGroup.DEFAULT), workers)));
+        new PipelineCollector(
+            () -> CompletableFuture.completedFuture(null),
+            () -> Map.of(new WorkerGroup(WorkerGroup.DEFAULT), workers)));
     registry.register(new QueryCollector(() -> List.of(service)));
     ByteArrayOutputStream scrape = new ByteArrayOutputStream();
     new PrometheusTextFormatWriter(false).write(scrape, registry.scrape());

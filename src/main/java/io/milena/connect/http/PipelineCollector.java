@@ -3,17 +3,28 @@ package io.milena.connect.http;
 import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.Overview;
 import io.milena.connect.pipeline.message.PipelineStatus;
+import io.milena.http.metrics.RefreshedCollector;
 import io.milena.http.metrics.Samples;
-import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** Collects the state of all pipelines. Every node reports the same values. */
-public record PipelineCollector(Supplier<Map<WorkerGroup, Overview>> groups)
-    implements MultiCollector {
+/**
+ * Collects the state of all pipelines. Every node reports the same values.
+ *
+ * @param reading updates what {@code groups} supplies
+ */
+public record PipelineCollector(
+    Supplier<CompletionStage<?>> reading, Supplier<Map<WorkerGroup, Overview>> groups)
+    implements RefreshedCollector {
+
+  @Override
+  public CompletionStage<?> refresh() {
+    return reading.get();
+  }
 
   @Override
   public MetricSnapshots collect() {

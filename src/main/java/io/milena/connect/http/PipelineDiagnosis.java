@@ -57,20 +57,20 @@ public final class PipelineDiagnosis {
    * second.
    */
   public List<Finding> findings() {
-    node.clock()
-        .completeOnTimeout(refresh().thenApply(_ -> true), false, Durations.ofMillis(WAIT_MS))
-        .join();
+    var _ = refreshed().join();
     return known.entrySet().stream()
         .flatMap(each -> new PipelineFindings(each.getKey()).of(each.getValue()).stream())
         .toList();
   }
 
-  /**
-   * Returns the overviews as of the previous call, without blocking, and begins to read them again.
-   */
-  public Map<WorkerGroup, Overview> overviews() {
-    var _ = refresh();
-    return known;
+  /** Returns a collector of the pipelines' metrics. */
+  public PipelineCollector collector() {
+    return new PipelineCollector(this::refreshed, () -> known);
+  }
+
+  private CompletableFuture<Boolean> refreshed() {
+    return node.clock()
+        .completeOnTimeout(refresh().thenApply(_ -> true), false, Durations.ofMillis(WAIT_MS));
   }
 
   private synchronized CompletableFuture<?> refresh() {

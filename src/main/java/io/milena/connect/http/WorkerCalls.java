@@ -1,5 +1,6 @@
 package io.milena.connect.http;
 
+import static io.milena.connect.pipeline.WorkerGroup.CONNECTOR_STATUS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.common.budget.SharedBudget;
@@ -49,9 +50,6 @@ final class WorkerCalls {
 
   private static final Duration POLL_PAUSE = Duration.ofMillis(200);
   private static final int WAITING_MAX = 16;
-
-  /** The prefix of the key of a connector's status, which is null once the connector is removed. */
-  private static final String CONNECTOR_STATUS = "status-connector-";
 
   private final HttpNode node;
   private final Tails tails;

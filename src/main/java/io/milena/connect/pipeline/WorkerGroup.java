@@ -11,6 +11,9 @@ public record WorkerGroup(String name) {
   /** The default group name. */
   public static final String DEFAULT = "connect";
 
+  /** The prefix of the key of a connector's status, which is null once the connector is removed. */
+  public static final String CONNECTOR_STATUS = "status-connector-";
+
   private static final Set<String> TOPIC_SUFFIXES =
       Set.of("-configs", "-offsets", "-status", "-reports", "-requests");
 

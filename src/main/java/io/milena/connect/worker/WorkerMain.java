@@ -93,7 +93,7 @@ public final class WorkerMain {
     Admin admin = Admin.create(client);
     Map<String, String> resolved = WorkerDirectory.resolved(given);
     ClusterRegistry.use(resolved, new RegistryDiscovery(admin, resolved)::urls);
-    WorkerTopics topics = new WorkerTopics(group, admin, client);
+    WorkerTopics topics = new WorkerTopics(group, admin, client, isStandalone);
     rejectMixedModes(topics.join(), given);
 
     Map<String, SourceGauge> gauges = new ConcurrentHashMap<>();

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -35,7 +36,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A worker's access to the two topics for its reports and requests. */
+/** A worker's access to the topics for its reports and requests. */
 final class WorkerTopics {
 
   private static final Logger LOG = LoggerFactory.getLogger(WorkerTopics.class);
@@ -46,10 +47,13 @@ final class WorkerTopics {
   private final KafkaProducer<byte[], byte[]> producer;
   private final KafkaConsumer<byte[], byte[]> consumer;
 
+  private final StandalonePipelines standalone;
+
   /** Creates the topics if they do not exist. */
-  WorkerTopics(WorkerGroup group, Admin admin, Map<String, Object> client)
+  WorkerTopics(WorkerGroup group, Admin admin, Map<String, Object> client, boolean isStandalone)
       throws InterruptedException, ExecutionException {
     this.group = group;
+    standalone = new StandalonePipelines(group);
     Map<String, String> shortLived =
         Map.of(
             "retention.ms",
@@ -66,7 +70,10 @@ final class WorkerTopics {
         Stream.of(group.reports(), group.requests())
             .map(each ->
                 new NewTopic(each.topic(), Optional.of(1), Optional.empty()).configs(shortLived))
-            .toList();
+            .collect(Collectors.toCollection(ArrayList::new));
+    if (isStandalone) {
+      topics.add(standalone.topic());
+    }
     for (KafkaFuture<Void> created : admin.createTopics(topics).values().values()) {
       try {
         created.get();
@@ -88,6 +95,7 @@ final class WorkerTopics {
   /** Returns the workers that are already running, and starts receiving requests. */
   Overview join() {
     Overview others = Overview.read(consumer, group, System.currentTimeMillis());
+    standalone.read(consumer);
     consumer.assign(List.of(group.requests(), group.reports()));
     consumer.endOffsets(consumer.assignment()).forEach(consumer::seek);
     return others;
@@ -116,6 +124,9 @@ final class WorkerTopics {
 
   void report(WorkerReport report) {
     send(group.reports(), report.worker(), report);
+    if (!report.leaving()) {
+      standalone.changesFor(report).forEach(this::send);
+    }
   }
 
   void respond(WorkerRequest request, WorkerResponse response) {
@@ -123,12 +134,17 @@ final class WorkerTopics {
   }
 
   private void send(TopicPartition to, String key, Object message) {
-    producer.send(
+    send(
         new ProducerRecord<>(
-            to.topic(), to.partition(), key.getBytes(UTF_8), Messages.bytes(message)),
+            to.topic(), to.partition(), key.getBytes(UTF_8), Messages.bytes(message)));
+  }
+
+  private void send(ProducerRecord<byte[], byte[]> record) {
+    producer.send(
+        record,
         (_, failure) -> {
           if (failure != null) {
-            LOG.warn("Cannot write to {}: {}", to.topic(), Causes.summary(failure));
+            LOG.warn("Cannot write to {}: {}", record.topic(), Causes.summary(failure));
           }
         });
   }

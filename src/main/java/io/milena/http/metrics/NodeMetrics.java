@@ -29,12 +29,14 @@ import io.milena.http.group.Groups;
 import io.milena.http.transport.HttpTraffic;
 import io.milena.http.transport.ResponseMemory;
 import io.milena.network.NetworkMetrics;
+import io.prometheus.metrics.model.registry.MultiCollector;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,6 +59,8 @@ public final class NodeMetrics implements RequestMeter {
           .toArray(Duration[]::new);
 
   /** Strong references to the measured objects, which Micrometer only references weakly. */
+  private final List<RefreshedCollector> refreshed = new CopyOnWriteArrayList<>();
+
   private final List<Object> retained = new CopyOnWriteArrayList<>();
 
   private final GroupLags lags;
@@ -123,10 +127,26 @@ public final class NodeMetrics implements RequestMeter {
                       ? OPENMETRICS + "; version=1.0.0; charset=utf-8"
                       : "text/plain; version=0.0.4; charset=utf-8";
               return lags.refresh()
+                  .thenCombine(refreshFeatures(), (_, _) -> null)
                   .thenCombine(
                       broker.refresh().thenCombine(quorum.refresh(), (_, _) -> null),
                       (_, _) -> scrape(exchange, type));
             }));
+  }
+
+  /** Adds the collector of a feature. */
+  public void register(MultiCollector collector) {
+    registry.getPrometheusRegistry().register(collector);
+    if (collector instanceof RefreshedCollector each) {
+      refreshed.add(each);
+    }
+  }
+
+  private CompletableFuture<Void> refreshFeatures() {
+    return CompletableFuture.allOf(
+        refreshed.stream()
+            .map(each -> each.refresh().toCompletableFuture())
+            .toArray(CompletableFuture[]::new));
   }
 
   /** Scrapes run one at a time, because each may use all the memory that is available. */

@@ -164,7 +164,7 @@ public final class HttpPort {
         new HttpServices(node, apis, bodies, producer, feeds, records, decoder, metrics, executor);
     for (HttpExtension extension : extensions) {
       whenReady.addAll(extension.endpoints(services));
-      extension.metrics(services).forEach(metrics.registry().getPrometheusRegistry()::register);
+      extension.metrics(services).forEach(metrics::register);
     }
     LiveEndpoints live =
         new LiveEndpoints(
