@@ -39,6 +39,8 @@ public final class ExactJsonConverter extends JsonConverter {
   private boolean hasSchemas;
   private boolean ignoresUndeclared;
   private @Nullable JsonNode givenSchema;
+  private @Nullable DataType lastType;
+  private @Nullable ToConnect lastReader;
 
   @Override
   public ConfigDef config() {
@@ -116,12 +118,15 @@ public final class ExactJsonConverter extends JsonConverter {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // Hashing a type visits all of its fields.
   private SchemaAndValue convert(Typed data) {
-    ToConnect reader = readers.get(data.type());
+    ToConnect reader = data.type() == lastType ? lastReader : readers.get(data.type());
     if (reader == null) {
       reader = new ToConnect(data.type(), null, Dialect.PLAIN, ignoresUndeclared);
       readers.put(data.type(), reader);
     }
+    lastType = data.type();
+    lastReader = reader;
     return reader.convert(data.value());
   }
 }

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -47,6 +48,9 @@ public final class DetectingConverter implements Converter {
 
   private Map<String, ?> settings = Map.of();
   private boolean isKey;
+
+  /** The text before the last payload. Comparing it is much faster than parsing the schema. */
+  private byte[] lastStart = {};
 
   @Override
   public ConfigDef config() {
@@ -88,30 +92,50 @@ public final class DetectingConverter implements Converter {
     if (isKey && (bytes.length == 0 || "{[\"".indexOf(bytes[0]) < 0)) {
       return text(bytes);
     }
-    return (hasSchema(bytes) ? configured : plain).toConnectData(topic, bytes);
+    boolean hasLastSchema =
+        lastStart.length > 0
+            && bytes.length > lastStart.length
+            && Arrays.equals(bytes, 0, lastStart.length, lastStart, 0, lastStart.length);
+    if (!hasLastSchema) {
+      int payload = payloadOffset(bytes);
+      if (payload < 0) {
+        return plain.toConnectData(topic, bytes);
+      }
+      lastStart = Arrays.copyOf(bytes, payload);
+    }
+    return configured.toConnectData(topic, bytes);
   }
 
   /** Returns whether the bytes are in JsonConverter's format with an embedded schema. */
   public static boolean hasSchema(byte[] bytes) {
+    return payloadOffset(bytes) >= 0;
+  }
+
+  /**
+   * Returns the length of the text up to and including the name of a payload that follows its
+   * schema; 0 if the payload is first; -1 if the bytes have another format.
+   */
+  private static int payloadOffset(byte[] bytes) {
     try (JsonParser json = JSON.createParser(bytes)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
-        return false;
+        return -1;
       }
       int fields = 0;
       for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
         if (!name.equals("schema") && !name.equals("payload")) {
-          return false;
+          return -1;
         }
         // Connect writes the payload last, which spares it a second pass.
         if (++fields == 2 && name.equals("payload")) {
-          return true;
+          long start = json.currentTokenLocation().getByteOffset();
+          return start < 0 ? 0 : (int) start + "\"payload\"".length();
         }
         json.nextToken();
         json.skipChildren();
       }
-      return fields == 2;
+      return fields == 2 ? 0 : -1;
     } catch (IOException _) {
-      return false;
+      return -1;
     }
   }
 

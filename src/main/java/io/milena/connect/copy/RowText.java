@@ -2,6 +2,7 @@ package io.milena.connect.copy;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -48,6 +49,16 @@ public final class RowText {
     return parse(json.readable(schema, data));
   }
 
+  /** Returns the row after a change event, or the value itself if it is not one. */
+  public static JsonNode rowOf(JsonNode value) {
+    return value.has("op") && value.has("source") ? value.path("after") : value;
+  }
+
+  /** Returns false for the fields that Debezium's transform adds, as for the operation's time. */
+  public static boolean isColumn(String field) {
+    return !field.startsWith("__");
+  }
+
   /** Parses JSON without rounding its numbers. Anything else is returned as a string. */
   public static JsonNode parse(String text) {
     try {
@@ -62,15 +73,28 @@ public final class RowText {
     if (node.isObject()) {
       return node.propertyStream()
           .sorted(Map.Entry.comparingByKey())
-          .map(field -> TextNode.valueOf(field.getKey()) + ":" + of(field.getValue()))
+          .map(field -> quoted(field.getKey()) + ":" + of(field.getValue()))
           .collect(Collectors.joining(",", "{", "}"));
     }
     if (node.isArray()) {
       return node.valueStream().map(RowText::of).collect(Collectors.joining(",", "[", "]"));
     }
+    if (node.isTextual()) {
+      return quoted(node.textValue());
+    }
+    if (node.isInt() || node.isLong() || node.isBoolean() || node.isNull()) {
+      return node.asText();
+    }
     return node.isBigDecimal() || node.isIntegralNumber()
         ? of(node.decimalValue())
         : node.toString();
+  }
+
+  /** Returns a JSON string. A node's {@code toString} would create a serializer for each. */
+  public static String quoted(String text) {
+    StringBuilder json = new StringBuilder(text.length() + 2).append('"');
+    JsonStringEncoder.getInstance().quoteAsString(text, json);
+    return json.append('"').toString();
   }
 
   /** Returns a number without trailing zeros, and without an exponent unless it is huge or tiny. */

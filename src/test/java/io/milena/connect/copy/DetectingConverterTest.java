@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.errors.DataException;
@@ -29,6 +30,18 @@ class DetectingConverterTest {
     assertThat(read(false, "{\"schema\":{\"type\":\"a\"},\"n\":1}").value())
         .isEqualTo(Map.of("schema", Map.of("type", "a"), "n", 1L));
     assertThatThrownBy(() -> read(false, "not JSON")).isInstanceOf(DataException.class);
+  }
+
+  @Test
+  void aRecordThatOnlyBeginsLikeThePreviousOneHasNoSchema() {
+    String start = "{\"schema\":{\"type\":\"int32\"},";
+    try (DetectingConverter converter = new DetectingConverter()) {
+      converter.configure(Map.of(), false);
+      assertThat(
+              Stream.of("\"payload\":7}", "\"payload\":8}", "\"payloads\":9}")
+                  .map(end -> converter.toConnectData("t", (start + end).getBytes(UTF_8)).value()))
+          .containsExactly(7, 8, Map.of("schema", Map.of("type", "int32"), "payloads", 9L));
+    }
   }
 
   @Test

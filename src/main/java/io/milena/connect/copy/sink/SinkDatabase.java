@@ -3,12 +3,15 @@ package io.milena.connect.copy.sink;
 import io.milena.connect.copy.ChangeEvent;
 import io.milena.connect.copy.Databases;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -140,6 +143,26 @@ public record SinkDatabase(Map<String, String> settings, ClassLoader plugin) {
       }
     }
     return columns;
+  }
+
+  /** Returns the {@link #folded} names of the primary key's columns of an existing table. */
+  public List<String> primaryKey(Connection connection, String table) throws SQLException {
+    List<String> names = new ArrayList<>();
+    try (PreparedStatement query =
+        connection.prepareStatement(
+            isPostgres()
+                ? "SELECT attname AS column_name FROM pg_index JOIN pg_attribute ON attrelid ="
+                    + " indrelid AND attnum = ANY (indkey) WHERE indisprimary AND indrelid ="
+                    + " ?::regclass"
+                : "SHOW KEYS FROM " + table + " WHERE Key_name = ?")) {
+      query.setString(1, isPostgres() ? table : "PRIMARY");
+      try (ResultSet row = query.executeQuery()) {
+        while (row.next()) {
+          names.add(folded(row.getString("column_name")));
+        }
+      }
+    }
+    return names.stream().sorted().toList();
   }
 
   /** Returns the statement that changes the type of a column, and nothing else about it. */

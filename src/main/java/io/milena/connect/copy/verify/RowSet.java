@@ -2,12 +2,8 @@ package io.milena.connect.copy.verify;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.milena.connect.copy.RowText;
 import io.milena.connect.copy.SortedEntries;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The rows of a table or topic by key, in bounded memory. A later row replaces an earlier one. */
@@ -23,6 +18,9 @@ final class RowSet implements AutoCloseable {
 
   /** A longer value is stored as its hash. */
   private static final int VALUE_LENGTH_MAX = 48;
+
+  private static final char RECENT = 'r';
+  private static final char DELETED = 'd';
 
   private final SortedEntries entries = new SortedEntries();
 
@@ -59,14 +57,46 @@ final class RowSet implements AutoCloseable {
    */
   record Result(Match match, Row row, boolean isInSource, List<String> columns) {}
 
+  /** A row is stored as two flags, its origin, and the name and text of each column. */
   void add(Row row) {
-    ObjectNode stored =
-        JsonNodeFactory.instance.objectNode().put("o", row.origin).put("r", row.isRecent);
+    StringBuilder stored = new StringBuilder();
+    stored.append(row.isRecent ? RECENT : '-').append(row.columns == null ? DELETED : '-');
+    append(stored, row.origin);
     if (row.columns != null) {
-      ObjectNode columns = stored.putObject("c");
-      row.columns.forEach((name, text) -> columns.put(name, shortened(text)));
+      row.columns.forEach((name, text) -> {
+        append(stored, name);
+        append(stored, shortened(text));
+      });
     }
     entries.add(row.key, stored.toString());
+  }
+
+  /** Each text follows its length and a colon. NULL has no length. */
+  private static void append(StringBuilder stored, @Nullable String text) {
+    if (text == null) {
+      stored.append(':');
+    } else {
+      stored.append(text.length()).append(':').append(text);
+    }
+  }
+
+  private static Row parse(String key, String stored) {
+    List<@Nullable String> texts = new ArrayList<>();
+    for (int start = 2; start < stored.length(); ) {
+      int colon = stored.indexOf(':', start);
+      boolean isNull = colon == start;
+      start = colon + 1 + (isNull ? 0 : Integer.parseInt(stored, start, colon, 10));
+      texts.add(isNull ? null : stored.substring(colon + 1, start));
+    }
+    Map<String, @Nullable String> columns = new LinkedHashMap<>();
+    for (int i = 1; i < texts.size(); i += 2) {
+      columns.put(String.valueOf(texts.get(i)), texts.get(i + 1));
+    }
+    return new Row(
+        key,
+        String.valueOf(texts.getFirst()),
+        stored.charAt(0) == RECENT,
+        stored.charAt(1) == DELETED ? null : columns);
   }
 
   private static @Nullable String shortened(@Nullable String text) {
@@ -80,18 +110,20 @@ final class RowSet implements AutoCloseable {
     Cursor ours = new Cursor(entries.iterator());
     Cursor theirs = new Cursor(copy.entries.iterator());
     while (ours.head != null || theirs.head != null) {
-      String key =
-          Stream.of(ours.head, theirs.head)
-              .filter(Objects::nonNull)
-              .map(SortedEntries.Entry::key)
-              .min(Comparator.naturalOrder())
-              .orElseThrow();
+      String key = first(ours.head, theirs.head).key();
       Row source = ours.take(key);
       Row copied = theirs.take(key);
       if (source.columns != null || copied.columns != null) {
         results.accept(compare(source, copied));
       }
     }
+  }
+
+  private static SortedEntries.Entry first(
+      SortedEntries.@Nullable Entry one, SortedEntries.@Nullable Entry other) {
+    return one == null || (other != null && other.key().compareTo(one.key()) < 0)
+        ? Objects.requireNonNull(other)
+        : one;
   }
 
   /** A copy may have more columns, such as those that its source has dropped. */
@@ -126,18 +158,11 @@ final class RowSet implements AutoCloseable {
     }
 
     Row take(String key) {
-      String last = "{}";
+      String last = null;
       for (; head != null && head.key().equals(key); head = rest.hasNext() ? rest.next() : null) {
         last = head.value();
       }
-      JsonNode stored = RowText.parse(last);
-      Map<String, @Nullable String> columns = new LinkedHashMap<>();
-      stored.path("c").forEachEntry((name, text) -> columns.put(name, text.textValue()));
-      return new Row(
-          key,
-          stored.path("o").asText(),
-          stored.path("r").asBoolean(),
-          stored.has("c") ? columns : null);
+      return last == null ? new Row(key, "", false, null) : parse(key, last);
     }
   }
 

@@ -121,12 +121,10 @@ public final class SourceComparison {
     if (!table.isEmpty()) {
       tablesByTopic.computeIfAbsent(record.topic(), _ -> new TreeSet<>()).add(table);
     }
-    JsonNode value = text.tree(record.valueSchema(), record.value());
-    JsonNode row = value.has("op") && value.has("source") ? value.path("after") : value;
+    JsonNode row = RowText.rowOf(text.tree(record.valueSchema(), record.value()));
     Map<String, @Nullable String> columns = new LinkedHashMap<>();
     row.forEachEntry((name, column) -> {
-      // Debezium's transform adds such fields for the operation and its time.
-      if (!name.startsWith("__")) {
+      if (RowText.isColumn(name)) {
         columns.put(name, column.isNull() ? null : RowText.of(column));
       }
     });

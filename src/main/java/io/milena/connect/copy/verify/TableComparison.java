@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import io.milena.connect.copy.RowText;
 import io.milena.connect.copy.sink.Column;
 import io.milena.connect.copy.sink.SinkDatabase;
@@ -76,7 +75,10 @@ final class TableComparison implements AutoCloseable {
       keyColumns = key;
       expected.add(
           new RowSet.Row(
-              keyOf(values), "", isRecent, SinkRows.rowOf(record) == null ? null : values));
+              keyOf(keyColumns, values),
+              "",
+              isRecent,
+              SinkRows.rowOf(record) == null ? null : values));
     }
   }
 
@@ -95,9 +97,9 @@ final class TableComparison implements AutoCloseable {
         : comparable;
   }
 
-  private String keyOf(Map<String, @Nullable String> values) {
-    return keyColumns.stream()
-        .map(name -> name + "=" + TextNode.valueOf(String.valueOf(values.get(name))))
+  private static String keyOf(List<String> key, Map<String, @Nullable String> values) {
+    return key.stream()
+        .map(name -> name + "=" + RowText.quoted(String.valueOf(values.get(name))))
         .collect(Collectors.joining(", "));
   }
 
@@ -108,6 +110,8 @@ final class TableComparison implements AutoCloseable {
     }
     try (Connection connection = database.connect();
         Statement statement = connection.createStatement()) {
+      // A topic without records shows no key. The table's own key then names the rows.
+      List<String> key = keyColumns.isEmpty() ? database.primaryKey(connection, table) : keyColumns;
       // The drivers would otherwise load the whole table.
       connection.setAutoCommit(false);
       boolean isMySql =
@@ -122,13 +126,13 @@ final class TableComparison implements AutoCloseable {
               .collect(Collectors.joining(", "));
       try (ResultSet row = statement.executeQuery("SELECT " + names + " FROM " + table)) {
         for (long number = 0; row.next(); number++) {
-          add(row, number);
+          add(row, key, number);
         }
       }
     }
   }
 
-  private void add(ResultSet row, long number) throws SQLException {
+  private void add(ResultSet row, List<String> names, long number) throws SQLException {
     Map<String, @Nullable String> values = new LinkedHashMap<>();
     ObjectNode key = JsonNodeFactory.instance.objectNode();
     int index = 0;
@@ -141,7 +145,10 @@ final class TableComparison implements AutoCloseable {
     }
     actual.add(
         new RowSet.Row(
-            keyColumns.isEmpty() ? "row " + number : keyOf(values), key.toString(), false, values));
+            names.isEmpty() ? "row " + number : keyOf(names, values),
+            key.toString(),
+            false,
+            values));
   }
 
   Comparison result(String name) {
