@@ -231,6 +231,93 @@ class DatabaseCopyIT {
 
   @ParameterizedTest
   @EnumSource
+  void theCopyFollowsRewrittenAndReplacedTablesAndReportsADroppedOne(Database database)
+      throws Exception {
+    Copy copy = new Copy("swap", database);
+    String columns = " (id int PRIMARY KEY, n numeric(10,2)); ";
+    copy.sql("CREATE TABLE $" + columns + "INSERT INTO $ VALUES (1, 1.25), (2, 2.25)");
+    copy.sql("CREATE TABLE $_other" + columns + "INSERT INTO $_other VALUES (1, 1)");
+    copy.sql("CREATE TABLE $_log (n int); INSERT INTO $_log VALUES (1)");
+    if (database == Database.POSTGRES) {
+      copy.sql("ALTER TABLE $_log REPLICA IDENTITY FULL");
+    }
+    copy.apply(
+        copy.source()
+                .replace(
+                    "table.include.list = ",
+                    "table.include.list = %1$s.%2$s_other, %1$s.%2$s_log, "
+                        .formatted(copy.schema(), copy.name))
+            + "include.schema.changes = false",
+        copy.sink());
+    copy.awaitEqual("*");
+
+    // The update is older than the rewrite, so it must not replace the copied row.
+    copy.sql(
+        database == Database.POSTGRES
+            ? "UPDATE $ SET n = 3.25 WHERE id = 2; ALTER TABLE $ ALTER n TYPE numeric(10,2) USING n"
+                + " * 100; ALTER TABLE $_log ALTER n TYPE bigint; CLUSTER $_other USING"
+                + " $_other_pkey"
+            : "UPDATE $ SET n = 3.25 WHERE id = 2; ALTER TABLE $ MODIFY n numeric(10,0); ALTER"
+                + " TABLE $ MODIFY n numeric(10,2); ALTER TABLE $_log MODIFY n bigint; ALTER"
+                + " TABLE $_other ADD INDEX (n), COMMENT 'modify'");
+    copy.awaitEqual("*");
+
+    copy.sql("DROP TABLE $; CREATE TABLE $" + columns + "INSERT INTO $ VALUES (2, 20), (3, 30)");
+    copy.awaitEqual("*");
+    copy.sql("CREATE TABLE $_new" + columns + "INSERT INTO $_new VALUES (3, 33), (4, 44)");
+    copy.sql("ALTER TABLE $ RENAME TO $_old; ALTER TABLE $_new RENAME TO $");
+    copy.awaitEqual("*");
+    copy.sql("INSERT INTO $ VALUES (5, 55)");
+    copy.awaitEqual("*");
+    assertThat(records(copy.topic() + "_other")).hasSize(1);
+    assertThat(records(copy.topic() + "_log")).hasSize(1);
+    assertThat(chain.milena(0, "topics list")).doesNotContainPattern("(?m)^" + copy.name + "\\s");
+
+    copy.sql(database == Database.POSTGRES ? "DROP TABLE $" : "RENAME TABLE shop.$ TO warehouse.$");
+    String remedy = "connect verify %s --repair".formatted(copy.name);
+    awaitCheck("dropped or renamed table", copy.schema() + "." + copy.name, remedy);
+    chain.milena(0, "connect restart " + copy.name);
+    copy.sql("INSERT INTO $_other VALUES (2, 2)");
+    chain.await(() -> records(copy.topic() + "_other").size() == 2, "other tables flow");
+    assertThat(copy.sql("SELECT count(*) FROM $_copy")).isEqualTo("3");
+    assertThat(chain.status(copy.name).toString()).contains(remedy);
+    chain.milena(ExitCode.FAILURE, remedy); // The table without a key cannot be compared.
+    assertThat(copy.sql("SELECT count(*) FROM $_copy")).isEqualTo("0");
+    chain.await(() -> chain.status(copy.name).at("/health/warnings").isEmpty(), "no warning");
+    copy.remove();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void neitherARepairNorAResetBypassesTheStopAtARenamedColumn(Database database) throws Exception {
+    Copy copy = new Copy("renamed", database);
+    copy.sql("CREATE TABLE $ (id int PRIMARY KEY, n int); INSERT INTO $ VALUES (1, 1)");
+    copy.apply();
+    copy.awaitEqual("*");
+    copy.sql("ALTER TABLE $ RENAME COLUMN n TO m");
+    String column = "%s.%s.n".formatted(copy.schema(), copy.name);
+    String stop = "add " + column + " to milena.dropped.columns";
+
+    chain.milena(ExitCode.FAILURE, "connect verify --repair " + copy.name);
+    awaitCause(copy.name, stop);
+    long stops = occurrences(copy.name, stop);
+    chain.milena(0, "connect reset " + copy.name);
+    chain.await(() -> occurrences(copy.name, stop) > stops + 3, "the source stops again");
+    assertThat(records(copy.topic())).hasSize(1);
+
+    copy.apply(copy.source() + "\nmilena.dropped.columns = " + column, copy.sink());
+    copy.awaitEqual("id, m");
+    copy.remove();
+  }
+
+  private static long occurrences(String pipeline, String text) throws IOException {
+    return Files.readAllLines(chain.first().log(pipeline)).stream()
+        .filter(line -> line.contains(text))
+        .count();
+  }
+
+  @ParameterizedTest
+  @EnumSource
   void anAddedTableIsCopiedWithoutRepeatingTheOthers(Database database) throws Exception {
     Copy first = new Copy("first", database);
     Copy added = new Copy("added", database);
@@ -615,6 +702,12 @@ CREATE TABLE $ (id bigint, day date, n numeric(12,2), d double DEFAULT 1e-7, ok 
             sink -> assertThat(sink).isEqualTo("REPAIRED 3 0 1 0"));
     copy.awaitEqual("id, n");
     assertThat(verify(0, copy.name + "-sink")).containsExactly("EQUAL 3 0 0 0");
+
+    chain.milena(0, "connect pause " + copy.name + "-sink");
+    chain.milena(0, "topics delete --yes " + copy.topic());
+    chain.milena(0, "topics create " + copy.topic());
+    assertThat(chain.milena(ExitCode.FAILURE, "connect verify " + copy.name + "-sink"))
+        .contains("extra day=\"2027-01-05\", id=\"1\"");
     copy.remove();
   }
 

@@ -65,6 +65,7 @@ class RandomChangesIT {
     ADD_OR_WIDEN_COLUMN,
     WIDEN_COLUMNS,
     TRUNCATE,
+    REWRITE_AND_REPLACE_TABLES,
     KILL_WORKER,
     KILL_SQL_SERVER,
     KILL_NODE
@@ -173,6 +174,12 @@ class RandomChangesIT {
       case TRUNCATE -> {
         psql("shop", "TRUNCATE orders");
         chain.sql("TRUNCATE products");
+      }
+      case REWRITE_AND_REPLACE_TABLES -> {
+        psql("shop", "ALTER TABLE orders ALTER rate TYPE numeric USING -rate");
+        chain.sql(
+            "CREATE TABLE cheap LIKE products; INSERT INTO cheap SELECT * FROM products WHERE price"
+                + " < 5000; RENAME TABLE products TO former, cheap TO products; DROP TABLE former");
       }
       case KILL_WORKER -> {
         chain.killWorker(worker);

@@ -87,7 +87,12 @@ final class PipelineProbes {
     return new PipelineHealth(
         delayMs < 0 ? UNKNOWN : Math.round(delayMs / 1_000.0),
         retainedBytes.getOrDefault(name, UNKNOWN),
-        Stream.concat(ExactCopy.warning(connector.config()).stream(), expiring).toList());
+        Stream.of(
+                ExactCopy.warning(connector.config()).stream(),
+                gauge(name).stream().flatMap(gauge -> gauge.warnings().stream()),
+                expiring)
+            .flatMap(each -> each)
+            .toList());
   }
 
   void probeTopics() throws InterruptedException {

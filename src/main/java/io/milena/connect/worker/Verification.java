@@ -2,6 +2,7 @@ package io.milena.connect.worker;
 
 import io.milena.connect.copy.WorkerRuntime;
 import io.milena.connect.copy.sink.Backlog;
+import io.milena.connect.copy.source.UnloggedChanges;
 import io.milena.connect.copy.verify.SinkComparison;
 import io.milena.connect.copy.verify.SourceComparison;
 import io.milena.connect.dryrun.DryRunContext;
@@ -29,6 +30,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.runtime.AbstractStatus;
 import org.apache.kafka.connect.runtime.TaskStatus;
 import org.apache.kafka.connect.runtime.isolation.LoaderSwap;
+import org.apache.kafka.connect.runtime.rest.entities.ConnectorOffset;
 import org.apache.kafka.connect.runtime.rest.errors.ConnectRestException;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 
@@ -90,12 +92,19 @@ final class Verification {
     try (LoaderSwap _ = worker.herder().plugins().withClassLoader(runtime.loader(settings))) {
       SourceComparison comparison = new SourceComparison(runtime, settings);
       List<Comparison> results = comparison.run();
-      if (!repairs || comparison.differingTables().isEmpty()) {
+      Set<String> tables = new TreeSet<>(comparison.differingTables());
+      if (repairs) {
+        // The warning about a dropped table must also end if it has left no rows.
+        offsets(name).stream()
+            .filter(each -> UnloggedChanges.PARTITION.equals(each.partition()))
+            .forEach(each -> tables.addAll(new UnloggedChanges(each.offset()).missing()));
+      }
+      if (!repairs || tables.isEmpty()) {
         return results;
       }
       String obstacle =
           ExactCopy.copiesTables(settings)
-              ? copyAgain(name, comparison.differingTables())
+              ? copyAgain(name, tables)
               : "set %s = true in %s to repair it".formatted(ExactCopy.ENABLED, name);
       return afterRepair(
           results,
@@ -116,12 +125,7 @@ final class Verification {
         System.nanoTime() - runningNanos < TASK_WAIT.toNanos()
             && System.nanoTime() - deadlineNanos < 0;
         Thread.sleep(PAUSE)) {
-      if (runtime
-          .offsets(name, runtime.resolved(name))
-          .get(TASK_WAIT.toSeconds(), TimeUnit.SECONDS)
-          .offsets()
-          .stream()
-          .anyMatch(each -> Map.of("id", id).equals(each.offset()))) {
+      if (offsets(name).stream().anyMatch(each -> Map.of("id", id).equals(each.offset()))) {
         return "";
       }
       TaskStatus task = worker.herder().statusBackingStore().get(new ConnectorTaskId(name, 0));
@@ -133,6 +137,14 @@ final class Verification {
       }
     }
     return "%s copies the table again once it is running".formatted(name);
+  }
+
+  private List<ConnectorOffset> offsets(String name)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return runtime
+        .offsets(name, runtime.resolved(name))
+        .get(TASK_WAIT.toSeconds(), TimeUnit.SECONDS)
+        .offsets();
   }
 
   private List<Comparison> ofSink(String name)

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.milena.connect.copy.ChangeEvent;
 import io.milena.connect.copy.WorkerRuntime;
+import io.milena.connect.pipeline.DebeziumSettings;
 import io.milena.connect.pipeline.ExactCopy;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +71,11 @@ public final class CaptureTask extends SourceTask {
         capture.start();
       }
     }
-    debezium.start(ZeroDates.settingsFor(settings));
+    Map<String, String> effective = ZeroDates.settingsFor(settings);
+    if (capture != null && !DebeziumSettings.isPostgresSource(settings)) {
+      effective.put(TableCapture.SCHEMA_CHANGES, "true");
+    }
+    debezium.start(effective);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.milena.connect.copy.source;
 
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,6 +16,7 @@ public final class SourceGauge {
   private volatile long currentAtMs;
   private volatile long changeAtMs;
   private volatile String activity = "";
+  private volatile List<String> warnings = List.of();
 
   public SourceGauge(long nowMs) {
     currentAtMs = nowMs;
@@ -43,6 +45,15 @@ public final class SourceGauge {
 
   void activity(String text) {
     activity = text;
+  }
+
+  /** Describes the tables that the source cannot follow, each with the remedy. */
+  public List<String> warnings() {
+    return warnings;
+  }
+
+  void warnings(List<String> texts) {
+    warnings = texts;
   }
 
   void started(long nowMs) {

@@ -95,6 +95,27 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
     return isComplete;
   }
 
+  /** Returns what a row would be written as, or null unless it is a row that has a key. */
+  @Nullable SourceRecord preview(SourceRecord row) {
+    // A transform may change the headers in place.
+    SourceRecord copy =
+        row.newRecord(
+            row.topic(),
+            row.kafkaPartition(),
+            row.keySchema(),
+            row.key(),
+            row.valueSchema(),
+            row.value(),
+            row.timestamp());
+    SourceRecord result = transforms.apply(new ProcessingContext<>(copy), copy);
+    return result != null
+            && result.topic() != null
+            && result.value() != null
+            && topics.identifiesRow(row.key(), result.key())
+        ? result
+        : null;
+  }
+
   @Override
   public @Nullable SourceRecord apply(
       ProcessingContext<SourceRecord> context, SourceRecord record) {
@@ -112,7 +133,7 @@ final class SourceOutput extends TransformationChain<SourceRecord, SourceRecord>
         || result.topic() == null
         || (event == null && record.value() != null)
         || !topics.identifiesRow(record.key(), result.key())) {
-      return result;
+      return Verbatim.REPLACEMENTS.equals(record.sourcePartition()) ? null : result;
     }
     if (prepared.add(result.topic())) {
       beforeFirstRow.accept(result.topic());

@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +48,9 @@ public final class TableCapture implements AutoCloseable {
   /** The longest wait for PostgreSQL's first record, which shows that new tables are published. */
   private static final Duration PUBLICATION_WAIT = Duration.ofSeconds(30);
 
+  /** The source always needs these records, but writes them only if the pipeline wants them. */
+  static final String SCHEMA_CHANGES = "include.schema.changes";
+
   private final WorkerRuntime worker;
   private final Map<String, String> settings;
   private final TableTopics topics;
@@ -57,6 +61,9 @@ public final class TableCapture implements AutoCloseable {
   private final boolean deletes;
   private final UnaryOperator<SourceRecord> dates;
   private final IncompleteRows incomplete;
+  private final WrittenFields written;
+  private final TableWatch watch;
+  private final boolean writesStatements;
   private final Deque<SourceRecord> changes = new ArrayDeque<>();
   private final Deque<Step> steps = new ArrayDeque<>();
   private final Map<String, Schema> schemas = new HashMap<>();
@@ -68,6 +75,7 @@ public final class TableCapture implements AutoCloseable {
   private final Map<TopicPartition, Long> marks = new HashMap<>();
 
   private boolean isInSnapshot;
+  private boolean arePublished;
 
   TableCapture(
       WorkerRuntime worker,
@@ -86,6 +94,16 @@ public final class TableCapture implements AutoCloseable {
     deletes = ExactCopy.writesTombstones(settings);
     dates = ZeroDates.of(settings);
     incomplete = new IncompleteRows(settings);
+    written = new WrittenFields(worker, settings, topics);
+    watch =
+        new TableWatch(
+            worker,
+            settings,
+            topics,
+            gauge,
+            offsets.offset(UnloggedChanges.PARTITION),
+            table -> !knownColumns(table).isEmpty());
+    writesStatements = !"false".equalsIgnoreCase(settings.get(SCHEMA_CHANGES));
   }
 
   /** Returns the source partition whose offset has the ID of a table's last finished request. */
@@ -139,17 +157,31 @@ public final class TableCapture implements AutoCloseable {
     if (isInSnapshot() || records.stream().anyMatch(TableCapture::isOfSnapshot)) {
       return;
     }
-    boolean arePublished =
+    arePublished |=
         !records.isEmpty()
             || !DebeziumSettings.isPostgresSource(settings)
             || System.nanoTime() - startNanos > PUBLICATION_WAIT.toNanos();
-    if (!requests.isEmpty() && arePublished) {
-      copy(Set.copyOf(requests.keySet()));
+    written.close();
+    if (arePublished && watch.isTimeToLook()) {
+      copyStaleTables();
+    }
+    if (arePublished && !requests.isEmpty()) {
+      copy(Set.copyOf(requests.keySet()), Verbatim.NO_PARTITION);
       finishRequests();
     }
     Set<String> unresolved = incomplete.takeOverdue(records.isEmpty(), System.nanoTime());
     if (!unresolved.isEmpty()) {
-      copy(unresolved);
+      copy(unresolved, Verbatim.NO_PARTITION);
+    }
+  }
+
+  private void copyStaleTables() {
+    Set<String> stale = watch.due(requests.keySet());
+    steps.addAll(watch.store());
+    if (!stale.isEmpty()) {
+      copy(stale, Verbatim.REPLACEMENTS);
+      watch.copied(stale);
+      steps.addAll(watch.store());
     }
   }
 
@@ -176,13 +208,20 @@ public final class TableCapture implements AutoCloseable {
     if (isOfSnapshot(record) && !isInSnapshot() && ExactCopy.hasCompleteSnapshot(settings)) {
       beginSnapshot();
     }
+    watch.passed(record, event != null);
     if (isInSnapshot()) {
       processInSnapshot(record, event, batch);
     } else if (heartbeatTopic.equals(record.topic())) {
       batch.add(carrying(record));
+    } else if (BinlogStatement.of(record.value()) instanceof BinlogStatement statement) {
+      watch.executed(statement);
+      steps.addAll(watch.store());
+      // A failure of the next change must not discard this offset. Debezium would then add the
+      // statement to its history a second time.
+      steps.add(Step.writing(List.of(writesStatements ? record : carrying(record))));
     } else if (event != null && event.operation().equals("t") && deletes) {
       truncate(record, event.table());
-    } else if (event != null && addSteps(event)) {
+    } else if (event != null && addSteps(record, event)) {
       changes.addFirst(record);
     } else if (event == null || !incomplete.withholds(record.key(), event, System.nanoTime())) {
       batch.add(dates.apply(record));
@@ -199,6 +238,7 @@ public final class TableCapture implements AutoCloseable {
     isInSnapshot = true;
     columns.clear();
     schemas.clear();
+    watch.beginSnapshot();
   }
 
   /** Notes that only the records of the tables that are written from now on are current. */
@@ -213,10 +253,14 @@ public final class TableCapture implements AutoCloseable {
       SourceRecord record, @Nullable ChangeEvent event, List<SourceRecord> batch) {
     boolean isRow = event != null && event.operation().equals("r");
     if (event != null && isRow) {
-      rememberColumns(event).ifPresent(batch::add);
+      if (hasOtherColumns(event)) {
+        rejectDroppedColumns(record, event);
+        rememberColumns(event).ifPresent(batch::add);
+      }
       batch.add(withoutOffset(dates.apply(record), record.sourcePartition()));
     } else if (isOfSnapshot(record) || isSchemaOfSnapshot(record)) {
-      if (!heartbeatTopic.equals(record.topic())) {
+      if (!heartbeatTopic.equals(record.topic())
+          && (writesStatements || BinlogStatement.of(record.value()) == null)) {
         batch.add(withoutOffset(record, record.sourcePartition()));
       }
       return;
@@ -260,13 +304,13 @@ public final class TableCapture implements AutoCloseable {
    * Adds the steps that an event with new columns requires, and returns whether there are any. The
    * database fills a new column of the existing rows without logging a change for each.
    */
-  private boolean addSteps(ChangeEvent event) {
-    Struct row = event.row();
-    if (row == null || row.schema().equals(schemas.get(event.table()))) {
+  private boolean addSteps(SourceRecord change, ChangeEvent event) {
+    if (!hasOtherColumns(event)) {
       return false;
     }
-    Set<String> before = columns.computeIfAbsent(event.table(), this::storedColumns);
-    rejectDroppedColumns(event, row.schema(), before);
+    Struct row = requireNonNull(event.row());
+    Set<String> before = knownColumns(event.table());
+    rejectDroppedColumns(change, event);
     List<Field> added =
         row.schema().fields().stream().filter(field -> !before.contains(field.name())).toList();
     boolean mayBeRenamed = row.schema().fields().size() - added.size() < before.size();
@@ -279,23 +323,32 @@ public final class TableCapture implements AutoCloseable {
                     || !type.isOptional()
                     || type.defaultValue() != null
                     || ZeroDates.isStructured(type))) {
-      copy(Set.of(event.table()));
+      copy(Set.of(event.table()), Verbatim.NO_PARTITION);
     }
     rememberColumns(event).ifPresent(record -> steps.add(Step.writing(List.of(record))));
     return !steps.isEmpty();
   }
 
+  private boolean hasOtherColumns(ChangeEvent event) {
+    return event.row() instanceof Struct row && !row.schema().equals(schemas.get(event.table()));
+  }
+
   /** A query would read such a column as NULL, and a sink would keep its old values. */
-  private void rejectDroppedColumns(ChangeEvent event, Schema row, Set<String> before) {
+  private void rejectDroppedColumns(SourceRecord record, ChangeEvent event) {
+    Schema row = requireNonNull(event.row()).schema();
+    Set<String> before = knownColumns(event.table());
+    List<String> lost =
+        before.isEmpty() && output.preview(record) instanceof SourceRecord transformed
+            ? written.missingFrom(transformed, event.table())
+            : before.stream().filter(name -> row.field(name) == null).toList();
     List<String> accepted = Pipeline.items(settings, ExactCopy.DROPPED_COLUMNS);
     List<String> dropped =
-        before.stream()
-            .filter(name -> row.field(name) == null)
+        lost.stream()
             .map(name -> event.table() + "." + name)
             .filter(name -> !accepted.contains(name))
             .sorted()
             .toList();
-    if (!dropped.isEmpty() && !isReplayed(event)) {
+    if (!dropped.isEmpty() && (event.operation().equals("r") || !isReplayed(event))) {
       throw new ConnectException(
           "a column was dropped or renamed: remove it from the queries and the sinks' tables, add %s to %s, and apply the file"
               .formatted(String.join(", ", dropped), ExactCopy.DROPPED_COLUMNS));
@@ -332,6 +385,10 @@ public final class TableCapture implements AutoCloseable {
                 heartbeatTopic));
   }
 
+  private Set<String> knownColumns(String table) {
+    return columns.computeIfAbsent(table, this::storedColumns);
+  }
+
   private Set<String> storedColumns(String table) {
     Map<String, Object> stored = offsets.offset(columnsPartition(table));
     return stored == null
@@ -347,27 +404,42 @@ public final class TableCapture implements AutoCloseable {
    * Writes the current rows of tables again. The changes that follow are at most as recent as those
    * rows at first, but each row's last change is among them or in the copy.
    */
-  private void copy(Set<String> tables) {
+  private void copy(Set<String> tables, Map<String, String> partition) {
     LOG.info("Copying the rows of {}", tables);
     gauge.activity("copying the existing rows of " + String.join(", ", new TreeSet<>(tables)));
     steps.add(
         Step.later(() -> {
           mark(tables);
-          return rowsOf(new TableSnapshot(worker, settings, tables));
+          return rowsOf(new TableSnapshot(worker, settings, tables), partition);
         }));
     if (!settings.containsKey("snapshot.select.statement.overrides")) {
       sweep(tables, () -> {});
     }
   }
 
-  private static Step rowsOf(TableSnapshot snapshot) {
+  private Step rowsOf(TableSnapshot snapshot, Map<String, String> partition) {
+    Set<String> checked = new HashSet<>();
     return new Step() {
       @Override
       public @Nullable List<SourceRecord> next() throws InterruptedException {
         List<SourceRecord> rows = snapshot.next();
-        return rows == null
-            ? null
-            : rows.stream().map(row -> withoutOffset(row, Verbatim.NO_PARTITION)).toList();
+        if (rows == null) {
+          return null;
+        }
+        List<SourceRecord> batch = new ArrayList<>();
+        for (SourceRecord row : rows) {
+          ChangeEvent event = requireNonNull(ChangeEvent.of(row.value()));
+          if (checked.add(event.table())) {
+            rejectDroppedColumns(row, event);
+            // Known columns stay, because the changes that follow may be older than the copy.
+            if (knownColumns(event.table()).isEmpty()) {
+              rememberColumns(event).ifPresent(batch::add);
+              schemas.remove(event.table());
+            }
+          }
+          batch.add(withoutOffset(row, partition));
+        }
+        return batch;
       }
 
       @Override
@@ -392,6 +464,8 @@ public final class TableCapture implements AutoCloseable {
   }
 
   private void finishRequests() {
+    watch.repaired(requests.keySet());
+    steps.addAll(watch.store());
     steps.add(
         Step.writing(
             requests.entrySet().stream()
@@ -425,5 +499,6 @@ public final class TableCapture implements AutoCloseable {
   @Override
   public void close() {
     steps.forEach(step -> Utils.closeQuietly(step, "a step of a source"));
+    written.close();
   }
 }

@@ -17,6 +17,12 @@ final class Verbatim {
   /** The source partition of records that have no position in the database. */
   static final Map<String, String> NO_PARTITION = Map.of("milena", "copy");
 
+  /**
+   * Like {@link #NO_PARTITION}, for a row that is written only if it replaces its earlier record.
+   * The records of an outbox or of a table without a key would be duplicated.
+   */
+  static final Map<String, String> REPLACEMENTS = Map.of("milena", "replacement");
+
   private static final Verbatim NULL = new Verbatim(null);
 
   private final byte @Nullable [] bytes;
