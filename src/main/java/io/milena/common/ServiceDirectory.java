@@ -28,6 +28,11 @@ public interface ServiceDirectory {
     return path().resolve(kind() + ".ready");
   }
 
+  /** Returns the file with the standard output and error of a service in the background. */
+  default Path output() {
+    return path().resolve(kind() + ".out");
+  }
+
   /** Returns the service's log file. */
   default Path log() {
     return path().resolve("logs").resolve(kind() + ".log");

@@ -3,6 +3,7 @@ package io.milena.node;
 import io.milena.common.Clock;
 import io.milena.common.ProcessLocale;
 import io.milena.common.files.OsError;
+import io.milena.common.files.OutputCap;
 import io.milena.common.files.TemporaryDirectory;
 import io.milena.node.joining.FirstStart;
 import io.milena.node.monitoring.NodeLogging;
@@ -10,6 +11,7 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartOptions;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.Security;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
@@ -63,6 +65,9 @@ public final class Main {
       return;
     }
     NodeLogging.startBackgroundWriter();
+    if (!NodeLogging.file().isEmpty()) {
+      OutputCap.keep(Path.of(NodeLogging.file()).resolveSibling("milena.out"));
+    }
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(

@@ -67,7 +67,7 @@ public record LocalService(String name, String command, ServiceDirectory directo
 
   /** Returns the file with the standard output and error of a service in the background. */
   public Path output() {
-    return directory.path().resolve(directory.kind() + ".out");
+    return directory.output();
   }
 
   /** Returns the failure of a start command for a service that is active. */
@@ -152,9 +152,11 @@ public record LocalService(String name, String command, ServiceDirectory directo
                 "exec \"$(command -v setsid || echo nohup)\" \"$@\" < /dev/null",
                 "sh"));
     detached.addAll(commandLine);
+    Files.write(output(), new byte[0]);
+    // Without appending, the process would continue at its old position in a truncated file.
     return new ProcessBuilder(detached)
         .redirectErrorStream(true)
-        .redirectOutput(output().toFile())
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(output().toFile()))
         .start();
   }
 

@@ -5,6 +5,7 @@ import io.milena.cli.Installation;
 import io.milena.common.Backoff;
 import io.milena.common.ServiceDirectory;
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.OutputCap;
 import io.milena.common.files.PidFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,16 +69,18 @@ public final class Supervisor {
         Installation.classes().toString(),
         Supervisor.class.getName(),
         directory.path().toString(),
-        directory.ready().toString());
+        directory.ready().toString(),
+        directory.output().toString());
   }
 
-  /** The arguments are the directory of the service and its ready file. */
+  /** The arguments are the directory of the service, its ready file and its output file. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Path directory = Path.of(arguments[0]);
     if (!pidFile(directory).acquire()) {
       System.err.println("milena: another supervisor is already running in " + directory);
       System.exit(ExitCode.CONFLICT);
     }
+    OutputCap.keep(Path.of(arguments[2]));
     List<String> commandLine = List.of(Files.readString(commandFile(directory)).split("\0", -1));
     Supervisor supervisor = new Supervisor(pidFile(directory), Path.of(arguments[1]), commandLine);
     Runtime.getRuntime().addShutdownHook(new Thread(supervisor::stop, "supervisor-shutdown"));
