@@ -17,6 +17,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,13 +112,20 @@ final class Chain implements AutoCloseable {
 
   /** Starts a worker whose failure is detected sooner than by default, and returns its ID. */
   String startWorker(String name, String... options) throws Exception {
+    return startWorker(Map.of(), name, options);
+  }
+
+  String startWorker(Map<String, String> variables, String name, String... options)
+      throws Exception {
     String id = "127.0.0.1:" + FreePorts.next();
     workers.put(id, directory.resolve(name));
-    scripts.run(
-        0,
-        "bin/milena connect start --daemon --listen %s --data %s --config %s -o scheduled.rebalance.max.delay.ms=0 -o session.timeout.ms=4000 -o heartbeat.interval.ms=500 -o consumer.session.timeout.ms=4000 -o consumer.heartbeat.interval.ms=500"
-            .formatted(id, workers.get(id), first().credentials()),
-        options);
+    scripts
+        .with(variables)
+        .run(
+            0,
+            "bin/milena connect start --daemon --listen %s --data %s --config %s -o scheduled.rebalance.max.delay.ms=0 -o session.timeout.ms=4000 -o heartbeat.interval.ms=500 -o consumer.session.timeout.ms=4000 -o consumer.heartbeat.interval.ms=500"
+                .formatted(id, workers.get(id), first().credentials()),
+            options);
     return id;
   }
 
@@ -170,6 +178,27 @@ final class Chain implements AutoCloseable {
     return http.send(
         (headers.length == 0 ? request : request.headers(headers)).build(),
         HttpResponse.BodyHandlers.ofString());
+  }
+
+  String restPassword() throws IOException {
+    return Utils.loadProps(first().credentials().toString())
+        .getProperty(WorkerDirectory.REST_PASSWORD);
+  }
+
+  /** Calls Connect's REST API with its password. */
+  HttpResponse<String> rest(String method, String url, String body) throws Exception {
+    byte[] login = Utils.utf8("connect:" + restPassword());
+    return http(
+        method, url, body, "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+  }
+
+  /** Returns the administrator's settings for a Kafka client. */
+  Map<String, Object> client() throws IOException {
+    Map<String, Object> settings =
+        new HashMap<>(
+            Utils.propsToMap(Utils.loadProps(node.data().resolve("client.properties").toString())));
+    settings.put("bootstrap.servers", node.bootstrap());
+    return settings;
   }
 
   JsonNode search(String method, String path, String body) throws Exception {

@@ -1,6 +1,5 @@
 package io.milena.connect;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -9,7 +8,6 @@ import io.milena.connect.pipeline.ConnectorSettings;
 import io.milena.connect.pipeline.KnownConnector;
 import io.milena.connect.pipeline.Pipeline;
 import io.milena.connect.pipeline.PipelineFile;
-import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.Messages;
 import io.milena.node.Await;
@@ -18,8 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -607,7 +603,7 @@ class DatabaseCopyIT {
     Copy copy = new Copy("json", Database.POSTGRES);
     chain.milena(0, "topics create " + copy.topic());
     try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(client(), new StringSerializer(), new StringSerializer())) {
+        new KafkaProducer<>(chain.client(), new StringSerializer(), new StringSerializer())) {
       producer.send(new ProducerRecord<>(copy.topic(), "gone", null));
       producer.send(new ProducerRecord<>(copy.topic(), "007", "{\"N\":1,\"TAGS\":null}"));
       producer.send(new ProducerRecord<>(copy.topic(), "a", "{\"N\":2.25,\"TAGS\":[\"x\"]}"));
@@ -725,18 +721,12 @@ CREATE TABLE $ (id bigint, day date, n numeric(12,2), d double DEFAULT 1e-7, ok 
             Set.of(),
             Map.of("interval.handling.mode", "string"),
             false);
-    String login =
-        "connect:"
-            + Utils.loadProps(chain.first().credentials().toString())
-                .get(WorkerDirectory.REST_PASSWORD);
     assertThat(
             chain
-                .http(
+                .rest(
                     "PUT",
                     worker + "/connectors/" + copy.name + "/config",
-                    Messages.tree(stored).toString(),
-                    "Authorization",
-                    "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)))
+                    Messages.tree(stored).toString())
                 .statusCode())
         .isEqualTo(201);
     assertThat(copy.apply()).contains(copy.name + ": unchanged");
@@ -797,17 +787,8 @@ CREATE TABLE $ (id bigint, day date, n numeric(12,2), d double DEFAULT 1e-7, ok 
         .untilAsserted(() -> assertThat(chain.milena(ExitCode.FAILURE, "check")).contains(texts));
   }
 
-  private static Map<String, Object> client() throws IOException {
-    Map<String, Object> settings =
-        new HashMap<>(
-            Utils.propsToMap(
-                Utils.loadProps(chain.node.data().resolve("client.properties").toString())));
-    settings.put("bootstrap.servers", chain.node.bootstrap());
-    return settings;
-  }
-
   private static List<ConsumerRecord<String, String>> records(String topic) throws IOException {
-    Map<String, Object> settings = client();
+    Map<String, Object> settings = chain.client();
     settings.put("isolation.level", "read_committed");
     settings.put("auto.offset.reset", "earliest");
     TopicPartition partition = new TopicPartition(topic, 0);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -18,6 +19,13 @@ import org.awaitility.core.ConditionTimeoutException;
 
 /** Runs the repository's scripts against the build output, as a user would. */
 public record Scripts(Map<String, String> environment) {
+
+  /** Returns scripts that have further variables. */
+  Scripts with(Map<String, String> variables) {
+    Map<String, String> all = new HashMap<>(environment);
+    all.putAll(variables);
+    return new Scripts(all);
+  }
 
   /** Runs a command of space-separated words, asserts its exit code and returns its output. */
   public String run(int exitCode, String words, String... more)

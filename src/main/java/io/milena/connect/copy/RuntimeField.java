@@ -11,6 +11,7 @@ import org.apache.kafka.connect.runtime.Worker;
 public enum RuntimeField {
   WORKER(AbstractHerder.class, "worker"),
   CONFIG_STORE(AbstractHerder.class, "configBackingStore"),
+  STATUS_STORE(AbstractHerder.class, "statusBackingStore"),
   TASKS(Worker.class, "tasks"),
   SOURCE_TASK(AbstractWorkerSourceTask.class, "task"),
   PRODUCER(AbstractWorkerSourceTask.class, "producer"),

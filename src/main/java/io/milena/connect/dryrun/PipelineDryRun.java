@@ -6,6 +6,7 @@ import io.milena.connect.pipeline.Finding;
 import io.milena.connect.pipeline.Finding.Severity;
 import io.milena.connect.pipeline.Finding.Step;
 import io.milena.connect.pipeline.Pipeline;
+import io.milena.connect.pipeline.ResolvedSecrets;
 import io.milena.connect.pipeline.cdc.PostgresObjects;
 import io.milena.connect.pipeline.message.Verdict;
 import java.time.Duration;
@@ -137,7 +138,7 @@ final class PipelineDryRun {
   }
 
   void add(Step step, Severity severity, String setting, String text) {
-    findings.add(new Finding(step, severity, pipeline.line(setting), text));
+    findings.add(new Finding(step, severity, pipeline.line(setting), ResolvedSecrets.hidden(text)));
   }
 
   boolean isFaulty(java.util.function.Predicate<String> setting) {

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigData;
 import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
@@ -20,6 +21,10 @@ public final class ResolvedSecrets {
 
   /** A rotated value stays, because a running task may still use it. */
   private static final Map<String, String> REFERENCES = new ConcurrentHashMap<>();
+
+  /** Kafka's parser quotes the part of a password that follows a stray quote. */
+  private static final Pattern JAAS_ERROR =
+      Pattern.compile("(specified for key|control flag) '.*'( in JAAS config)");
 
   private ResolvedSecrets() {}
 
@@ -39,8 +44,19 @@ public final class ResolvedSecrets {
     }
   }
 
+  /** Remembers a setting of the worker if it is a secret, because pipelines can refer to it. */
+  public static void rememberOwn(String setting, String value) {
+    if (LiteralSecrets.isLiteral(setting, value) && value.length() >= LENGTH_MIN) {
+      REFERENCES.put(value.strip(), Secrets.HIDDEN);
+    }
+  }
+
   /** Returns the text with each resolved value replaced by its reference. */
   public static String hidden(String text) {
+    return JAAS_ERROR.matcher(withReferences(text)).replaceAll("$1 '" + Secrets.HIDDEN + "'$2");
+  }
+
+  private static String withReferences(String text) {
     // One value may contain another, whose replacement would reveal the rest.
     return REFERENCES.keySet().stream()
         .filter(text::contains)

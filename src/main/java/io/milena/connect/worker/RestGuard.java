@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.rest.ConnectRestExtension;
 import org.apache.kafka.connect.rest.ConnectRestExtensionContext;
 import org.apache.kafka.connect.runtime.rest.entities.ErrorMessage;
@@ -32,6 +33,7 @@ public final class RestGuard implements ConnectRestExtension {
       Pattern.compile("POST /?connectors/[^/]+/tasks|PUT /?connectors/[^/]+/fence");
 
   private String password = "";
+  private boolean rejectsLiterals;
 
   /** Returns whether HOST or HOST:PORT is a loopback address, without consulting DNS. */
   static boolean isLoopback(String authority) {
@@ -46,11 +48,15 @@ public final class RestGuard implements ConnectRestExtension {
   @Override
   public void configure(Map<String, ?> settings) {
     password = Objects.toString(settings.get(WorkerDirectory.REST_PASSWORD), "");
+    rejectsLiterals =
+        Stream.of(WorkerDirectory.STANDALONE, RestSecrets.ALLOW_LITERALS)
+            .noneMatch(setting -> Boolean.parseBoolean(String.valueOf(settings.get(setting))));
   }
 
   @Override
   public void register(ConnectRestExtensionContext context) {
     context.configurable().register(new Filter(password));
+    context.configurable().register(new RestSecrets(context.clusterState(), rejectsLiterals));
   }
 
   @PreMatching

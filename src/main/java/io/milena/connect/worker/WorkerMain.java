@@ -3,6 +3,7 @@ package io.milena.connect.worker;
 import io.milena.common.ProcessLocale;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.OsError;
+import io.milena.common.files.OutputCap;
 import io.milena.common.files.PidFile;
 import io.milena.common.files.PropertiesFile;
 import io.milena.common.files.TemporaryDirectory;
@@ -10,6 +11,7 @@ import io.milena.connect.converters.ClusterRegistry;
 import io.milena.connect.copy.source.SourceGauge;
 import io.milena.connect.dryrun.DryRunContext;
 import io.milena.connect.pipeline.Causes;
+import io.milena.connect.pipeline.ResolvedSecrets;
 import io.milena.connect.pipeline.WorkerDirectory;
 import io.milena.connect.pipeline.WorkerGroup;
 import io.milena.connect.pipeline.message.Overview;
@@ -65,6 +67,7 @@ public final class WorkerMain {
     WorkerLogs.open(directory, taskErrors, Boolean.getBoolean("milena.debug"));
     try {
       lockDirectory(directory);
+      OutputCap.keep(directory.output());
       run(directory, taskErrors);
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException failure) {
       LOG.error("The worker cannot start", failure);
@@ -87,6 +90,7 @@ public final class WorkerMain {
       throws IOException, ExecutionException, InterruptedException {
     Map<String, String> given =
         WorkerSettings.of(PropertiesFile.read(directory.settings()), directory);
+    given.forEach(ResolvedSecrets::rememberOwn);
     boolean isStandalone = WorkerSettings.isStandalone(given);
     WorkerGroup group = WorkerSettings.group(given);
     Map<String, Object> client = WorkerSettings.client(WorkerDirectory.resolved(given));

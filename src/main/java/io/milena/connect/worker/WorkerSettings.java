@@ -45,6 +45,7 @@ final class WorkerSettings {
     ConnectorSettings.substituteExactPlugins(all, Map.of());
     all.merge("config.providers", "env,file,worker", WorkerSettings::union);
     all.merge("rest.extension.classes", RestGuard.class.getName(), WorkerSettings::union);
+    all.merge("producer.interceptor.classes", StoredErrors.class.getName(), WorkerSettings::union);
     if (isStandalone(given)) {
       all.remove("exactly.once.source.support");
       all.putIfAbsent(

@@ -78,6 +78,7 @@ final class WorkerStartup {
                 ConnectorClientConfigOverridePolicy.class),
             server,
             restClient);
+    StoredErrors.hideInStatuses(herder);
     runtime.complete(new WorkerRuntime(herder, config, client));
     Connect<Herder> connect = new Connect<>(herder, server);
     connect.start();

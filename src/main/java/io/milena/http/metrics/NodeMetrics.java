@@ -59,9 +59,9 @@ public final class NodeMetrics implements RequestMeter {
           .toArray(Duration[]::new);
 
   /** Strong references to the measured objects, which Micrometer only references weakly. */
-  private final List<RefreshedCollector> refreshed = new CopyOnWriteArrayList<>();
-
   private final List<Object> retained = new CopyOnWriteArrayList<>();
+
+  private final List<RefreshedCollector> refreshed = new CopyOnWriteArrayList<>();
 
   private final GroupLags lags;
   private final QuorumCollector quorum;

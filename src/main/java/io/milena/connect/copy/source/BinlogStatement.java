@@ -43,7 +43,7 @@ record BinlogStatement(String database, String words, List<Change> changes) {
       Pattern.compile("(?i)\\b(DROP|REPLACE)\\s++(DATABASE|SCHEMA)\\b");
 
   /**
-   * What a statement did to one table.
+   * The effect of a statement on one table.
    *
    * @param type CREATE, ALTER or DROP
    * @param names DATABASE.TABLE; the old name and the new one if the table was renamed

@@ -25,7 +25,10 @@ public final class UnloggedChanges {
   /** The table must be copied again. */
   private static final String STALE = "stale";
 
-  /** The table is gone. Its rows stay, because they may be the only ones left of an accident. */
+  /**
+   * The table was dropped or renamed. Its rows stay, because they may be the only ones left of an
+   * accident.
+   */
   private static final String MISSING = "missing";
 
   private static final String STATE = "state ";
@@ -71,7 +74,7 @@ public final class UnloggedChanges {
     return Map.copyOf(entries);
   }
 
-  /** Returns the tables that are gone, although their topics may have rows. */
+  /** Returns the tables that no longer exist, although their topics may have rows. */
   public Set<String> missing() {
     return tables(STATE, MISSING::equals);
   }
@@ -84,7 +87,7 @@ public final class UnloggedChanges {
     entries.put(STATE + table, STALE);
   }
 
-  /** Notes that a table is gone. One that never had a row leaves nothing behind. */
+  /** Notes that a table no longer exists. One that never had a row leaves nothing behind. */
   void dropped(String table, boolean hadRows) {
     entries.compute(STATE + table, (_, _) -> hadRows ? MISSING : null);
   }
@@ -131,7 +134,7 @@ public final class UnloggedChanges {
   }
 
   /**
-   * Describes the tables that the source cannot follow by itself, each with the remedy.
+   * Describes the tables that the source cannot follow automatically, each with the remedy.
    *
    * @param unpublished the stale tables that are not in the source's publication
    */
