@@ -876,6 +876,8 @@
         <configuration>
           <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Secured nodes would otherwise write their keys to the user's home directory. -->
+          <environmentVariables><XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME></environmentVariables>
           <!-- Akka's TCK brings in JUnit 4, whose engine would take any class with a method suite() for a test. -->
           <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
@@ -924,7 +926,10 @@
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <!-- The nodes that tests start with bin/milena share this machine. -->
-          <environmentVariables><MILENA_HEAP>512m</MILENA_HEAP></environmentVariables>
+          <environmentVariables>
+            <MILENA_HEAP>512m</MILENA_HEAP>
+            <XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME>
+          </environmentVariables>
           <properties>
             <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
             <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
