@@ -45,6 +45,8 @@
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
     <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <nimbus.version>11.39.1</nimbus.version>
+    <nimbus.jose.version>10.11.2</nimbus.jose.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
@@ -248,6 +250,17 @@
       <groupId>org.bitbucket.b_c</groupId>
       <artifactId>jose4j</artifactId>
       <version>${jose4j.version}</version>
+    </dependency>
+    <!-- The console's OpenID Connect login. -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>oauth2-oidc-sdk</artifactId>
+      <version>${nimbus.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+      <version>${nimbus.jose.version}</version>
     </dependency>
     <dependency>
       <!-- BoringSSL, for listeners with ssl.provider=Conscrypt. -->
@@ -863,6 +876,8 @@
         <configuration>
           <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Secured nodes would otherwise write their keys to the user's home directory. -->
+          <environmentVariables><XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME></environmentVariables>
           <!-- Akka's TCK brings in JUnit 4, whose engine would take any class with a method suite() for a test. -->
           <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
@@ -911,7 +926,10 @@
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <!-- The nodes that tests start with bin/milena share this machine. -->
-          <environmentVariables><MILENA_HEAP>512m</MILENA_HEAP></environmentVariables>
+          <environmentVariables>
+            <MILENA_HEAP>512m</MILENA_HEAP>
+            <XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME>
+          </environmentVariables>
           <properties>
             <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
             <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
@@ -1511,13 +1529,31 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pconsole: runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
+      <!-- mvn verify -Pconsole: installs Keycloak, and runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
       <id>console</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>**/*ConsoleIT.java</integrationTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>console</id>
+                <phase>pre-integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/multi-jvm/console/install</executable>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- mvn verify -Pfaults: runs only the fault tests, all of them. Add -Dmilena.faults.secure=true for secured clusters. -->

@@ -75,6 +75,9 @@ public final class PrivateApiKeys {
   /** Returns the findings of Diagnostics, for the CLI. */
   public static final short FINDINGS = 0x4D79;
 
+  /** Returns the principal and the groups of the caller, for the CLI. */
+  public static final short IDENTITY = 0x4D7A;
+
   /** Returns the clients and groups of a topic that the node knows, for the CLI. */
   public static final short TOPIC_CLIENTS = 0x4D5B;
 
