@@ -40,7 +40,8 @@ public final class MetadataCore {
       case MetadataCommand.UnfenceNode unfence -> NodeRules.unfence(image, unfence, context);
       case MetadataCommand.BeginShutdown begin -> NodeRules.beginShutdown(image, begin, context);
       case MetadataCommand.FenceNode fence -> NodeRules.fence(image, fence, context);
-      case MetadataCommand.UnregisterNode unregister -> NodeRules.unregister(image, unregister);
+      case MetadataCommand.UnregisterNode unregister ->
+          NodeRules.unregister(image, unregister, context);
       case MetadataCommand.ChangeVoter change -> NodeRules.checkVoter(image, change);
       case MetadataCommand.UpdateFeatures update -> FeatureRules.update(image, update, context);
       case MetadataCommand.ClaimLeadership claim -> LeadershipRules.claim(image, claim, context);

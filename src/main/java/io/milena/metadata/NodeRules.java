@@ -3,6 +3,7 @@ package io.milena.metadata;
 import io.milena.metadata.balance.RemovalCheck;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.command.MetadataReply;
+import io.milena.metadata.config.NodeRevocations;
 import io.milena.metadata.config.RegisteredSettings;
 import io.milena.metadata.config.RetentionCheck;
 import io.milena.metadata.image.ClusterFeatures;
@@ -11,6 +12,7 @@ import io.milena.metadata.image.MetadataRecord;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.image.NodeRole;
 import io.milena.metadata.image.ReplicaSetImage;
+import io.milena.metadata.image.security.SecurityRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -35,6 +37,9 @@ final class NodeRules {
 
   /** The level of the formats that can store the state of a lagging replica. */
   private static final int LAGGING_FORMATS_LEVEL = 11;
+
+  /** The level from which every node follows the {@link NodeRevocations}. */
+  private static final int REVOCATION_FORMATS_LEVEL = 11;
 
   private NodeRules() {}
 
@@ -368,7 +373,7 @@ final class NodeRules {
    * registration.
    */
   static Decision<MetadataReply.Done> unregister(
-      MetadataImage image, MetadataCommand.UnregisterNode command) {
+      MetadataImage image, MetadataCommand.UnregisterNode command, DecisionContext context) {
     Draft draft = new Draft(image);
     NodeImage node = image.members().get(command.nodeId());
     if (node == null) {
@@ -394,9 +399,27 @@ final class NodeRules {
     BalanceRules.retire(draft, node);
     // A later node with the same ID could not lead the new partitions of a retained set.
     ReplicaSets.removeEmpty(draft, set -> set.replicas().contains(node.id()));
+    revoke(draft, node, context);
     RegisteredSettings.replace(image, node.id(), Map.of()).ifPresent(draft::add);
     draft.add(new MetadataRecord.NodeUnregistered(node.id()));
     return draft.decided(new MetadataReply.Done(Errors.NONE, ""));
+  }
+
+  /** Ends the access of a removed node's disk, which can also compute the secret of every token. */
+  private static void revoke(Draft draft, NodeImage node, DecisionContext context) {
+    MetadataImage image = draft.image();
+    if (ClusterFeatures.formats(image) < REVOCATION_FORMATS_LEVEL) {
+      return;
+    }
+    NodeRevocations.revoke(image, node.id(), () -> context.topicIds().get().toString())
+        .ifPresent(record -> {
+          draft.add(record);
+          for (String token : image.security().delegationTokens().keySet()) {
+            draft.add(
+                new MetadataRecord.SecurityChanged(
+                    new SecurityRecord.DelegationTokenRemoved(token)));
+          }
+        });
   }
 
   /** Checks that the node in a voter change is registered with the given directory ID. */

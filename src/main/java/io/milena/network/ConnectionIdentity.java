@@ -9,11 +9,13 @@ import io.milena.network.sasl.AuthenticationSession;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.settings.ListenerSecurity;
+import io.milena.network.transport.TlsContext;
 import io.milena.network.transport.TlsFailure;
 import io.milena.network.transport.TlsHandshake;
 import io.milena.network.transport.TlsTransport;
 import io.milena.network.transport.Transport;
 import io.milena.security.Authorizer;
+import io.milena.security.NodeTrust;
 import io.milena.security.PrincipalPlugin;
 import java.io.EOFException;
 import java.net.InetSocketAddress;
@@ -70,6 +72,9 @@ final class ConnectionIdentity {
 
   /** Whether the peer is a node of this cluster. */
   private boolean isNode;
+
+  /** Whether the peer has acted as a node of a secured cluster, for itself or for a client. */
+  private boolean hasProvedNode;
 
   /** The tenant for which this connection counts, or null if it does not count. */
   private @Nullable String countedTenant;
@@ -251,6 +256,13 @@ final class ConnectionIdentity {
           "the peer claims to be a node of this cluster, but presented no certificate from the"
               + " cluster's CA. Was it started without --secure?");
     }
+    if (loop.guard.nodes() != null) {
+      hasProvedNode = true;
+      loop.watchRevocations();
+      if (isRemovedNode()) {
+        throw new MalformedFrameException("the peer claims to be a node, but " + NodeTrust.REVOKED);
+      }
+    }
     NodeAuthentication proof = NodeAuthentication.read(version, body, loop.guard.secret());
     NodeAuthentication.Client forwardedClient = proof.client();
     isNode = forwardedClient == null;
@@ -360,11 +372,20 @@ final class ConnectionIdentity {
    * lets a client that has changed its own password receive the response.
    */
   void closeIfRevoked() {
-    String reason = sasl == null ? null : sasl.revocationReason();
+    String reason =
+        isRemovedNode() ? NodeTrust.REVOKED : sasl == null ? null : sasl.revocationReason();
     if (reason != null && wasRevoked) {
       connection.abort(reason);
     }
     wasRevoked = reason != null;
+  }
+
+  private boolean isRemovedNode() {
+    TlsContext nodes = loop.guard.nodes();
+    return hasProvedNode
+        && nodes != null
+        && transport instanceof TlsTransport tls
+        && !nodes.admits(tls.session());
   }
 
   private boolean isAuthenticationStep(InFlightRequest<?> request) {

@@ -16,6 +16,7 @@ import io.milena.cluster.ReplicaSetLeaders;
 import io.milena.cluster.fencing.PeerCrashDetector;
 import io.milena.cluster.fencing.RejoinActor;
 import io.milena.metadata.command.MetadataService;
+import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage.ClusterAddress;
 import io.milena.metadata.placement.LeaderBalance;
 import io.milena.network.peer.PeerDeadline;
@@ -23,6 +24,7 @@ import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.CaRotation;
 import io.milena.node.certificates.ClientProperties;
 import io.milena.node.certificates.RotationState.Step;
+import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.joining.ClusterIdentity;
 import io.milena.node.joining.ClusterSystem;
 import io.milena.node.joining.InitialUsers;
@@ -31,6 +33,7 @@ import io.milena.node.joining.QuorumContactProbe;
 import io.milena.node.joining.Registration;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import io.milena.node.settings.component.LeadershipSettings;
 import io.milena.node.warmup.WarmUp;
@@ -167,7 +170,7 @@ final class ClusterMembership {
           clusterAddress(cluster),
           incarnation.data(),
           incarnation.directories(),
-          CaRotation.of(config.dataDirectory()).state());
+          SecuritySetup.registeredSettings(config));
       registration.addUsers(() -> InitialUsers.of(config));
     }
   }
@@ -176,7 +179,8 @@ final class ClusterMembership {
   void completeRotationStep(Services services) {
     CaRotation rotation = CaRotation.of(config.dataDirectory());
     // Every node repeats this, because the old key can undo it until the last one has retired it.
-    if (rotation.isAt(Step.SWITCH, Step.RETIRE, Step.FINISH)) {
+    if (rotation.isAt(Step.SWITCH, Step.RETIRE, Step.FINISH)
+        || (config.isSecured() && config.akka().getBoolean(SecuredDefaults.RESET_ADMIN))) {
       services.registration().revokeCredentials(ClientProperties.password(config.dataDirectory()));
     }
     if (rotation.isAt(Step.FINISH)) {
@@ -184,6 +188,19 @@ final class ClusterMembership {
     } else if (rotation.state().isPresent()) {
       rotation.followNodes(services.metadata(), incarnation.threads().io());
     }
+  }
+
+  /** Returns whether the cluster will retire this node once it stops, and can do without it. */
+  boolean isDrained(Services services) {
+    MetadataImage image = services.metadata().image();
+    return image.balance().isDecommissioning(nodeId)
+        && !image.hasReplicasOn(nodeId)
+        && services
+            .member()
+            .status()
+            .handle((status, _) -> status != null && !status.membership().voters().contains(nodeId))
+            .toCompletableFuture()
+            .join();
   }
 
   /**

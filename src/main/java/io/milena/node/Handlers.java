@@ -79,6 +79,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.settings.ListenerSecurity;
 import io.milena.node.certificates.CertificateCheck;
+import io.milena.node.certificates.KeySetup;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.joining.Registration;
@@ -186,7 +187,8 @@ final class Handlers {
             .change()
             .or(config.security()::rejection)
             .or(() -> SecuritySetup.authorityProblem(config))
-            .orElse(""));
+            .orElse(""),
+        KeySetup.isExposed(config));
   }
 
   /** Returns the handlers of the Kafka APIs. */

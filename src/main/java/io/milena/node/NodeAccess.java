@@ -10,8 +10,10 @@ import io.milena.metadata.command.MetadataService;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.sasl.Credentials;
 import io.milena.network.settings.AccessControl;
+import io.milena.node.certificates.AdminCredentials;
 import io.milena.node.certificates.CaRotation;
 import io.milena.node.certificates.ClientProperties;
+import io.milena.node.certificates.ExternalCertificates;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.certificates.RotationState.Step;
 import io.milena.node.certificates.SecuredCredentials;
@@ -33,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Endpoint;
 
 /**
@@ -70,9 +73,11 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
         AuthorizerSettings.tokens(
             values,
             config.isSecured()
-                ? new NodeCertificates(config.dataDirectory())
-                    .derive(secret.derive("delegation tokens"))
-                : "");
+                ? current(
+                    config,
+                    new NodeCertificates(config.dataDirectory())
+                        .derive(secret.derive("delegation tokens")))
+                : () -> "");
     Optional<String> adminPassword = Optional.empty();
     if (protectsNewKey(config)) {
       tokens =
@@ -81,6 +86,10 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
       adminPassword = Optional.of(ClientProperties.password(config.dataDirectory()));
     }
     Credentials stored = new ClusterCredentials(metadata, tokens.secret(), clock);
+    if (config.isSecured()) {
+      String initial = ClientProperties.password(config.dataDirectory());
+      stored = new AdminCredentials(stored, initial, current(config, initial));
+    }
     QuotaManager quotas = NodeSettings.quotas(values);
     metadata.subscribe(quotas);
     if (authorizer instanceof AclAuthorizer acls) {
@@ -90,6 +99,12 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
         new AccessControl(authorizer, secret, config.security().ofNodes(), quotas),
         config.isSecured() ? new SecuredCredentials(stored, isRegistered, adminPassword) : stored,
         tokens);
+  }
+
+  /** Returns the version of a secret from the CA's key that no removed node can compute. */
+  private static Supplier<String> current(NodeConfig config, String initial) {
+    String authorityId = new NodeCertificates(config.dataDirectory()).authorityId();
+    return () -> config.security().revocations().versions(authorityId, initial).getFirst();
   }
 
   /**
@@ -127,14 +142,17 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
       return List.of(info);
     }
     NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    String authorityId = certificates.authorityId();
     return List.of(
         info,
         new JoinApi(
             metadata,
             tokens.secret(),
             certificates.joinSecret(),
+            () -> config.security().revocations().hasLeaked(authorityId),
             clock,
-            cluster -> certificates.admit(cluster.withSecret(secret)),
+            cluster ->
+                certificates.admit(cluster.withSecret(secret), config.security().revocations()),
             io));
   }
 
@@ -143,10 +161,16 @@ record NodeAccess(AccessControl guard, Credentials credentials, TokenHandlers.Se
    * secured node has issued.
    */
   static void watchCertificates(NodeConfig config, ActorSystem<Void> system, Executor io) {
+    Optional<ExternalCertificates> external = ExternalCertificates.of(config);
     if (config.security().hasCertificates()) {
-      repeat(system, CERTIFICATE_INTERVAL, () -> io.execute(config.security()::renew));
+      Runnable reload =
+          () -> {
+            external.ifPresent(ExternalCertificates::refresh);
+            config.security().renew();
+          };
+      repeat(system, CERTIFICATE_INTERVAL, () -> io.execute(reload));
     }
-    if (config.isSecured()) {
+    if (config.isSecured() && external.isEmpty()) {
       repeat(system, RENEWAL_INTERVAL, () -> io.execute(() -> SecuritySetup.renew(config)));
     }
   }

@@ -31,6 +31,8 @@ import io.milena.network.KafkaServer;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.sasl.RequestAuthenticator;
 import io.milena.node.ShutdownStack.Reason;
+import io.milena.node.certificates.KeySetup;
+import io.milena.node.certificates.RevocationFollower;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.DisksFailedException;
@@ -165,6 +167,7 @@ final class NodeStarter {
 
     Services services =
         new ServiceFactory(incarnation, stack).create(system, Features.groupTypes(features));
+    var revocations = RevocationFollower.start(config, services.metadata(), threads.io());
     cluster.connect(services.member());
     // Requests in flight fail quickly, instead of retrying, once these clients have been closed.
     ShutdownStack listeners = stack.reserve();
@@ -210,6 +213,7 @@ final class NodeStarter {
     access.startAuthorizer(clusterId, nodeId, kafka.settings());
     server.accept();
     membership.register(cluster, services.registration(), discovery, kafka);
+    revocations.onRegistered();
     membership.completeRotationStep(services);
     registered.set(true);
 
@@ -338,7 +342,11 @@ final class NodeStarter {
         reason -> {
           cluster.stopReplacing();
           if (reason == Reason.REQUESTED) {
+            boolean isDrained = config.isSecured() && membership.isDrained(services);
             new ControlledShutdown(nodeId, services, cluster, others, isrCheck).leave();
+            if (isDrained) {
+              KeySetup.erase(config);
+            }
           }
         });
     metadata.subscribe(

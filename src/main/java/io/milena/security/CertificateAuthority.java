@@ -123,7 +123,12 @@ public record CertificateAuthority(X509Certificate certificate, PrivateKey key) 
    *     names)
    */
   public Identity issue(String name, Collection<String> hosts, Instant now, Duration validity) {
-    KeyPair keys = newKeys();
+    return issue(name, newKeys(), hosts, now, validity);
+  }
+
+  /** Issues a certificate for an existing key. */
+  public Identity issue(
+      String name, KeyPair keys, Collection<String> hosts, Instant now, Duration validity) {
     X509Certificate issued =
         CertificateSigner.signNode(
             this, new X500Principal("CN=" + name), keys.getPublic(), hosts, now, validity);

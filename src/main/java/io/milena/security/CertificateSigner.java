@@ -23,7 +23,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.DERNull;
 import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -35,6 +41,7 @@ import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.asn1.x9.ECNamedCurveTable;
 import org.bouncycastle.asn1.x9.X9ECParameters;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
@@ -78,6 +85,22 @@ final class CertificateSigner {
           factory.generatePrivate(new ECPrivateKeySpec(secret, parameters)));
     } catch (GeneralSecurityException impossible) {
       throw new IllegalStateException("Every JDK must support P-256", impossible);
+    }
+  }
+
+  /** Converts an RSA key from PKCS #1, or an EC key from SEC 1. The JDK reads only PKCS #8. */
+  static byte[] toPkcs8(String type, byte[] key) throws GeneralSecurityException {
+    try {
+      ASN1Primitive parsed = ASN1Primitive.fromByteArray(key);
+      AlgorithmIdentifier algorithm =
+          type.equals("RSA")
+              ? new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE)
+              : new AlgorithmIdentifier(
+                  X9ObjectIdentifiers.id_ecPublicKey,
+                  ECPrivateKey.getInstance(parsed).getParametersObject());
+      return new PrivateKeyInfo(algorithm, parsed).getEncoded();
+    } catch (IOException | RuntimeException malformed) {
+      throw new GeneralSecurityException("its %s key is malformed".formatted(type), malformed);
     }
   }
 

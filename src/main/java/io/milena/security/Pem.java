@@ -7,6 +7,7 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -66,6 +67,32 @@ public final class Pem {
       throw new GeneralSecurityException("it contains no PRIVATE KEY block");
     }
     return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(found.getFirst()));
+  }
+
+  /**
+   * Parses an unencrypted RSA or EC key in PKCS #8, PKCS #1 or SEC 1 format.
+   *
+   * @throws GeneralSecurityException if the key is missing or malformed, or has another type
+   */
+  public static PrivateKey anyKey(String text) throws GeneralSecurityException {
+    for (String type : List.of("RSA", "EC")) {
+      for (byte[] key : blocks(type + " PRIVATE KEY", text)) {
+        return KeyFactory.getInstance(type)
+            .generatePrivate(new PKCS8EncodedKeySpec(CertificateSigner.toPkcs8(type, key)));
+      }
+    }
+    for (byte[] key : blocks("PRIVATE KEY", text)) {
+      try {
+        return KeyFactory.getInstance("RSA").generatePrivate(new PKCS8EncodedKeySpec(key));
+      } catch (InvalidKeySpecException _) {
+        try {
+          return key(text);
+        } catch (InvalidKeySpecException neither) {
+          throw new GeneralSecurityException("it is neither an RSA nor an ECDSA key", neither);
+        }
+      }
+    }
+    throw new GeneralSecurityException("it contains no unencrypted private key in PEM format");
   }
 
   private static String block(String description, byte[] bytes) {

@@ -80,6 +80,19 @@ public final class ScramPasswords {
     }
   }
 
+  /**
+   * Derives the credential of a password with the salt and the iterations of another credential.
+   */
+  public static ScramCredential like(String mechanism, ScramCredential other, String password) {
+    ScramFormatter formatter = formatter(ScramMechanism.fromMechanismName(mechanism));
+    try {
+      byte[] salted = formatter.saltedPassword(password, other.salt(), other.iterations());
+      return formatter.generateCredential(other.salt(), salted, other.iterations());
+    } catch (GeneralSecurityException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
   private static ScramFormatter formatter(ScramMechanism mechanism) {
     try {
       return new ScramFormatter(

@@ -3,6 +3,7 @@ package io.milena.security;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.GeneralSecurityException;
+import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -14,18 +15,23 @@ public final class TokenSecret {
 
   private static final String ALGORITHM = "HmacSHA512";
 
-  private final byte[] key;
+  private final Supplier<String> key;
 
   /**
    * @param key the key, or an empty string if delegation tokens are disabled
    */
   public TokenSecret(String key) {
-    this.key = key.getBytes(UTF_8);
+    this(() -> key);
+  }
+
+  /** Creates a secret whose key can change, which invalidates the earlier tokens. */
+  public TokenSecret(Supplier<String> key) {
+    this.key = key;
   }
 
   /** Returns whether delegation tokens are enabled. */
   public boolean isEnabled() {
-    return key.length > 0;
+    return !key.get().isEmpty();
   }
 
   /**
@@ -35,7 +41,7 @@ public final class TokenSecret {
   public byte[] hmac(String tokenId) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(new SecretKeySpec(key, ALGORITHM));
+      mac.init(new SecretKeySpec(key.get().getBytes(UTF_8), ALGORITHM));
       return mac.doFinal(tokenId.getBytes(UTF_8));
     } catch (GeneralSecurityException impossible) {
       throw new IllegalStateException(impossible);

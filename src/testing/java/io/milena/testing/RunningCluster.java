@@ -100,6 +100,11 @@ final class RunningCluster {
     process.setting("milena.metadata.voters=" + voters);
     process.setting("milena.http=" + httpAddress);
     process.setting("milena.secure=" + isSecured);
+    if (isSecured) {
+      process.setting("milena.key-directory=" + directory.resolve("keys"));
+      // The test's clients keep their password when it replaces a node.
+      process.setting("milena.cluster.revoke-on-removal=false");
+    }
     nodes.add(
         new MilenaNode(this, id, process, (isSecured ? "https://" : "http://") + httpAddress));
   }

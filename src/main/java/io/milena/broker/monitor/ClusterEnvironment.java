@@ -31,6 +31,7 @@ public record ClusterEnvironment(
    * @param dataDirectory the directory that holds its metadata
    * @param restartProblem why its next start would fail or use other settings; empty if it would
    *     not
+   * @param hasKeysWithData whether it is secured, and its data directory contains a private key
    */
   public record Node(
       long clockMs,
@@ -38,7 +39,8 @@ public record ClusterEnvironment(
       List<String> exposedAddresses,
       Map<String, Long> certificateExpiriesMs,
       NodeReport.Disk dataDirectory,
-      String restartProblem) {
+      String restartProblem,
+      boolean hasKeysWithData) {
 
     /** Returns a copy with the difference between its clock and the time of receipt. */
     public Node relativeTo(long receivedMs) {
@@ -48,7 +50,8 @@ public record ClusterEnvironment(
           exposedAddresses,
           certificateExpiriesMs,
           dataDirectory,
-          restartProblem);
+          restartProblem,
+          hasKeysWithData);
     }
   }
 }

@@ -331,6 +331,7 @@ public final class RiskDiagnosis {
           clock(id, node.clockMs() - medianClockMs).ifPresent(found::add);
           certificates(id, node, snapshot.atMs()).ifPresent(found::add);
           restart(id, node).ifPresent(found::add);
+          keys(id, node).ifPresent(found::add);
           NodeReport report = snapshot.reports().get(id);
           // A log directory is usually on the same volume, and then has the same finding.
           if (report == null
@@ -429,6 +430,19 @@ public final class RiskDiagnosis {
             "Since its start, a file has changed: %s.".formatted(node.restartProblem()),
             "Restore the file. If the change is intended, test it by restarting only this node"
                 + " while the others are in sync, because an invalid value prevents its start."));
+  }
+
+  private static Optional<Finding> keys(int id, ClusterEnvironment.Node node) {
+    if (!node.hasKeysWithData()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        warning(
+            Set.of(id),
+            "The data directory of node %d contains keys".formatted(id),
+            "Its disk, and every backup of it, grants access to the cluster.",
+            "Set `milena.key-directory` to a persistent directory elsewhere, and restart the node."
+                + " See docs/operations/node-keys.md."));
   }
 
   private static Optional<Finding> clock(int id, long aheadMs) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -49,6 +50,7 @@ public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
   private final MetadataService metadata;
   private final TokenSecret tokens;
   private final byte[] authoritySecret;
+  private final BooleanSupplier hasAuthorityLeaked;
   private final Clock clock;
   private final Function<ClusterInfo, JoinResponse> joinHandler;
   private final Executor files;
@@ -58,6 +60,7 @@ public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
    * Creates the handler.
    *
    * @param authoritySecret the secret that a node with the CA sends
+   * @param hasAuthorityLeaked whether a removed node has the CA, which is then not sufficient
    * @param joinHandler builds the response for an admitted node by adding credentials to the node
    *     addresses; it reads files
    * @param files the executor for that function
@@ -66,6 +69,7 @@ public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
       MetadataService metadata,
       TokenSecret tokens,
       String authoritySecret,
+      BooleanSupplier hasAuthorityLeaked,
       Clock clock,
       Function<ClusterInfo, JoinResponse> joinHandler,
       Executor files) {
@@ -73,6 +77,7 @@ public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
     this.metadata = metadata;
     this.tokens = tokens;
     this.authoritySecret = authoritySecret.getBytes(StandardCharsets.UTF_8);
+    this.hasAuthorityLeaked = hasAuthorityLeaked;
     this.clock = clock;
     this.joinHandler = joinHandler;
     this.files = files;
@@ -85,6 +90,14 @@ public final class JoinApi extends RpcHandler<JoinApi.Request, JoinResponse> {
     String secret = request.secret();
     if (id.equals(JoinToken.AUTHORITY_ID)
         && MessageDigest.isEqual(authoritySecret, secret.getBytes(StandardCharsets.UTF_8))) {
+      if (hasAuthorityLeaked.getAsBoolean()) {
+        logRejection(context);
+        return CompletableFuture.completedStage(
+            JoinResponse.rejected(
+                "a removed node has the CA's key, so a new node also needs a token: create one with"
+                    + " 'bin/milena token', and start this node with MILENA_TOKEN=... in the"
+                    + " environment"));
+      }
       AuditLog.joined(context, "joined the cluster with the key of its CA");
       return CompletableFuture.supplyAsync(
           () -> joinHandler.apply(ClusterInfo.of(metadata.image())), files);

@@ -12,11 +12,17 @@ import org.jspecify.annotations.Nullable;
  * @param trusted the certificates that nodes trust on each other's listeners, in PEM format
  * @param cluster the cluster information, including the cluster secret. It is null for a rejected
  *     node.
+ * @param revocations the text of the cluster's {@code NodeRevocations}; null from an earlier
+ *     release
  */
 public record JoinResponse(
-    String rejectionReason, String authority, String trusted, @Nullable ClusterInfo cluster) {
+    String rejectionReason,
+    String authority,
+    String trusted,
+    @Nullable ClusterInfo cluster,
+    @Nullable String revocations) {
 
   static JoinResponse rejected(String reason) {
-    return new JoinResponse(reason, "", "", null);
+    return new JoinResponse(reason, "", "", null, null);
   }
 }

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import javax.security.sasl.SaslException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.ApiException;
@@ -42,7 +43,7 @@ public final class BalanceClient {
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
   private final Connection connection;
-  private final PrivateClient client;
+  private PrivateClient client;
   private final Output output;
 
   /**
@@ -74,6 +75,12 @@ public final class BalanceClient {
             client, nodes.getFirst(), request, (int) connection.timeout().toMillis());
       } catch (IOException unreachable) {
         reason = String.valueOf(unreachable.getMessage());
+        if (unreachable.getCause() instanceof SaslException) {
+          // A local node has the new password by now.
+          client = connection.privateClient();
+          reason +=
+              ". If a node has just been removed, the generated password of admin has changed";
+        }
         Collections.rotate(nodes, -1);
       } catch (ApiException rejected) {
         throw new CliException(

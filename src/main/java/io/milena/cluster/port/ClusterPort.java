@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,8 @@ final class ClusterPort extends AbstractActorWithTimers {
 
   private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(30);
 
+  private static final Duration ADMISSION_INTERVAL = Duration.ofSeconds(2);
+
   /** The thread of remoting also runs these actors, so a message needs no further thread switch. */
   static final String DISPATCHER = "akka.remote.default-remote-dispatcher";
 
@@ -51,7 +54,10 @@ final class ClusterPort extends AbstractActorWithTimers {
   record HandshakeStarted(SSLEngine engine) {}
 
   /** The peer of an accepted connection has presented the certificate of a node. */
-  record HandshakeCompleted(SSLSession session) {}
+  record HandshakeCompleted(SSLSession session, BooleanSupplier isAdmitted) {}
+
+  /** The connections of removed nodes must be closed. */
+  private record CheckAdmission() {}
 
   /** A node has connected from this address and authenticated. */
   record Accepted(InetAddress from) {}
@@ -67,6 +73,9 @@ final class ClusterPort extends AbstractActorWithTimers {
   private final Map<ActorRef, Tcp.Connected> unauthenticated = new LinkedHashMap<>();
 
   private final Map<ActorRef, SSLEngine> engines = new HashMap<>();
+
+  /** Whether the peer of each authenticated TLS connection is still a node, by its relay. */
+  private final Map<ActorRef, BooleanSupplier> admitted = new HashMap<>();
 
   /**
    * The TLS connections that wait for an engine. Remoting does not report which connection an
@@ -137,7 +146,8 @@ final class ClusterPort extends AbstractActorWithTimers {
         .match(Tcp.Connected.class, this::onConnected)
         .match(Checked.class, _ -> onChecked(getSender()))
         .match(HandshakeStarted.class, started -> onHandshakeStarted(started.engine()))
-        .match(HandshakeCompleted.class, completed -> onHandshakeCompleted(completed.session()))
+        .match(HandshakeCompleted.class, this::onHandshakeCompleted)
+        .match(CheckAdmission.class, _ -> closeRemoved())
         .match(Rejected.class, rejected -> reject(rejected.relay(), rejected.reason()))
         .match(Terminated.class, ended -> onTerminated(ended.actor()))
         .build();
@@ -207,13 +217,29 @@ final class ClusterPort extends AbstractActorWithTimers {
     offerNext();
   }
 
-  private void onHandshakeCompleted(SSLSession session) {
+  private void onHandshakeCompleted(HandshakeCompleted completed) {
     Optional<ActorRef> relay =
         engines.entrySet().stream()
-            .filter(each -> isSame(each.getValue().getSession(), session))
+            .filter(each -> isSame(each.getValue().getSession(), completed.session()))
             .map(Map.Entry::getKey)
             .findAny();
-    relay.ifPresent(this::onAuthenticated);
+    if (relay.isPresent()) {
+      onAuthenticated(relay.get());
+      admitted.put(relay.get(), completed.isAdmitted());
+      if (!getTimers().isTimerActive(CheckAdmission.class)) {
+        getTimers()
+            .startTimerWithFixedDelay(
+                CheckAdmission.class, new CheckAdmission(), ADMISSION_INTERVAL);
+      }
+    }
+  }
+
+  private void closeRemoved() {
+    admitted.forEach((relay, isAdmitted) -> {
+      if (!isAdmitted.getAsBoolean()) {
+        getContext().stop(relay);
+      }
+    });
   }
 
   private void onAuthenticated(ActorRef relay) {
@@ -247,6 +273,7 @@ final class ClusterPort extends AbstractActorWithTimers {
     if (actor.equals(remoting)) {
       getContext().stop(getSelf());
     } else {
+      admitted.remove(actor);
       forget(actor);
     }
   }

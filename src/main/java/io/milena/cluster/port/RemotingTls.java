@@ -3,8 +3,10 @@ package io.milena.cluster.port;
 import akka.event.EventStream;
 import akka.remote.artery.tcp.SSLEngineProvider;
 import io.milena.network.transport.TlsContext;
+import io.milena.security.NodeTrust;
 import java.net.InetAddress;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import scala.Option;
 
@@ -35,7 +37,10 @@ public record RemotingTls(TlsContext tls, EventStream events) implements SSLEngi
 
   @Override
   public Option<Throwable> verifyServerSession(String hostname, SSLSession session) {
-    events.publish(new ClusterPort.HandshakeCompleted(session));
+    if (!tls.admits(session)) {
+      return Option.apply(new SSLPeerUnverifiedException(NodeTrust.REVOKED));
+    }
+    events.publish(new ClusterPort.HandshakeCompleted(session, () -> tls.admits(session)));
     return Option.empty();
   }
 }

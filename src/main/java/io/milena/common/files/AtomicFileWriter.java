@@ -43,7 +43,12 @@ public final class AtomicFileWriter {
 
   /** Durably replaces a file that holds a secret. Only its owner can read it, at any time. */
   public static void writeSecret(Path file, String text) throws IOException {
-    replace(file, text.getBytes(UTF_8), true, permissions(file, "rw-------"));
+    writeSecret(file, text.getBytes(UTF_8));
+  }
+
+  /** Like {@link #writeSecret(Path, String)}, for bytes. */
+  public static void writeSecret(Path file, byte[] content) throws IOException {
+    replace(file, content, true, permissions(file, "rw-------"));
   }
 
   /**

@@ -38,6 +38,17 @@ public final class RegisteredSettings {
       new ConfigResource(
           ConfigResource.Type.BROKER, RegisteredSettings.RESOURCE_PREFIX + "pending");
 
+  /** The ID of the key with which a secured node authenticates to other nodes. */
+  public static final String NODE_KEY = "milena.cluster.node-key";
+
+  /** The ID of the CA whose key is on the node's disk, so that its removal must revoke it. */
+  public static final String STORED_CA = "milena.cluster.stored-ca";
+
+  /** Holds the {@link NodeRevocations}. */
+  public static final ConfigResource REVOCATIONS =
+      new ConfigResource(
+          ConfigResource.Type.BROKER, RegisteredSettings.RESOURCE_PREFIX + "revocations");
+
   static final String LOG_DIRS = "log.dirs";
 
   private static final List<String> NAMES =
@@ -45,6 +56,8 @@ public final class RegisteredSettings {
           NodeRole.CONFIG,
           LOG_DIRS,
           CA_ROTATION,
+          NODE_KEY,
+          STORED_CA,
           BOOTSTRAP_NODES,
           TierConfigs.URL,
           CordonedDirs.CONFIG,
@@ -107,14 +120,19 @@ public final class RegisteredSettings {
   /** Returns the record that replaces the settings of a node, or empty if they are unchanged. */
   public static Optional<MetadataRecord> replace(
       MetadataImage image, int nodeId, Map<String, String> settings) {
-    Map<String, String> before = of(image, nodeId);
+    return replace(image, resource(nodeId), settings);
+  }
+
+  static Optional<MetadataRecord> replace(
+      MetadataImage image, ConfigResource resource, Map<String, String> settings) {
+    Map<String, String> before = image.overrides(resource);
     if (before.equals(settings)) {
       return Optional.empty();
     }
     Map<String, Optional<String>> changes = new HashMap<>();
     before.keySet().forEach(name -> changes.put(name, Optional.empty()));
     settings.forEach((name, value) -> changes.put(name, Optional.of(value)));
-    return Optional.of(new MetadataRecord.ConfigsChanged(resource(nodeId), changes));
+    return Optional.of(new MetadataRecord.ConfigsChanged(resource, changes));
   }
 
   private static ConfigResource resource(int nodeId) {

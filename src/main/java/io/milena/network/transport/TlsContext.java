@@ -2,6 +2,7 @@ package io.milena.network.transport;
 
 import io.milena.security.BoringSsl;
 import io.milena.security.CertificateAuthority;
+import io.milena.security.NodeTrust;
 import io.milena.security.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,12 +25,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigException;
@@ -76,6 +79,10 @@ public final class TlsContext {
   private final String listenerName;
   private final Role role;
   private final boolean isNativeWanted;
+
+  /** Decides which peers are nodes. It is used only in the role {@link Role#NODES}. */
+  private final NodeTrust trust;
+
   private volatile Loaded loaded;
 
   private enum Role {
@@ -90,10 +97,29 @@ public final class TlsContext {
       Map<String, Object> settings,
       SslFactory factory,
       DefaultSslEngineFactory engines,
+      SSLContext context,
       Optional<NativeEngines> nativeEngines,
-      KafkaPrincipalBuilder principals) {}
+      KafkaPrincipalBuilder principals) {
+
+    /** Returns an engine of {@link #context} with the parameters that Kafka's factory has set. */
+    SSLEngine like(SSLEngine model) {
+      if (context.equals(engines.sslContext())) {
+        return model;
+      }
+      SSLEngine engine = context.createSSLEngine(model.getPeerHost(), model.getPeerPort());
+      engine.setUseClientMode(model.getUseClientMode());
+      engine.setSSLParameters(model.getSSLParameters());
+      return engine;
+    }
+  }
 
   private TlsContext(String listenerName, Role role, Map<String, String> settings) {
+    this(listenerName, role, settings, NodeTrust.ANY);
+  }
+
+  private TlsContext(
+      String listenerName, Role role, Map<String, String> settings, NodeTrust trust) {
+    this.trust = trust;
     this.listenerName = listenerName;
     this.role = role;
     String provider =
@@ -131,10 +157,16 @@ public final class TlsContext {
    */
   public static TlsContext ofNodes(
       Path identity, Path authority, Map<String, String> restrictions) {
+    return ofNodes(identity, authority, restrictions, NodeTrust.ANY);
+  }
+
+  /** Like {@link #ofNodes(Path, Path, Map)}, but not every certificate from the CA is accepted. */
+  public static TlsContext ofNodes(
+      Path identity, Path authority, Map<String, String> restrictions, NodeTrust trust) {
     Map<String, String> settings = new HashMap<>(restrictions);
     settings.put("ssl.keystore.location", identity.toString());
     settings.put("ssl.truststore.location", authority.toString());
-    return ofNodes(settings);
+    return ofNodes(settings, trust);
   }
 
   /**
@@ -155,16 +187,17 @@ public final class TlsContext {
     settings.put("ssl.keystore.key", Pem.of(identity.key()));
     settings.put("ssl.keystore.certificate.chain", Pem.of(identity.chain()));
     settings.put("ssl.truststore.certificates", Pem.of(List.of(authority.certificate())));
-    return ofNodes(settings);
+    return ofNodes(settings, NodeTrust.ANY);
   }
 
-  private static TlsContext ofNodes(Map<String, String> settings) {
+  private static TlsContext ofNodes(Map<String, String> settings, NodeTrust trust) {
     settings.put("ssl.keystore.type", "PEM");
     settings.put("ssl.truststore.type", "PEM");
     settings.put("ssl.client.auth", "required");
     settings.put("ssl.endpoint.identification.algorithm", "");
     settings.put("ssl.allow.san.changes", "true");
-    TlsContext context = new TlsContext("", Role.NODES, settings);
+    settings.put("ssl.allow.dn.changes", "true");
+    TlsContext context = new TlsContext("", Role.NODES, settings, trust);
     context.requireSuiteForNodes();
     return context;
   }
@@ -289,11 +322,22 @@ public final class TlsContext {
           settings,
           factory,
           engines,
+          trust.equals(NodeTrust.ANY) ? engines.sslContext() : contextOfNodes(engines),
           isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(),
           new DefaultKafkaPrincipalBuilder(null, mapper));
     } catch (KafkaException | GeneralSecurityException e) {
       throw explained(e, settings);
     }
+  }
+
+  /** Kafka's factory cannot be given a trust manager. */
+  private SSLContext contextOfNodes(DefaultSslEngineFactory read) throws GeneralSecurityException {
+    KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keys.init(read.keystore(), null);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(
+        keys.getKeyManagers(), new TrustManager[] {trust.manager(read.truststore())}, null);
+    return context;
   }
 
   private static SslPrincipalMapper mapper(Map<String, Object> settings) {
@@ -371,6 +415,14 @@ public final class TlsContext {
     return role == Role.NODES;
   }
 
+  /**
+   * Returns whether the peer of a connection between nodes may act as a node now. A server must
+   * check that after the handshake, and repeatedly while the connection is open.
+   */
+  public boolean admits(SSLSession session) {
+    return trust.admits(session);
+  }
+
   /** Returns whether clients must present a certificate. */
   public boolean requiresCertificates() {
     return "required"
@@ -388,7 +440,8 @@ public final class TlsContext {
 
   /** Returns a JDK engine for an accepted connection. */
   public SSLEngine accepted(InetAddress peer) {
-    return loaded.engines().createServerSslEngine(peer.getHostAddress(), 0);
+    Loaded current = loaded;
+    return current.like(current.engines().createServerSslEngine(peer.getHostAddress(), 0));
   }
 
   /**
@@ -405,10 +458,11 @@ public final class TlsContext {
     Object identification =
         current.settings().get(SslConfigs.SSL_ENDPOINT_IDENTIFICATION_ALGORITHM_CONFIG);
     SSLEngine engine =
-        current
-            .engines()
-            .createClientSslEngine(
-                host, port, identification == null ? "" : identification.toString());
+        current.like(
+            current
+                .engines()
+                .createClientSslEngine(
+                    host, port, identification == null ? "" : identification.toString()));
     if (isOfNodes()) {
       SSLParameters parameters = engine.getSSLParameters();
       parameters.setApplicationProtocols(new String[] {NODE_PROTOCOL});
@@ -419,7 +473,7 @@ public final class TlsContext {
 
   /** Returns a factory for HTTPS clients, which verify the host name themselves. */
   public SSLSocketFactory socketFactory() {
-    return loaded.engines().sslContext().getSocketFactory();
+    return loaded.context().getSocketFactory();
   }
 
   /** Performs a blocking client handshake on a connected socket. */
@@ -453,8 +507,7 @@ public final class TlsContext {
     SSLSocket socket =
         (SSLSocket)
             current
-                .engines()
-                .sslContext()
+                .context()
                 .getSocketFactory()
                 .createSocket(plain, engine.getPeerHost(), engine.getPeerPort(), true);
     socket.setUseClientMode(isClient);
@@ -466,7 +519,7 @@ public final class TlsContext {
    * Returns a context for other TLS clients, such as an HTTP client, with the current certificates.
    */
   public SSLContext sslContext() {
-    return loaded.engines().sslContext();
+    return loaded.context();
   }
 
   /**

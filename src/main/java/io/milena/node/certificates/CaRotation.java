@@ -106,7 +106,8 @@ public final class CaRotation {
    */
   void take(Step step, CertificateAuthority next, boolean hasJoined) throws IOException {
     checkKeyPair(step, next);
-    RotationState wanted = new RotationState(step, NodeCertificates.derive(next, "rotation ID"));
+    RotationState wanted =
+        new RotationState(step, NodeCertificates.derive(next, NodeCertificates.ID_PURPOSE));
     Optional<RotationState> current = state();
     if (current.isPresent()) {
       checkTransition(current.get(), wanted);

@@ -39,21 +39,34 @@ public final class ClientProperties {
     return new NodeCertificates(dataDirectory).derive(PASSWORD_PURPOSE);
   }
 
+  /** Returns the versions of that password, of which each removal of a node adds one. */
+  private static List<String> passwords(Path dataDirectory) throws IOException {
+    NodeCertificates certificates = new NodeCertificates(dataDirectory);
+    return certificates.revocations().versions(certificates.authorityId(), password(dataDirectory));
+  }
+
+  /** Creates the file, or updates the values in it that the node has written. */
   static void write(Path dataDirectory) throws IOException {
     Path file = dataDirectory.resolve(ImplicitClientSettings.FILE_NAME);
     if (Files.exists(file)) {
       updateMovedTrustStore(file, dataDirectory);
+      String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+      if (passwords(dataDirectory).stream().skip(1).anyMatch(old -> text.contains(login(old)))) {
+        resetLogin(dataDirectory);
+      }
       return;
     }
-    write(file, password(dataDirectory), "ssl.truststore.location=" + trustStore(dataDirectory));
+    String trustStore = "ssl.truststore.location=" + trustStore(dataDirectory);
+    new KeyDirectory(dataDirectory)
+        .write(file, text(passwords(dataDirectory).getFirst(), trustStore));
   }
 
   /** Sets the login to the password that the current CA yields, and keeps the other settings. */
   static void resetLogin(Path dataDirectory) throws IOException {
     Path file = dataDirectory.resolve(ImplicitClientSettings.FILE_NAME);
     String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
-    AtomicFileWriter.writeSecret(
-        file, LOGIN.matcher(text).replaceAll(login(password(dataDirectory))));
+    new KeyDirectory(dataDirectory)
+        .write(file, LOGIN.matcher(text).replaceAll(login(passwords(dataDirectory).getFirst())));
   }
 
   private static String login(String password) {
@@ -63,25 +76,24 @@ public final class ClientProperties {
 
   /** Writes a file that contains the CA certificate itself, so that it works on any machine. */
   static void writePortable(Path directory, CertificateAuthority authority) throws IOException {
-    write(
+    AtomicFileWriter.writeSecret(
         directory.resolve(ImplicitClientSettings.FILE_NAME),
-        NodeCertificates.derive(authority, PASSWORD_PURPOSE),
-        "ssl.truststore.certificates="
-            + Pem.of(List.of(authority.certificate())).strip().replace("\n", " "));
+        text(
+            NodeCertificates.derive(authority, PASSWORD_PURPOSE),
+            "ssl.truststore.certificates="
+                + Pem.of(List.of(authority.certificate())).strip().replace("\n", " ")));
   }
 
-  private static void write(Path file, String password, String trustStore) throws IOException {
-    AtomicFileWriter.writeSecret(
-        file,
-        """
-        # The administrator's credentials: keep this file private. bin/milena finds it in a data directory; otherwise pass it with --command-config.
-        security.protocol=SASL_SSL
-        sasl.mechanism=SCRAM-SHA-512
-        %s
-        ssl.truststore.type=PEM
-        %s
-        """
-            .formatted(login(password), trustStore));
+  private static String text(String password, String trustStore) {
+    return """
+    # The administrator's credentials: keep this file private. bin/milena finds it in a data directory; otherwise pass it with --command-config.
+    security.protocol=SASL_SSL
+    sasl.mechanism=SCRAM-SHA-512
+    %s
+    ssl.truststore.type=PEM
+    %s
+    """
+        .formatted(login(password), trustStore);
   }
 
   /**
@@ -92,8 +104,8 @@ public final class ClientProperties {
     String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     Matcher location = DEFAULT_TRUST_STORE.matcher(text);
     if (location.find() && Files.notExists(Path.of(location.group(1)))) {
-      AtomicFileWriter.writeSecret(
-          file, text.replace(location.group(1), trustStore(dataDirectory)));
+      new KeyDirectory(dataDirectory)
+          .write(file, text.replace(location.group(1), trustStore(dataDirectory)));
     }
   }
 

@@ -6,28 +6,35 @@ import static io.milena.node.settings.SecuredDefaults.NODE;
 import io.milena.broker.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.metadata.config.NodeRevocations;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
 import io.milena.security.ClusterSecret;
+import io.milena.security.NodeTrust;
 import io.milena.security.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyPair;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import javax.security.auth.x500.X500Principal;
@@ -43,8 +50,12 @@ import org.apache.kafka.common.Uuid;
  * DIR/security/node.pem      the key, certificate and CA certificate for inter-node TLS
  * DIR/security/listener.pem  the same for clients; may be issued by another CA
  * DIR/security/trusted.pem   the CA certificates that clients must trust; not secret
+ * DIR/security/revocations   the node's copy of the {@link NodeRevocations}
  * DIR/security/advertised    the node's advertised hosts, one per line
  * </pre>
+ *
+ * <p>The files with a key are links to the node's {@link KeyDirectory}. A node with {@link
+ * ExternalCertificates} has {@code shared.key} instead of {@code ca.key}.
  *
  * <p>During a {@link CaRotation}, {@code ca.pem} also contains the other CA, in second place.
  */
@@ -52,16 +63,21 @@ public final class NodeCertificates {
 
   private static final String ADVERTISED = "advertised";
 
-  private static final String AUTHORITY_KEY = "ca.key";
+  private static final String REVOCATIONS = "revocations";
+  static final String AUTHORITY_KEY = "ca.key";
+  static final String ID_PURPOSE = "rotation ID";
+  static final String SHARED_KEY = "shared.key";
 
   private static final Duration CA_VALIDITY = Duration.ofDays(10 * 365);
   private static final Duration VALIDITY = Duration.ofDays(365);
 
   private final Path directory;
+  private final KeyDirectory keys;
 
   /** Accesses the certificates of a data directory, which need not exist yet. */
   public NodeCertificates(Path dataDirectory) {
     this.directory = SecuredDefaults.directory(dataDirectory);
+    this.keys = new KeyDirectory(dataDirectory);
   }
 
   /** Returns the path of one of the files. */
@@ -74,8 +90,61 @@ public final class NodeCertificates {
     return Files.exists(file(AUTHORITY_KEY));
   }
 
-  private boolean hasLostAuthority() {
-    return !hasAuthority() && Files.exists(file(NODE));
+  boolean hasLostAuthority() {
+    return !hasAuthority() && hasOrHadAuthority();
+  }
+
+  boolean hasOrHadAuthority() {
+    return hasOrHad(AUTHORITY_KEY) || (hasOrHad(NODE) && !isExternal());
+  }
+
+  /** Returns whether the node uses {@link ExternalCertificates}, and therefore has no CA. */
+  public boolean isExternal() {
+    return hasOrHad(SHARED_KEY);
+  }
+
+  /** A link remains if the key directory is lost. */
+  private boolean hasOrHad(String name) {
+    return Files.exists(file(name), LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** Returns whether the listeners have a certificate that the node cannot create again. */
+  boolean hasListenerOfOperator() throws IOException {
+    return !isExternal()
+        && Files.exists(file(SecuredDefaults.LISTENER))
+        && !certificates(SecuredDefaults.LISTENER)
+            .getFirst()
+            .getSubjectX500Principal()
+            .equals(new X500Principal("CN=" + CertificateAuthority.NODE_NAME));
+  }
+
+  /** Stores the secret from which a node without a CA key derives the others. */
+  void useSharedSecret(String secret) throws IOException {
+    Files.createDirectories(directory);
+    if (differs(SHARED_KEY, secret)) {
+      keys.write(file(SHARED_KEY), secret);
+    }
+  }
+
+  /** Uses a certificate from another CA for all traffic. An unchanged file is not written. */
+  void installExternal(Identity identity, List<X509Certificate> authorities) throws IOException {
+    String trusted = Pem.of(authorities);
+    for (String name : List.of(AUTHORITY, SecuredDefaults.TRUSTED)) {
+      if (differs(name, trusted)) {
+        AtomicFileWriter.write(file(name), trusted);
+      }
+    }
+    String own = Pem.of(identity.key()) + Pem.of(identity.chain());
+    for (String name : List.of(NODE, SecuredDefaults.LISTENER)) {
+      if (differs(name, own)) {
+        keys.write(file(name), own);
+      }
+    }
+  }
+
+  private boolean differs(String name, String text) throws IOException {
+    return !Files.exists(file(name))
+        || !Arrays.equals(Files.readAllBytes(file(name)), text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Loads the cluster's CA. */
@@ -99,19 +168,42 @@ public final class NodeCertificates {
    */
   public String derive(String purpose) {
     try {
-      return derive(authority(), purpose);
+      return isExternal()
+          ? derive(Files.readString(file(SHARED_KEY)), purpose)
+          : derive(authority(), purpose);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
   }
 
   static String derive(CertificateAuthority authority, String purpose) {
-    return new ClusterSecret(Pem.of(authority.key()), Uuid.ZERO_UUID).derive(purpose);
+    return derive(Pem.of(authority.key()), purpose);
+  }
+
+  private static String derive(String key, String purpose) {
+    return new ClusterSecret(key, Uuid.ZERO_UUID).derive(purpose);
   }
 
   /** Returns the secret with which a node that has the CA joins the cluster without a token. */
   public String joinSecret() {
     return derive("joining");
+  }
+
+  /** Returns the ID of the CA, which does not reveal its key. */
+  public String authorityId() {
+    return derive(ID_PURPOSE);
+  }
+
+  /** Returns the stored revocations. */
+  NodeRevocations revocations() throws IOException {
+    Path file = file(REVOCATIONS);
+    return NodeRevocations.parse(Files.exists(file) ? Files.readString(file) : "")
+        .orElseThrow(() -> new IOException(file + " is corrupt: copy it from another node"));
+  }
+
+  /** Stores revocations. The next renewal adds their proofs to the node's certificate. */
+  void store(NodeRevocations revocations) throws IOException {
+    AtomicFileWriter.writeSecret(file(REVOCATIONS), revocations.text());
   }
 
   /** Loads the CA in a directory that has the files {@code ca.pem} and {@code ca.key}. */
@@ -162,7 +254,8 @@ public final class NodeCertificates {
     CertificateAuthority authority = newAuthority(Uuid.randomUuid().toString(), now);
     Files.createDirectories(target);
     ClientProperties.writePortable(target, authority);
-    store(authority, target);
+    AtomicFileWriter.write(target.resolve(AUTHORITY), Pem.of(List.of(authority.certificate())));
+    AtomicFileWriter.writeSecret(target.resolve(AUTHORITY_KEY), Pem.of(authority.key()));
   }
 
   /**
@@ -179,7 +272,7 @@ public final class NodeCertificates {
               .getPublicKey()
               .equals(given.certificate().getPublicKey());
       if (isSame && !hasAuthority()) {
-        AtomicFileWriter.writeSecret(file(AUTHORITY_KEY), Pem.of(given.key()));
+        keys.write(file(AUTHORITY_KEY), Pem.of(given.key()));
       }
       return isSame;
     }
@@ -201,7 +294,7 @@ public final class NodeCertificates {
     List<X509Certificate> previous =
         withoutKeysOf(List.of(next.certificate()), certificates(AUTHORITY));
     writeAuthorities(next.certificate(), previous);
-    AtomicFileWriter.writeSecret(file(AUTHORITY_KEY), Pem.of(next.key()));
+    keys.write(file(AUTHORITY_KEY), Pem.of(next.key()));
     for (String name : List.of(NODE, SecuredDefaults.LISTENER)) {
       if (Files.exists(file(name))) {
         X500Principal issuer = certificates(name).getFirst().getIssuerX500Principal();
@@ -240,7 +333,13 @@ public final class NodeCertificates {
 
   /** Stores the CA that a node of the cluster sent in its join response. */
   public void join(JoinResponse joinResponse) throws IOException {
-    begin(authority(joinResponse.authority(), directory), joinResponse.trusted());
+    if (joinResponse.revocations() != null && !joinResponse.revocations().isEmpty()) {
+      Files.createDirectories(directory);
+      AtomicFileWriter.writeSecret(file(REVOCATIONS), joinResponse.revocations());
+    }
+    if (!isExternal()) {
+      begin(authority(joinResponse.authority(), directory), joinResponse.trusted());
+    }
   }
 
   private void begin(CertificateAuthority authority, String trusted) throws IOException {
@@ -248,23 +347,23 @@ public final class NodeCertificates {
     Files.deleteIfExists(file(NODE));
     Files.deleteIfExists(file(SecuredDefaults.LISTENER));
     AtomicFileWriter.write(file(SecuredDefaults.TRUSTED), trusted);
-    store(authority, directory);
+    writeAuthorities(authority.certificate(), List.of());
+    // The key is written last, because its presence marks the CA as complete.
+    keys.write(file(AUTHORITY_KEY), Pem.of(authority.key()));
   }
 
-  /** Writes the key last, because its presence marks the CA as complete. */
-  private static void store(CertificateAuthority authority, Path directory) throws IOException {
-    AtomicFileWriter.write(directory.resolve(AUTHORITY), Pem.of(List.of(authority.certificate())));
-    AtomicFileWriter.writeSecret(directory.resolve(AUTHORITY_KEY), Pem.of(authority.key()));
-  }
-
-  /** Returns the join response for a new node, which includes the CA. */
-  public JoinResponse admit(ClusterInfo cluster) {
+  /** Returns the join response for a new node, which includes the CA if there is one. */
+  public JoinResponse admit(ClusterInfo cluster, NodeRevocations revocations) {
+    if (isExternal()) {
+      return new JoinResponse("", "", "", cluster, null);
+    }
     try {
       return new JoinResponse(
           "",
           Files.readString(file(AUTHORITY)) + Pem.of(verifiedAuthority().key()),
           trustedWithoutOtherAuthorities(),
-          cluster);
+          cluster,
+          revocations.text());
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
@@ -289,16 +388,55 @@ public final class NodeCertificates {
     for (String name : List.of(NODE, SecuredDefaults.LISTENER)) {
       boolean isThere = Files.exists(file(name));
       Set<String> wanted =
-          hosts.isEmpty() ? hosts(certificates(isThere ? name : NODE).getFirst()) : hosts;
-      if (!isThere || isReplaced(certificates(name).getFirst(), authority, wanted, isEarly, now)) {
+          new HashSet<>(
+              hosts.isEmpty() ? hosts(certificates(isThere ? name : NODE).getFirst()) : hosts);
+      wanted.removeIf(host -> host.endsWith(NodeRevocations.PROOF_SUFFIX));
+      if (!isThere
+          || isReplaced(certificates(name).getFirst(), authority, wanted, isEarly, now)
+          || (name.equals(NODE) && lacksProofs(certificates(NODE).getFirst()))) {
         Identity issued = authority.issue(CertificateAuthority.NODE_NAME, wanted, now, VALIDITY);
-        AtomicFileWriter.writeSecret(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
+        if (name.equals(NODE)) {
+          issued = ofNode(authority, issued, wanted, now);
+        }
+        keys.write(file(name), Pem.of(issued.key()) + Pem.of(issued.chain()));
         created.add(name);
       } else {
         verify(name, authority);
       }
     }
     return created;
+  }
+
+  private boolean lacksProofs(X509Certificate current) throws IOException {
+    return !hosts(current).containsAll(revocations().proofs(NodeTrust.keyId(current)));
+  }
+
+  /**
+   * Issues the certificate for other nodes. It keeps an existing key, by which they recognize this
+   * node if it misses the removal of another.
+   */
+  private Identity ofNode(
+      CertificateAuthority authority, Identity fresh, Set<String> hosts, Instant now)
+      throws IOException {
+    Identity own = fresh;
+    if (Files.exists(file(NODE))
+        && !(certificates(NODE).getFirst().getPublicKey() instanceof RSAPublicKey)) {
+      verify(NODE, authority);
+      own = identity(NODE);
+    }
+    X509Certificate certificate = own.chain().getFirst();
+    Set<String> names = new HashSet<>(hosts);
+    names.addAll(revocations().proofs(NodeTrust.keyId(certificate)));
+    KeyPair pair = new KeyPair(certificate.getPublicKey(), own.key());
+    return authority.issue(CertificateAuthority.NODE_NAME, pair, names, now, VALIDITY);
+  }
+
+  private Identity identity(String name) throws IOException {
+    try {
+      return new Identity(Pem.key(Files.readString(file(name))), certificates(name));
+    } catch (GeneralSecurityException e) {
+      throw new IOException(file(name) + " is corrupt: " + e.getMessage(), e);
+    }
   }
 
   /** TLS would load a certificate with a flipped bit, and only its peers would reject it. */
@@ -309,12 +447,8 @@ public final class NodeCertificates {
     if (isFromOperator || chain.getFirst().getPublicKey() instanceof RSAPublicKey) {
       return;
     }
-    try {
-      if (!authority.hasIssued(new Identity(Pem.key(Files.readString(file(name))), chain))) {
-        throw new IOException(file(name) + " is corrupt, or from another CA");
-      }
-    } catch (GeneralSecurityException e) {
-      throw new IOException(file(name) + " is corrupt: " + e.getMessage(), e);
+    if (!authority.hasIssued(identity(name))) {
+      throw new IOException(file(name) + " is corrupt, or from another CA");
     }
   }
 
@@ -377,7 +511,13 @@ public final class NodeCertificates {
 
   /** Installs a listener certificate that the operator provides and must renew. */
   public void installListenerCertificate(String key, String chain) throws IOException {
-    AtomicFileWriter.writeSecret(file(SecuredDefaults.LISTENER), key.strip() + "\n" + chain);
+    String text = key.strip() + "\n" + chain;
+    Optional<Path> own = keys.own();
+    if (own.isPresent() && keys.isDurable(own.get())) {
+      keys.write(file(SecuredDefaults.LISTENER), text);
+    } else {
+      AtomicFileWriter.writeSecret(file(SecuredDefaults.LISTENER), text);
+    }
   }
 
   /** Adds CA certificates to the trust store that clients on this machine use. */
@@ -389,14 +529,18 @@ public final class NodeCertificates {
 
   /** Returns the certificates in one of the files. */
   public List<X509Certificate> certificates(String name) throws IOException {
+    return certificatesIn(file(name));
+  }
+
+  static List<X509Certificate> certificatesIn(Path file) throws IOException {
     try {
-      List<X509Certificate> found = Pem.certificates(Files.readString(file(name)));
+      List<X509Certificate> found = Pem.certificates(Files.readString(file));
       if (found.isEmpty()) {
-        throw new IOException(file(name) + " contains no certificate");
+        throw new IOException(file + " contains no certificate");
       }
       return found;
     } catch (GeneralSecurityException e) {
-      throw new IOException(file(name) + " is corrupt: " + e.getMessage(), e);
+      throw new IOException(file + " is corrupt: " + e.getMessage(), e);
     }
   }
 

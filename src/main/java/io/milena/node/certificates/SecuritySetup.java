@@ -1,6 +1,7 @@
 package io.milena.node.certificates;
 
 import io.milena.common.Clock;
+import io.milena.metadata.config.RegisteredSettings;
 import io.milena.node.certificates.RotationState.Step;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
@@ -8,6 +9,7 @@ import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.ClusterSecret;
+import io.milena.security.NodeTrust;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -15,7 +17,9 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -32,14 +36,74 @@ public final class SecuritySetup {
   private SecuritySetup() {}
 
   /**
-   * Takes the step in {@code milena.cluster.ca-rotation}, or cancels a rotation if there is none.
+   * Installs the keys and certificates that a node needs before it contacts its cluster.
    *
    * @param hasJoined whether the data directory already belongs to a cluster
-   * @throws StartupException if the step is rejected
+   * @return whether the configuration provides them, so that the node needs no join token
+   * @throws StartupException if they cannot be used
    */
-  public static void rotate(NodeConfig config, boolean hasJoined) {
+  public static boolean install(NodeConfig config, boolean hasJoined) {
+    KeySetup.attach(config, hasJoined);
+    loadRevocations(config);
+    if (ExternalCertificates.install(config)) {
+      return true;
+    }
+    rotate(config, hasJoined);
+    return importAuthority(config, hasJoined);
+  }
+
+  private static void loadRevocations(NodeConfig config) {
+    try {
+      config.security().revoke(new NodeCertificates(config.dataDirectory()).revocations());
+    } catch (IOException failure) {
+      throw new StartupException(
+          "the node's certificates cannot be used: " + problem(failure), failure);
+    }
+  }
+
+  /** Stores the revocations that a running node enforces, and adapts its files. Blocks on I/O. */
+  static synchronized void storeRevocations(NodeConfig config) throws IOException {
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    certificates.store(config.security().revocations());
+    if (config.isSecured()) {
+      ClientProperties.write(config.dataDirectory());
+    }
+    if (config.isSecured() && !certificates.isExternal()) {
+      var _ = certificates.renew(Set.of(), false, now());
+      config.security().renew();
+    }
+  }
+
+  /** Returns what a node reports about its keys when it registers. */
+  public static Map<String, String> registeredSettings(NodeConfig config) {
+    CaRotation rotation = CaRotation.of(config.dataDirectory());
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    Map<String, String> settings = new HashMap<>();
+    settings.put(
+        RegisteredSettings.CA_ROTATION, rotation.state().map(RotationState::text).orElse(""));
+    if (!config.isSecured() || certificates.isExternal()) {
+      return settings;
+    }
+    try {
+      X509Certificate own = certificates.certificates(SecuredDefaults.NODE).getFirst();
+      settings.put(RegisteredSettings.NODE_KEY, NodeTrust.keyId(own));
+      // Tokens are disabled in these steps, so a revocation would leave no way to replace the node.
+      if (config.akka().getBoolean(ClusterSettings.REVOKE_REMOVED)
+          && !rotation.isAt(Step.SWITCH, Step.RETIRE)
+          && new KeyDirectory(config.dataDirectory()).isOnDisk()) {
+        settings.put(RegisteredSettings.STORED_CA, certificates.authorityId());
+      }
+      return settings;
+    } catch (IOException failure) {
+      throw unusable(failure);
+    }
+  }
+
+  /** Takes the step in {@code milena.cluster.ca-rotation}, or cancels a rotation if it is unset. */
+  static void rotate(NodeConfig config, boolean hasJoined) {
     CaRotation rotation = CaRotation.of(config.dataDirectory());
     try {
+      restoreKey(config);
       if (config.akka().hasPath(ClusterSettings.CA_ROTATION)) {
         rotation.take(rotationStep(config), givenAuthority(config), hasJoined);
         if (rotation.state().isPresent()) {
@@ -55,6 +119,26 @@ public final class SecuritySetup {
       }
     } catch (IOException failure) {
       throw unusable(failure);
+    }
+  }
+
+  /** Imports the CA's key again if the key directory was lost, as it is with every pod. */
+  private static void restoreKey(NodeConfig config) throws IOException {
+    NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
+    if (!config.isSecured()
+        || !config.akka().hasPath(ClusterSettings.CA_DIRECTORY)
+        || !certificates.hasLostAuthority()
+        || certificates.importAuthority(givenAuthority(config))
+        || !config.akka().hasPath(ClusterSettings.CA_ROTATION)
+        || rotationStep(config) != Step.TRUST) {
+      return;
+    }
+    String previous = ClusterSettings.PREVIOUS_CA_DIRECTORY;
+    if (!config.akka().hasPath(previous)
+        || !certificates.importAuthority(authorityOf(config, previous))) {
+      throw StartupException.wrongConfiguration(
+          "step 'trust' needs the key of the current CA, which this node has not kept: set %s to the directory with that CA"
+              .formatted(previous));
     }
   }
 
@@ -98,7 +182,11 @@ public final class SecuritySetup {
   }
 
   private static CertificateAuthority givenAuthority(NodeConfig config) {
-    Path source = Path.of(config.akka().getString(ClusterSettings.CA_DIRECTORY));
+    return authorityOf(config, ClusterSettings.CA_DIRECTORY);
+  }
+
+  private static CertificateAuthority authorityOf(NodeConfig config, String setting) {
+    Path source = Path.of(config.akka().getString(setting));
     try {
       return NodeCertificates.authorityIn(source);
     } catch (IOException failure) {
@@ -109,20 +197,20 @@ public final class SecuritySetup {
                   + " 'bin/milena certs init --export DIR'";
       throw StartupException.wrongConfiguration(
           "the CA in %s (%s) cannot be imported: %s%s"
-              .formatted(source, ClusterSettings.CA_DIRECTORY, problem(failure), remedy),
+              .formatted(source, setting, problem(failure), remedy),
           failure);
     }
   }
 
   /**
-   * Copies the CA of {@code milena.cluster.ca-directory} into the data directory, and issues the
+   * Copies the CA of {@code milena.cluster.ca-directory} into the key directory, and issues the
    * node's certificates. Does nothing if that setting is absent.
    *
    * @param hasJoined whether the data directory already belongs to a cluster
    * @return whether the setting is present
    * @throws StartupException if the CA cannot be read, or if the node already has a different one
    */
-  public static boolean importAuthority(NodeConfig config, boolean hasJoined) {
+  static boolean importAuthority(NodeConfig config, boolean hasJoined) {
     String setting = ClusterSettings.CA_DIRECTORY;
     if (!config.akka().hasPath(setting)) {
       return false;
@@ -164,6 +252,10 @@ public final class SecuritySetup {
     if (!config.isSecured()) {
       return Optional.empty();
     }
+    Optional<ExternalCertificates> external = ExternalCertificates.of(config);
+    if (external.isPresent()) {
+      return external.get().problem();
+    }
     try {
       CertificateAuthority own = new NodeCertificates(config.dataDirectory()).authority();
       if (config.akka().hasPath(ClusterSettings.CA_DIRECTORY)
@@ -194,9 +286,10 @@ public final class SecuritySetup {
     if (!config.isSecured()) {
       return;
     }
+    loadRevocations(config); // A new node has received them when it joined.
     NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
     try {
-      if (!certificates.hasAuthority()) {
+      if (!certificates.hasAuthority() && !certificates.isExternal()) {
         if (!isAlone) {
           throw StartupException.wrongConfiguration(
               "the cluster's CA is missing from %s, and all nodes of a cluster must share one CA: copy ca.key, ca.pem and trusted.pem there from a node that has them. If no node has them, create them on one node with 'bin/milena certs init --data DIR'"
@@ -204,17 +297,24 @@ public final class SecuritySetup {
         }
         certificates.createAuthority(clusterId, now());
       }
+      if (!certificates.isExternal()) {
+        issueCertificates(config);
+      }
+      if (config.akka().getBoolean(SecuredDefaults.RESET_ADMIN)) {
+        ClientProperties.resetLogin(config.dataDirectory());
+      }
     } catch (IOException failure) {
       throw unusable(failure);
     }
-    issueCertificates(config);
   }
 
   private static void issueCertificates(NodeConfig config) {
     NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
     try {
       certificates.advertise(CertificateNames.advertised(config));
-      if (renew(certificates, CertificateNames.of(config), now())) {
+      // The files could not be loaded with the configuration if the key directory has moved.
+      if (renew(certificates, CertificateNames.of(config), now())
+          || config.security().ofNodes() == null) {
         config.security().load();
       }
       ClientProperties.write(config.dataDirectory());
@@ -229,7 +329,7 @@ public final class SecuritySetup {
         "the node's certificates cannot be used: " + problem(failure) + remedy, failure);
   }
 
-  private static String problem(IOException failure) {
+  static String problem(IOException failure) {
     return switch (failure) {
       case AccessDeniedException denied ->
           "permission denied for %s. Give the user %s access to that file and its directory, with chown or chmod"
@@ -243,7 +343,7 @@ public final class SecuritySetup {
    * Renews the certificates that are due, which the listeners then reload automatically. Blocks on
    * file I/O.
    */
-  public static void renew(NodeConfig config) {
+  public static synchronized void renew(NodeConfig config) {
     try {
       renew(new NodeCertificates(config.dataDirectory()), Set.of(), now());
     } catch (IOException failure) {

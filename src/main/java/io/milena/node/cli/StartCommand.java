@@ -38,7 +38,7 @@ import picocli.CommandLine.Model.OptionSpec;
       "",
       "Environment: MILENA_HEAP (by default a quarter of the memory, from 512m to 8g),",
       "MILENA_OPTS (more JVM flags), MILENA_AOT=off (no startup cache), MILENA_TOKEN,",
-      "JAVA_HOME. The JVM's own flags are in config/jvm.options."
+      "MILENA_KEYS, JAVA_HOME. The JVM's own flags are in config/jvm.options."
     })
 final class StartCommand implements Callable<Integer> {
   @Override

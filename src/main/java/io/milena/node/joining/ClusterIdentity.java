@@ -80,8 +80,7 @@ public record ClusterIdentity(
    */
   public static ClusterIdentity of(NodeConfig config, DataDirectory data) {
     Optional<Owner> owner = data.loadOwner();
-    SecuritySetup.rotate(config, owner.isPresent());
-    boolean hasAuthority = SecuritySetup.importAuthority(config, owner.isPresent());
+    boolean hasAuthority = SecuritySetup.install(config, owner.isPresent());
     if (owner.isPresent()) {
       return ofOwner(config, data, copied(config, data, owner.get()));
     }

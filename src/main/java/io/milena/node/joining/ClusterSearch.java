@@ -42,7 +42,7 @@ final class ClusterSearch {
   private static final int REQUEST_TIMEOUT_MS = 2_000;
 
   /** This timeout is long, because the token is consumed even if the response arrives too late. */
-  private static final int JOIN_TIMEOUT_MS = 15_000;
+  static final int JOIN_TIMEOUT_MS = 15_000;
 
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 

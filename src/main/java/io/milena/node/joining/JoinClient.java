@@ -68,8 +68,8 @@ final class JoinClient {
     X509Certificate authority = ServerCertificateChain.at(address, timeoutMs).getLast();
     if (!JoinToken.fingerprint(authority).equals(token.fingerprint())) {
       throw StartupException.wrongConfiguration(
-          "%s does not belong to the cluster that issued the token, or is being impersonated: check --join, or create a token with 'bin/milena token' on that node"
-              .formatted(name));
+          "%s does not belong to the cluster that issued the token, or is being impersonated: check --join, or create a token with 'bin/milena token' on that node. If the cluster has an external CA, set %s instead"
+              .formatted(name, ClusterSettings.CERTIFICATE_DIRECTORY));
     }
     TlsContext trusting =
         TlsContext.ofClient(
@@ -87,7 +87,8 @@ final class JoinClient {
   }
 
   /**
-   * Joins by proving that this node has the key of the CA. Unlike a token, this can be repeated.
+   * Joins by proving that this node has the key of the CA. Unlike a token, this can be repeated. A
+   * cluster that has removed a node also requires the token.
    *
    * @param client accepts only servers with a certificate from that CA
    * @throws IOException if that node does not respond, or does not belong to a cluster yet
@@ -98,7 +99,16 @@ final class JoinClient {
     NodeCertificates certificates = new NodeCertificates(config.dataDirectory());
     JoinApi.Request request =
         new JoinApi.Request(JoinToken.AUTHORITY_ID, certificates.joinSecret());
-    return join(client, name, request, certificates, timeoutMs);
+    try {
+      return join(client, name, request, certificates, timeoutMs);
+    } catch (StartupException rejected) {
+      if (!config.akka().hasPath(ClusterSettings.TOKEN)) {
+        throw rejected;
+      }
+      JoinToken token = of(config).token;
+      request = new JoinApi.Request(token.id(), token.secret());
+      return join(client, name, request, certificates, ClusterSearch.JOIN_TIMEOUT_MS);
+    }
   }
 
   private static ClusterInfo join(
@@ -113,6 +123,11 @@ final class JoinClient {
     if (!joinResponse.rejectionReason().isEmpty()) {
       throw StartupException.wrongConfiguration(
           "%s rejected the join request: %s".formatted(name, joinResponse.rejectionReason()));
+    }
+    if (joinResponse.authority().isEmpty() && !certificates.isExternal()) {
+      throw StartupException.wrongConfiguration(
+          "the cluster at %s has certificates from an external CA, so a token is not sufficient: give this node its own in %s"
+              .formatted(name, ClusterSettings.CERTIFICATE_DIRECTORY));
     }
     certificates.join(joinResponse);
     return Objects.requireNonNull(joinResponse.cluster());

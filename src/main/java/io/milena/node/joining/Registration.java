@@ -16,7 +16,6 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.raft.RaftStatus;
-import io.milena.node.certificates.RotationState;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.SecuredDefaults;
@@ -101,7 +100,7 @@ public final class Registration {
    * @param endpoints the advertised listeners
    * @param clusterAddress the address at which other nodes reach its actor system
    * @param data stores the history of registrations
-   * @param rotation its state in a rotation of the CA, if one is in progress
+   * @param ofKeys the settings that describe its keys and its state in a rotation of the CA
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
    */
@@ -110,9 +109,9 @@ public final class Registration {
       NodeImage.ClusterAddress clusterAddress,
       DataDirectory data,
       LogDirectories directories,
-      Optional<RotationState> rotation) {
+      Map<String, String> ofKeys) {
     Map<String, String> settings = new HashMap<>(staticConfig);
-    settings.put(RegisteredSettings.CA_ROTATION, rotation.map(RotationState::text).orElse(""));
+    settings.putAll(ofKeys);
     if (clusterIdentity.founder()) {
       settings.put(
           RegisteredSettings.BOOTSTRAP_NODES, Integer.toString(clusterIdentity.bootstrapNodes()));

@@ -143,6 +143,7 @@ final class TrainingRun implements AutoCloseable {
     arguments.addAll(List.of("--kafka", "127.0.0.1:0"));
     if (kind.isSecured()) {
       arguments.addAll(List.of("-o", "milena.secure=true"));
+      arguments.addAll(List.of("-o", "milena.key-directory=" + directory.resolve("keys")));
     }
     // The JMX port in the environment belongs to the real node.
     arguments.addAll(List.of("-o", JmxSettings.PORT + "=off"));

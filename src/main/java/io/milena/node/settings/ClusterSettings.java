@@ -60,6 +60,18 @@ public record ClusterSettings(
   /** The setting with the step of a rotation to the CA in {@link #CA_DIRECTORY}. */
   public static final String CA_ROTATION = "milena.cluster.ca-rotation";
 
+  /** The setting for the CA that a rotation replaces, if the node does not keep its key. */
+  public static final String PREVIOUS_CA_DIRECTORY = "milena.cluster.previous-ca-directory";
+
+  /** The setting that makes the removal of a secured node revoke the keys on its disk. */
+  public static final String REVOKE_REMOVED = "milena.cluster.revoke-on-removal";
+
+  /** The setting for a certificate from an external CA, which the node uses for all traffic. */
+  public static final String CERTIFICATE_DIRECTORY = "milena.cluster.certificate-directory";
+
+  /** The setting for the name that distinguishes nodes among the certificates of that CA. */
+  public static final String CERTIFICATE_NAME = "milena.cluster.certificate-name";
+
   /**
    * The members of an idle metadata quorum exchange heartbeats every 0.4 s, and some may be late.
    */
@@ -120,6 +132,31 @@ public record ClusterSettings(
         duration(merged, "milena.metadata.voter-timeout"),
         sessionTimeout(merged),
         BalanceSettings.of(merged));
+  }
+
+  /**
+   * Returns the value of {@link #CERTIFICATE_NAME}, or empty if the nodes issue their certificates.
+   *
+   * @throws StartupException if the settings for an external CA are incomplete or contradictory
+   */
+  static Optional<String> certificateName(Config merged) {
+    if (!merged.hasPath(CERTIFICATE_DIRECTORY) && !merged.hasPath(CERTIFICATE_NAME)) {
+      return Optional.empty();
+    }
+    if (!merged.getBoolean(SecuredDefaults.SECURE)
+        || !merged.hasPath(CERTIFICATE_DIRECTORY)
+        || !merged.hasPath(CERTIFICATE_NAME)
+        || !merged.getString(CERTIFICATE_NAME).matches("[^*\\s]+")) {
+      throw StartupException.wrongConfiguration(
+          "certificates from an external CA require --secure, %s, and %s with a DNS name or URI that only this cluster's nodes have in their certificates, without a wildcard"
+              .formatted(CERTIFICATE_DIRECTORY, CERTIFICATE_NAME));
+    }
+    if (merged.hasPath(CA_DIRECTORY) || merged.hasPath(CA_ROTATION)) {
+      throw StartupException.wrongConfiguration(
+          "a node with %s has no CA of its own: remove %s and %s"
+              .formatted(CERTIFICATE_DIRECTORY, CA_DIRECTORY, CA_ROTATION));
+    }
+    return Optional.of(merged.getString(CERTIFICATE_NAME));
   }
 
   static boolean readBoolean(Config merged, String setting) {

@@ -1,5 +1,6 @@
 package io.milena.node.settings;
 
+import io.milena.metadata.config.NodeRevocations;
 import io.milena.network.peer.PeerSecurity;
 import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.settings.ListenAddress;
@@ -7,6 +8,7 @@ import io.milena.network.settings.ListenerSecurity;
 import io.milena.network.transport.TlsContext;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.ClusterSecret;
+import io.milena.security.NodeTrust;
 import io.milena.security.PrincipalPlugin;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -41,6 +43,9 @@ public final class NodeSecurity {
   /** The certificate directory of a secured node. */
   private final Optional<Path> directory;
 
+  private final NodeTrust trust;
+  private volatile NodeRevocations revocations = NodeRevocations.NONE;
+
   private final ListenerSettings listeners;
   private final Set<String> controllers;
   private final boolean isHttpEncrypted;
@@ -62,7 +67,9 @@ public final class NodeSecurity {
       Map<String, String> settings,
       ListenerSettings listeners,
       boolean isHttpEncrypted,
-      Optional<Path> directory) {
+      Optional<Path> directory,
+      Optional<String> nodeName) {
+    this.trust = new NodeTrust(nodeName, this::revocations);
     this.listeners = listeners;
     this.controllers = ListenerSettings.controllerNames(settings);
     this.isHttpEncrypted = isHttpEncrypted;
@@ -100,16 +107,18 @@ public final class NodeSecurity {
    * @param kafka the settings under Kafka's names
    * @param isHttpEncrypted whether the HTTP port uses TLS
    * @param secured the data directory, if the node is secured
+   * @param nodeName the name in the certificates of nodes, if they come from an external CA
    * @throws StartupException if the certificates or TLS settings are invalid
    */
   static NodeSecurity of(
       Map<String, String> kafka,
       ListenerSettings listeners,
       boolean isHttpEncrypted,
-      Optional<Path> secured) {
+      Optional<Path> secured,
+      Optional<String> nodeName) {
     NodeSecurity security =
         new NodeSecurity(
-            kafka, listeners, isHttpEncrypted, secured.map(SecuredDefaults::directory));
+            kafka, listeners, isHttpEncrypted, secured.map(SecuredDefaults::directory), nodeName);
     if (secured.isEmpty() || SecuredDefaults.hasCertificates(secured.get(), listeners)) {
       security.load();
     }
@@ -142,7 +151,8 @@ public final class NodeSecurity {
                   TlsContext.ofNodes(
                       own.resolve(SecuredDefaults.NODE),
                       own.resolve(SecuredDefaults.AUTHORITY),
-                      restrictionsOf(betweenNodes)))
+                      restrictionsOf(betweenNodes),
+                      trust))
               .orElse(null);
     } catch (ConfigException wrong) {
       String message = String.valueOf(wrong.getMessage());
@@ -284,6 +294,16 @@ public final class NodeSecurity {
           String.valueOf(restricted.getMessage()));
       return TlsContext.ofNodes(authority, Map.of());
     }
+  }
+
+  /** Returns the revocations that this node enforces. */
+  public NodeRevocations revocations() {
+    return revocations;
+  }
+
+  /** Enforces revocations from now on, also for open connections. */
+  public void revoke(NodeRevocations newest) {
+    revocations = newest;
   }
 
   /** Returns whether there are certificates that may need to be reloaded. */

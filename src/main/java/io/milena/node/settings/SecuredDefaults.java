@@ -15,6 +15,12 @@ public final class SecuredDefaults {
   /** The setting that requires clients to authenticate and new nodes to present a join token. */
   public static final String SECURE = "milena.secure";
 
+  /** The setting for the parent of the directory that holds a node's keys. */
+  public static final String KEY_DIRECTORY = "milena.key-directory";
+
+  /** The setting that gives the administrator its initial password again. */
+  public static final String RESET_ADMIN = "milena.reset-admin";
+
   /** The security protocol of the listeners. */
   public static final String PROTOCOL = "SASL_SSL";
 

@@ -41,6 +41,9 @@ record Sources(Config merged, Map<String, String> kafka, Map<String, String> ori
   /** The token is passed in the environment, because other users can see a command line. */
   private static final String TOKEN_VARIABLE = "MILENA_TOKEN";
 
+  /** A service sets this variable, which the previous release ignores after a rollback. */
+  private static final String KEYS_VARIABLE = "MILENA_KEYS";
+
   /**
    * Kafka's default, which applies with a properties file. Otherwise a node listens on loopback
    * only.
@@ -103,6 +106,10 @@ record Sources(Config merged, Map<String, String> kafka, Map<String, String> ori
     String token = environment.get(TOKEN_VARIABLE);
     if (token != null && !token.isBlank()) {
       merged = merged.withValue(ClusterSettings.TOKEN, ConfigValueFactory.fromAnyRef(token));
+    }
+    String keys = environment.getOrDefault(KEYS_VARIABLE, "");
+    if (!keys.isBlank() && !merged.hasPath(SecuredDefaults.KEY_DIRECTORY)) {
+      merged = merged.withValue(SecuredDefaults.KEY_DIRECTORY, ConfigValueFactory.fromAnyRef(keys));
     }
     if (merged.hasPath(SecuredDefaults.SECURE) && merged.getBoolean(SecuredDefaults.SECURE)) {
       SecuredDefaults.apply(options, kafka);

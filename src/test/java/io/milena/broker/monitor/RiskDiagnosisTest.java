@@ -29,7 +29,7 @@ class RiskDiagnosisTest {
       Map.of(
           "default.replication.factor", "3", "min.insync.replicas", "2", TierConfigs.URL, "file:b");
   private static final ClusterEnvironment.Node HEALTHY =
-      new ClusterEnvironment.Node(0, 65_536, List.of(), Map.of("TLS", inDays(31)), DISK, "");
+      new ClusterEnvironment.Node(0, 65_536, List.of(), Map.of("TLS", inDays(31)), DISK, "", false);
 
   private MetadataFixture cluster = MetadataFixture.withNodes(3, SAFE);
   private Set<Integer> voters = Set.of(0, 1, 2);
@@ -165,7 +165,8 @@ class RiskDiagnosisTest {
             List.of("0.0.0.0:9092"),
             Map.of("TLS", inDays(29), "other", inDays(400)),
             new NodeReport.Disk("/data", false, 1_000, 99),
-            "ca.key is missing");
+            "ca.key is missing",
+            true);
 
     assertThat(findings())
         .containsExactly(
@@ -174,6 +175,7 @@ class RiskDiagnosisTest {
             "The clock of node 2 differs from the others [2]",
             "A certificate of node 2 expires soon [2]",
             "Node 2 would not restart as it runs now [2]",
+            "The data directory of node 2 contains keys [2]",
             "Node 2 is running out of disk space [2]");
   }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.milena.ClientAccess;
 import io.milena.cluster.ClusterInfo;
+import io.milena.metadata.config.NodeRevocations;
 import io.milena.network.sasl.Credentials;
 import io.milena.node.certificates.RotationState.Step;
 import io.milena.security.CertificateAuthority;
@@ -153,7 +154,9 @@ class CaRotationTest {
     NodeCertificates joined = new NodeCertificates(data.resolve("joined"));
     for (Step step : List.of(Step.TRUST, Step.SWITCH)) {
       complete(step);
-      joined.join(certificates.admit(new ClusterInfo(Uuid.ONE_UUID, 1, List.of(), "")));
+      joined.join(
+          certificates.admit(
+              new ClusterInfo(Uuid.ONE_UUID, 1, List.of(), ""), NodeRevocations.NONE));
 
       CertificateAuthority inUse = step == Step.TRUST ? OLD : NEW;
       assertThat(Pem.of(joined.authority().key())).isEqualTo(Pem.of(inUse.key()));

@@ -3,6 +3,7 @@ package io.milena.node.certificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.metadata.config.NodeRevocations;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartOptions;
@@ -119,7 +120,8 @@ class DamagedCertificatesTest {
   void corruptKeyIsNotSentToANewNode() throws IOException {
     corrupt("ca.key", "PRIVATE KEY");
 
-    assertThatThrownBy(() -> certificates.admit(null)).hasMessageContaining("do not match");
+    assertThatThrownBy(() -> certificates.admit(null, NodeRevocations.NONE))
+        .hasMessageContaining("do not match");
   }
 
   private void assertStartFails() {

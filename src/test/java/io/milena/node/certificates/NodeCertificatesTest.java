@@ -3,6 +3,7 @@ package io.milena.node.certificates;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.milena.cluster.ClusterInfo;
+import io.milena.metadata.config.NodeRevocations;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
 import io.milena.security.CertificateAuthority.Identity;
@@ -98,7 +99,7 @@ class NodeCertificatesTest {
     NodeCertificates joined = new NodeCertificates(data.resolve("2"));
     ClusterInfo cluster = new ClusterInfo(Uuid.randomUuid(), 1, List.of(), "secret");
 
-    joined.join(certificates.admit(cluster));
+    joined.join(certificates.admit(cluster, NodeRevocations.NONE));
 
     assertThat(joined.authority()).isEqualTo(certificates.authority());
     assertThat(joined.certificates(SecuredDefaults.TRUSTED))

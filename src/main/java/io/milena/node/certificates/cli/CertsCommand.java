@@ -8,7 +8,6 @@ import io.milena.cli.Table;
 import io.milena.node.certificates.CaRotation;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
-import io.milena.security.CertificateAuthority;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -50,12 +49,12 @@ public final class CertsCommand implements Callable<Integer> {
     Instant now = Instant.now();
     try {
       for (NodeCertificates each : nodes.certificates()) {
-        CertificateAuthority authority = each.authority();
         for (String name :
             List.of(SecuredDefaults.AUTHORITY, SecuredDefaults.NODE, SecuredDefaults.LISTENER)) {
           X509Certificate certificate = each.certificates(name).getFirst();
           Instant expires = certificate.getNotAfter().toInstant();
-          boolean isRenewed = NodeCertificates.isRenewed(certificate, authority);
+          boolean isRenewed =
+              !each.isExternal() && NodeCertificates.isRenewed(certificate, each.authority());
           String subject = certificate.getSubjectX500Principal().getName();
           long days = Duration.between(now, expires).toDays();
           table.row(
@@ -63,7 +62,7 @@ public final class CertsCommand implements Callable<Integer> {
               subject,
               expires.atOffset(ZoneOffset.UTC).toLocalDate(),
               days,
-              isRenewed ? "automatic" : "manual");
+              isRenewed ? "automatic" : each.isExternal() ? "external" : "manual");
           report
               .addObject()
               .put("file", each.file(name).toString())

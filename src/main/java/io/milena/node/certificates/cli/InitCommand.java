@@ -64,7 +64,7 @@ final class InitCommand implements Callable<Integer> {
           data + " is not the data directory of a single node: specify one with --data");
     }
     NodeCertificates certificates = new NodeCertificates(data);
-    if (certificates.hasAuthority()) {
+    if (certificates.hasAuthority() || certificates.isExternal()) {
       throw new CliException(ExitCode.CONFLICT, data + " already has a CA: see 'bin/milena certs'");
     }
     try {

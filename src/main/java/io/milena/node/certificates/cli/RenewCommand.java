@@ -17,9 +17,10 @@ import picocli.CommandLine.Mixin;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Replace keys and certificates of secured nodes on this machine now.",
+      "Replace the certificates of secured nodes on this machine now.",
       "Nodes also renew them automatically before they expire. Running nodes use the new"
-          + " certificates for new connections within seconds."
+          + " certificates for new connections within seconds. A node keeps the key by which other"
+          + " nodes recognize it."
     },
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena certs renew --data /var/lib/milena"})
@@ -31,7 +32,7 @@ final class RenewCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     var report = Output.array();
-    for (NodeCertificates each : nodes.certificates()) {
+    for (NodeCertificates each : nodes.ownCertificates()) {
       try {
         for (String name : each.renew(Set.of(), true, Instant.now())) {
           report.add(each.file(name).toString());

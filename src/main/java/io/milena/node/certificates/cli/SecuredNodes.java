@@ -4,6 +4,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
 import io.milena.node.certificates.NodeCertificates;
+import io.milena.node.settings.ClusterSettings;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +31,25 @@ final class SecuredNodes {
     List<NodeCertificates> found =
         directory.nodes().stream()
             .map(node -> new NodeCertificates(node.path()))
-            .filter(NodeCertificates::hasAuthority)
+            .filter(node -> node.hasAuthority() || node.isExternal())
             .toList();
     if (found.isEmpty()) {
       throw new CliException(
           ExitCode.NOT_FOUND,
           "%s is not the data directory of a node started with --secure: specify one with --data"
               .formatted(directory.path()));
+    }
+    return found;
+  }
+
+  /** Returns the certificates of each secured node, for a command that changes them. */
+  List<NodeCertificates> ownCertificates() {
+    List<NodeCertificates> found = certificates();
+    if (found.stream().anyMatch(NodeCertificates::isExternal)) {
+      throw new CliException(
+          ExitCode.CONFLICT,
+          "the certificates come from an external CA: replace the files in %s, which the node reloads"
+              .formatted(ClusterSettings.CERTIFICATE_DIRECTORY));
     }
     return found;
   }

@@ -67,7 +67,7 @@ final class UseCommand implements Callable<Integer> {
     if ((key == null) != (certificate == null) || (key == null && authority == null)) {
       throw CliException.usage("specify --key and --certificate, or --ca, or all three");
     }
-    List<NodeCertificates> all = nodes.certificates();
+    List<NodeCertificates> all = nodes.ownCertificates();
     if (key != null && all.size() > 1) {
       throw CliException.usage("each node has its own certificate: select one node with --data");
     }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
@@ -77,10 +78,11 @@ public final class AuthorizerSettings {
    * @param otherwise the key to use if {@code delegation.token.secret.key} is not set; empty to
    *     disable tokens
    */
-  public static TokenHandlers.Settings tokens(Map<String, String> values, String otherwise) {
+  public static TokenHandlers.Settings tokens(
+      Map<String, String> values, Supplier<String> otherwise) {
     String key = values.getOrDefault("delegation.token.secret.key", "");
     return new TokenHandlers.Settings(
-        new TokenSecret(key.isEmpty() ? otherwise : key),
+        key.isEmpty() ? new TokenSecret(otherwise) : new TokenSecret(key),
         Long.parseLong(Objects.requireNonNull(values.get("delegation.token.max.lifetime.ms"))),
         Long.parseLong(Objects.requireNonNull(values.get("delegation.token.expiry.time.ms"))));
   }
