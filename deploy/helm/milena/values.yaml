@@ -40,10 +40,20 @@ storage:
 security:
   # Requires TLS, SCRAM and ACLs. This cannot be changed for an existing release.
   enabled: true
-  # The Secret with the files that `milena certs init --export DIR` writes. The chart never generates secrets.
+  # The Secret with the files that `milena certs init --export DIR` writes. With certManager, it has only the key cluster-secret, with
+  # the output of `openssl rand -hex 32`. The chart never generates secrets.
   existingSecret: ""
   # The step of a rotation to the CA in existingSecret: trust, switch, retire or finish (docs/operations/rotate-credentials.md).
   rotation: ""
+  # The Secret of the CA that the rotation replaces. The step trust requires it, because the volumes contain no key.
+  previousSecret: ""
+  # Takes the certificate for all traffic from cert-manager, so that no node has a CA key. This can be set only at installation.
+  certManager:
+    enabled: false
+    # The issuer, such as {name: company, kind: ClusterIssuer}. It must permit server and client authentication.
+    issuerRef: {}
+    # A ConfigMap whose key ca.crt has the CAs to trust, for example from trust-manager. The default is ca.crt of the issued Secret.
+    trustBundle: ""
 
 # Tiered storage and continuous backup (docs/operations/tiered-storage.md). The other milena.tier.* settings belong in `config`.
 tier:

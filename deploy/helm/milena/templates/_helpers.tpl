@@ -27,6 +27,9 @@ helm.sh/chart: {{ (first .).Chart.Name }}-{{ (first .).Chart.Version }}
 {{- end }}
 
 {{- define "milena.secret" -}}
+{{- if and (.Values.security.certManager).enabled (not .Values.security.existingSecret) }}
+{{- fail "security.existingSecret is required. Run 'kubectl create secret generic milena --from-literal=cluster-secret=$(openssl rand -hex 32)'" }}
+{{- end -}}
 {{ required "security.existingSecret is required. Run 'bin/milena certs init --export milena-ca' and 'kubectl create secret generic milena --from-file=milena-ca', or set security.enabled=false" .Values.security.existingSecret }}
 {{- end }}
 

@@ -1,6 +1,7 @@
 {{- /* This template renders nothing. It rejects values that would harm the cluster or have no effect. */}}
 {{- $name := include "milena.name" . }}
 {{- $replicas := int .Values.replicas }}
+{{- $certManager := .Values.security.certManager | default dict }}
 {{- $scaleDownTo := int .Values.scaleDownTo }}
 
 {{- /* The running nodes are found by their labels, because the new values may change their name. */}}
@@ -36,6 +37,9 @@
     {{- if ne (dig "metadata" "annotations" "milena.io/secured" "" .) (toString $.Values.security.enabled) }}
       {{- fail "security.enabled cannot be changed by a rolling update, because secured and unsecured nodes cannot communicate. Delete the StatefulSet first, which keeps its volumes" }}
     {{- end }}
+    {{- if ne (dig "metadata" "annotations" "milena.io/cert-manager" "false" .) (toString ($certManager.enabled | default false)) }}
+      {{- fail "security.certManager.enabled cannot be changed by a rolling update, because nodes with different CAs cannot communicate. See docs/operations/node-keys.md" }}
+    {{- end }}
   {{- end }}
 {{- end }}
 
@@ -51,6 +55,27 @@
   {{- if and (has . (list "trust" "switch")) $.Values.sql.enabled (not $.Values.sql.existingSecret) }}
     {{- fail "The SQL server cannot use the administrator's credentials while security.rotation replaces them. Set sql.existingSecret to a Secret whose client.properties has another user and trusts both CAs" }}
   {{- end }}
+{{- end }}
+
+{{- if and (eq (toString .Values.security.rotation) "trust") (not .Values.security.previousSecret) (not $certManager.enabled) }}
+  {{- fail "The step trust needs the key of the current CA, which the volumes do not contain. Set security.previousSecret to its Secret" }}
+{{- end }}
+
+{{- if $certManager.enabled }}
+  {{- if not (and .Values.security.enabled ($certManager.issuerRef).name) }}
+    {{- fail "security.certManager requires security.enabled and security.certManager.issuerRef.name" }}
+  {{- end }}
+  {{- if or .Values.security.rotation .Values.security.previousSecret }}
+    {{- fail "security.rotation and security.previousSecret apply only to the cluster's own CA. With cert-manager, change the issuer or the trust bundle" }}
+  {{- end }}
+  {{- if and .Values.sql.enabled (not .Values.sql.existingSecret) }}
+    {{- fail "With cert-manager, no Secret has the administrator's credentials. Set sql.existingSecret to a Secret with the SQL server's client.properties" }}
+  {{- end }}
+  {{- if and .Values.external.enabled (not .Values.external.host) }}
+    {{- fail "With cert-manager, external.host is required, because the certificate cannot name the addresses of the machines" }}
+  {{- end }}
+{{- else if or $certManager.issuerRef $certManager.trustBundle }}
+  {{- fail "The values in security.certManager have no effect without security.certManager.enabled" }}
 {{- end }}
 
 {{- with .Values.tier }}

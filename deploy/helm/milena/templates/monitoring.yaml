@@ -29,7 +29,13 @@ spec:
       tlsConfig:
         serverName: {{ include "milena.bootstrapHost" . }}
         ca:
+          {{- if not (.Values.security.certManager).enabled }}
           secret: {name: {{ include "milena.secret" . }}, key: ca.pem}
+          {{- else if .Values.security.certManager.trustBundle }}
+          configMap: {name: {{ quote .Values.security.certManager.trustBundle }}, key: ca.crt}
+          {{- else }}
+          secret: {name: {{ $name }}-tls, key: ca.crt}
+          {{- end }}
       basicAuth:
         username: {name: {{ $user }}, key: username}
         password: {name: {{ $user }}, key: password}

@@ -36,7 +36,7 @@
 {{- if and $tier.url (kindIs "bool" $tier.allTopics) }}
 {{- $_ := set $managed "milena.tier.all-topics" $tier.allTopics }}
 {{- end }}
-{{- range concat (keys $managed $tierSettings) (list "milena.tier" "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory" "milena.cluster.ca-rotation") }}
+{{- range concat (keys $managed $tierSettings) (list "milena.tier" "node.id" "broker.id" "broker.rack" "advertised.listeners" "milena.cluster.ca-directory" "milena.cluster.ca-rotation" "milena.cluster.previous-ca-directory" "milena.cluster.certificate-directory" "milena.cluster.certificate-name" "milena.key-directory") }}
 {{- if hasKey $config . }}
 {{- fail (printf "config must not contain %s, which the chart derives from its other values" .) }}
 {{- end }}
@@ -47,10 +47,20 @@
 {{- $hosts := list $name $service (printf "%s.svc" $service) (include "milena.bootstrapHost" .) }}
 {{- if not .Values.security.enabled }}
 {{- $_ := set $defaults "milena.http-port.allowed-hosts" (append $hosts $external.bootstrapHost | compact | join ",") }}
+{{- else if (.Values.security.certManager).enabled }}
+{{- if hasKey $config "milena.cluster.secret" }}
+{{- fail "config must not contain milena.cluster.secret, which comes from security.existingSecret" }}
+{{- end }}
+{{- $_ := set $managed "milena.cluster.certificate-directory" "/etc/milena/tls" }}
+{{- $_ := set $managed "milena.cluster.certificate-name" (include "milena.nodeDomain" . | lower) }}
+{{- $_ := set $managed "milena.cluster.secret" "${env:MILENA_CLUSTER_SECRET}" }}
 {{- else }}
 {{- $hosts = concat $hosts (list $external.bootstrapHost (get $config "milena.certificate-hosts" | include "milena.text")) }}
 {{- $_ := set $managed "milena.certificate-hosts" (compact $hosts | join ",") }}
 {{- $_ := set $managed "milena.cluster.ca-directory" "/etc/milena/ca" }}
+{{- if .Values.security.previousSecret }}
+{{- $_ := set $managed "milena.cluster.previous-ca-directory" "/etc/milena/previous-ca" }}
+{{- end }}
 {{- with .Values.security.rotation }}
 {{- $_ := set $managed "milena.cluster.ca-rotation" . }}
 {{- end }}

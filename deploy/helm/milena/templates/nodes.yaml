@@ -1,5 +1,6 @@
 {{- $name := include "milena.name" . }}
 {{- $nodes := list . "node" }}
+{{- $certManager := .Values.security.certManager | default dict }}
 {{- $scheme := include "milena.httpScheme" . }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -8,6 +9,7 @@ metadata:
   labels: {{- include "milena.labels" $nodes | nindent 4 }}
   annotations:
     milena.io/secured: {{ .Values.security.enabled | quote }}
+    milena.io/cert-manager: {{ $certManager.enabled | default false | quote }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.replicas }}
@@ -70,6 +72,13 @@ spec:
             {{- end }}
             # The volume's root belongs to another user, and a node keeps its data directory private.
             - {name: MILENA_DATA, value: /var/lib/milena/data}
+            {{- if .Values.security.enabled }}
+            - {name: MILENA_KEYS, value: /run/milena/keys}
+            {{- end }}
+            {{- if $certManager.enabled }}
+            - name: MILENA_CLUSTER_SECRET
+              valueFrom: {secretKeyRef: {name: {{ include "milena.secret" . }}, key: cluster-secret}}
+            {{- end }}
             {{- with .Values.heap }}
             - {name: MILENA_HEAP, value: {{ quote . }}}
             {{- end }}
@@ -123,7 +132,15 @@ spec:
             - {name: config, mountPath: /etc/milena/config}
             - {name: tmp, mountPath: /tmp}
             {{- if .Values.security.enabled }}
+            - {name: keys, mountPath: /run/milena}
+            {{- if $certManager.enabled }}
+            - {name: tls, mountPath: /etc/milena/tls}
+            {{- else }}
             - {name: ca, mountPath: /etc/milena/ca}
+            {{- end }}
+            {{- if .Values.security.previousSecret }}
+            - {name: previous-ca, mountPath: /etc/milena/previous-ca}
+            {{- end }}
             {{- end }}
             {{- with .Values.volumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -135,7 +152,24 @@ spec:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: tmp, emptyDir: {}}
         {{- if .Values.security.enabled }}
+        # The node creates its keys again from the Secrets, so that they reach no disk and no snapshot.
+        - {name: keys, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
+        {{- if not $certManager.enabled }}
         - {name: ca, secret: {secretName: {{ include "milena.secret" . }}, defaultMode: 288}}  # 0440
+        {{- else if $certManager.trustBundle }}
+        - name: tls
+          projected:
+            defaultMode: 288
+            sources:
+              - secret: {name: {{ $name }}-tls, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
+              - configMap: {name: {{ quote $certManager.trustBundle }}, items: [{key: ca.crt, path: ca.crt}]}
+        {{- else }}
+        - {name: tls, secret: {secretName: {{ $name }}-tls, defaultMode: 288}}
+        {{- end }}
+        {{- with .Values.security.previousSecret }}
+        # Only the first step needs this Secret, so a pod still starts after it has been deleted.
+        - {name: previous-ca, secret: {secretName: {{ quote . }}, defaultMode: 288, optional: true}}
+        {{- end }}
         {{- end }}
         {{- with .Values.volumes }}
         {{- toYaml . | nindent 8 }}

@@ -167,6 +167,9 @@ class HelmChartIT {
           tier.url=s3://b,tier.restore.at=2026-12-24         | requires tier.restore.from
           config.milena.tier=s3://b                          | must not contain milena.tier
           serviceAccount.annotations.role=r                  | requires serviceAccount.create
+          security.rotation=trust                            | Set security.previousSecret
+          security.certManager.enabled=true                  | issuerRef.name
+          security.certManager.trustBundle=b                 | no effect without security.certManager
           """)
   void rejectsValuesThatASecuredReleaseCannotApply(String values, String message) throws Exception {
     String options = SECURED + ",external.enabled=true,external.type=NodePort," + values;
