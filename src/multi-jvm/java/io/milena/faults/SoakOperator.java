@@ -36,6 +36,9 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /** Performs the steps of {@link SoakIT} with the CLI, and verifies the state of the cluster. */
 final class SoakOperator {
+  /** The clients authenticate as admin, whose generated password a removal would change. */
+  private static final String KEEP_PASSWORD = "milena.cluster.revoke-on-removal=false";
+
 
   /** Moves at this rate fall behind the load, so they are still in progress when a node fails. */
   private static final long SLOW_BYTES_PER_SECOND = 8 << 10;
@@ -72,6 +75,7 @@ final class SoakOperator {
     switch (step) {
       case SoakStep.Upgrade(int node, Stop stop) -> {
         cluster.node(node).jvm(NodeProcesses.thisBuild());
+        cluster.node(node).setting(KEEP_PASSWORD);
         restart(node, stop);
       }
       case SoakStep.RaiseFormatLevel() -> {
@@ -123,7 +127,10 @@ final class SoakOperator {
   }
 
   private void add(int node, MoveFaults faults) throws Exception {
-    move(faults, () -> cluster.add(node, SoakOperator::prepare));
+    move(faults, () -> cluster.add(node, added -> {
+ prepare(added);
+ added.setting(KEEP_PASSWORD);
+}));
     awaitStable();
     assertThat(status().node(node).orElseThrow().replicas())
         .as("replicas on the new node %d", node)
