@@ -17,7 +17,7 @@ import org.apache.kafka.common.Uuid;
  *
  * @param nodeConfig the static configuration of the deciding node, keyed by Kafka's names such as
  *     {@code num.partitions}
- * @param topicIds supplies random IDs for new topics, which nobody can guess and which also serve
+ * @param topicIds supplies random IDs for new topics, which are unpredictable and which also serve
  *     as salts
  * @param loadBySet supplies the current load of each replica set in CPU microseconds per second
  *     (see {@link LoadBalance}), which is used to place new partitions

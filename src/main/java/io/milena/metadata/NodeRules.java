@@ -414,7 +414,7 @@ final class NodeRules {
     NodeRevocations.revoke(image, node.id(), () -> context.topicIds().get().toString())
         .ifPresent(record -> {
           draft.add(record);
-          for (String token : image.security().delegationTokens().keySet()) {
+          for (String token : image.security().bearerTokenIds()) {
             draft.add(
                 new MetadataRecord.SecurityChanged(
                     new SecurityRecord.DelegationTokenRemoved(token)));

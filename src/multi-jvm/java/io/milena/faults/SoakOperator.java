@@ -39,7 +39,6 @@ final class SoakOperator {
   /** The clients authenticate as admin, whose generated password a removal would change. */
   private static final String KEEP_PASSWORD = "milena.cluster.revoke-on-removal=false";
 
-
   /** Moves at this rate fall behind the load, so they are still in progress when a node fails. */
   private static final long SLOW_BYTES_PER_SECOND = 8 << 10;
 
@@ -127,10 +126,15 @@ final class SoakOperator {
   }
 
   private void add(int node, MoveFaults faults) throws Exception {
-    move(faults, () -> cluster.add(node, added -> {
- prepare(added);
- added.setting(KEEP_PASSWORD);
-}));
+    move(
+        faults,
+        () ->
+            cluster.add(
+                node,
+                added -> {
+                  prepare(added);
+                  added.setting(KEEP_PASSWORD);
+                }));
     awaitStable();
     assertThat(status().node(node).orElseThrow().replicas())
         .as("replicas on the new node %d", node)

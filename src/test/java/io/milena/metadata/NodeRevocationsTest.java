@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.milena.metadata.command.MetadataCommand;
 import io.milena.metadata.config.NodeRevocations;
 import io.milena.metadata.config.RegisteredSettings;
+import io.milena.metadata.image.security.DelegationToken;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 
 class NodeRevocationsTest {
@@ -74,6 +76,23 @@ class NodeRevocationsTest {
     assertThat(afterRemoval(MetadataFixture.withNodes(1), false)).isEqualTo(NodeRevocations.NONE);
     assertThat(afterRemoval(MetadataFixture.withNodes(1).atFormatLevel(10), true))
         .isEqualTo(NodeRevocations.NONE);
+  }
+
+  @Test
+  void aRevocationDeletesTokensButKeepsSignOuts() {
+    MetadataFixture cluster = MetadataFixture.withNodes(1);
+    for (String type : List.of("User", "Node", DelegationToken.SIGN_OUT_OWNER_TYPE)) {
+      KafkaPrincipal owner = new KafkaPrincipal(type, "ana");
+      cluster.submit(
+          new MetadataCommand.CreateDelegationToken(
+              new DelegationToken(type, owner, owner, List.of(), 0, 1_000, 1_000)));
+    }
+    assertThat(cluster.image().security().delegationTokens()).hasSize(3);
+
+    afterRemoval(cluster, true);
+
+    assertThat(cluster.image().security().delegationTokens())
+        .containsOnlyKeys(DelegationToken.SIGN_OUT_OWNER_TYPE);
   }
 
   private static NodeRevocations afterRemoval(MetadataFixture cluster, boolean storesCa) {

@@ -59,7 +59,7 @@ class RemovedDiskTest {
     TestNode.closeAll(nodes.values());
   }
 
-  /** The directory that stands for all disks of a machine. */
+  /** The directory that represents all disks of a machine. */
   private Path machine(int id) {
     return root.resolve("machine-" + id);
   }

@@ -19,7 +19,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * What keeps the removed nodes of a secured cluster out, although their disks have the CA's key.
+ * Excludes the removed nodes of a secured cluster, although their disks have the CA's key.
  *
  * <p>Each removal creates a random salt, which the removed node never learns, and lists the keys of
  * the remaining nodes. From then on, a peer must have a listed key, or a certificate that proves
@@ -55,7 +55,7 @@ public record NodeRevocations(Map<String, String> entries) {
   /**
    * Returns the record that revokes a member, or empty if its disk has no key of the CA.
    *
-   * @param salt supplies a value that nobody can guess
+   * @param salt supplies an unpredictable value
    */
   public static Optional<MetadataRecord> revoke(
       MetadataImage image, int nodeId, Supplier<String> salt) {

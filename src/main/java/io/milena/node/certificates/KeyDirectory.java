@@ -95,7 +95,7 @@ final class KeyDirectory {
     return Files.getFileStore(existing);
   }
 
-  /** Returns whether the files remain on the machine when the node's process is gone. */
+  /** Returns whether the files remain on the machine when the node's process has ended. */
   boolean isOnDisk() throws IOException {
     return isDurable(own().orElse(data));
   }

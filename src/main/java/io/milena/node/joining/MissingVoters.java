@@ -57,7 +57,7 @@ final class MissingVoters {
     int majority = voters.size() / 2 + 1;
     int needed = majority - (voters.size() - missing.size());
     return missing.isEmpty() || needed <= 0
-        ? "a majority of the voters is listening, but no leader has responded to this node yet. If this node was removed from a secured cluster, it must join again with an empty data directory and a token"
+        ? "a majority of the voters is listening, but no leader has responded to this node yet"
         : "the metadata quorum needs %d more of %s. Start them too; 'bin/milena start --nodes N --data DIR' starts all nodes of one machine at once. If nodes have moved, specify their Kafka listeners with --join HOST:PORT,..."
             .formatted(needed, String.join(", ", missing));
   }

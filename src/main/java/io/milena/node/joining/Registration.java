@@ -50,6 +50,10 @@ public final class Registration {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
   private static final long UNKNOWN_NODE_EPOCH = -1;
 
+  /** The other nodes only close the connections of a revoked node, so it cannot be certain. */
+  private static final String REVOKED_HINT =
+      ". If this node was removed, it must join again with an empty data directory and a token";
+
   private final MetadataMember member;
   private final MetadataService metadata;
   private final ClusterIdentity clusterIdentity;
@@ -59,6 +63,7 @@ public final class Registration {
   private final CompletableFuture<String> aborted;
   private final StartingFile starting;
   private volatile long nodeEpoch = UNKNOWN_NODE_EPOCH;
+  private volatile boolean mayBeRevoked;
 
   /**
    * @param staticConfig the node's static configuration, under Kafka's names
@@ -110,6 +115,9 @@ public final class Registration {
       Map<String, String> ofKeys) {
     Map<String, String> settings = new HashMap<>(staticConfig);
     settings.putAll(ofKeys);
+    mayBeRevoked =
+        ofKeys.containsKey(RegisteredSettings.STORED_CA)
+            && clusterIdentity.lastAddress().isPresent();
     if (clusterIdentity.founder()) {
       settings.put(
           RegisteredSettings.BOOTSTRAP_NODES, Integer.toString(clusterIdentity.bootstrapNodes()));
@@ -178,7 +186,7 @@ public final class Registration {
    */
   public void revokeCredentials(String adminPassword) {
     setUsers(InitialUsers.user(SecuredDefaults.ADMINISTRATOR, adminPassword));
-    for (String id : metadata.image().security().delegationTokens().keySet()) {
+    for (String id : metadata.image().security().bearerTokenIds()) {
       MetadataReply.Done reply =
           submitUntilDecided(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()));
       if (reply.error() != Errors.DELEGATION_TOKEN_NOT_FOUND) {
@@ -279,7 +287,8 @@ public final class Registration {
                     awaits(),
                     "waiting for other nodes: "
                         + MissingVoters.describe(
-                            voters, self.nodeId(), member::address, DuplicateNodeCheck::isInUse));
+                            voters, self.nodeId(), member::address, DuplicateNodeCheck::isInUse)
+                        + (mayBeRevoked ? REVOKED_HINT : ""));
               }
               return null;
             });

@@ -23,8 +23,16 @@ public record DelegationToken(
     long issuedMs,
     long expiresMs,
     long maxMs) {
+  /** The type of the owner of a token that records a sign-out. */
+  public static final String SIGN_OUT_OWNER_TYPE = "SignedOut";
+
   public DelegationToken {
     renewers = List.copyOf(renewers);
+  }
+
+  /** Returns whether this records the end of a console session, which its deletion would undo. */
+  public boolean isSignOut() {
+    return owner.getPrincipalType().equals(SIGN_OUT_OWNER_TYPE);
   }
 
   /** Returns a copy with a different expiry time. */

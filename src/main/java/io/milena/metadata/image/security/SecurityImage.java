@@ -102,6 +102,14 @@ public record SecurityImage(
     return new SecurityImage(acls, newCredentials, quotas, delegationTokens);
   }
 
+  /** Returns the IDs of the tokens that grant access to their bearers. */
+  public List<String> bearerTokenIds() {
+    return delegationTokens.values().stream()
+        .filter(token -> !token.isSignOut())
+        .map(DelegationToken::id)
+        .toList();
+  }
+
   private SecurityImage withTokens(PMap<String, DelegationToken> newTokens) {
     return new SecurityImage(acls, scramCredentials, quotas, newTokens);
   }
