@@ -35,6 +35,7 @@
     <mima.version>2.4.48</mima.version>
     <commons.compress.version>1.28.0</commons.compress.version>
     <commons.io.version>2.22.0</commons.io.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
     <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,org.slf4j</resolver.groups>
     <!-- The SQL server runs with the libraries in src/main/resources/io/milena/sql/cli/libraries.txt, which must have these versions. -->
@@ -431,6 +432,11 @@
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
       <version>${commons.io.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>de.siegmar</groupId>
+      <artifactId>fastcsv</artifactId>
+      <version>${fastcsv.version}</version>
     </dependency>
     <!-- Matches regular expressions from clients in guaranteed linear time. -->
     <dependency>

@@ -91,15 +91,20 @@ function editable(part, raw, decoded, schemas) {
   return part === 'value' && !/\r(?!\n)|(?<!\r)\n/.test(text) ? ['crlf', text.replaceAll('\r', '')] : ['escaped', JSON.stringify(text)];
 }
 
+/** Returns whether a line was probably meant as `name: value`. */
+const looksLikeHttp = (name, equals) => (equals ? /:\s/ : /:/).test(name);
+
 /** Formats a header as one line of the form: `name` for a null value, and `name=base64:...` for a value that is not single-line text. A name that a line could not hold is a JSON string. */
 function headerLine(header) {
   const isText = typeof header.value === 'string' && !/^base64:|\p{Cc}/u.test(header.value);
   const value = header.value === null ? '' : `=${isText ? header.value : `base64:${base64Of(header, 'value')}`}`;
-  return (/^$|^"|[=\p{Cc}]/u.test(header.key) ? JSON.stringify(header.key) : header.key) + value;
+  return (/^$|^"|[=\p{Cc}]/u.test(header.key) || looksLikeHttp(header.key, value) ? JSON.stringify(header.key) : header.key) + value;
 }
 
 function parseHeader(line) {
   const [, name, equals, base64, value] = /^("(?:[^"\\]|\\.)*"(?==|$)|[^=]*)(=(base64:)?)?(.*)$/s.exec(line);
+  if (!name.startsWith('"') && looksLikeHttp(name, equals))
+    throw new Error(`Write the header "${line}" as name=value. If the colon belongs to the name, put the name in double quotes`);
   return {
     name: name.startsWith('"') && isJson(name) ? JSON.parse(name) : name,
     value: equals ? (base64 ? value : toBase64(value)) : null,
@@ -171,7 +176,10 @@ export function Produce({ topic, label, variant, raw = {}, decoded = {} }) {
       partition: fields.partition === '' ? null : Number(fields.partition),
       key: entered(key, fields),
       value: fields.tombstone ? null : entered(value, fields),
-      headers: fields.headers.split(/\r?\n/).filter(Boolean).map(parseHeader),
+      headers: fields.headers
+        .split(/\r?\n/)
+        .filter(line => line.trim())
+        .map(parseHeader),
     });
   return html`
     <${Action} label=${label} variant=${variant} title="Produce to ${topic}" submit="Produce" onOpen=${open} onSubmit=${submit}>

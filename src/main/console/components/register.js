@@ -10,7 +10,8 @@ export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' }
 
 /** @param {{label: string, after?: object}} properties `after` is the version that prefills the form; its references are retained */
 export function Register({ label, after }) {
-  const submit = async ({ subject = after.subject, schemaType, schema }) => {
+  const submit = async ({ subject: typed, schemaType, schema }) => {
+    const subject = after?.subject ?? typed.trim();
     const body = { schemaType, schema, references: after?.references };
     const known = await requestJson('POST', path`/subjects/${subject}`, { body }).catch(() => null); // Registering explains any error.
     const { id } = await requestJson('POST', path`/subjects/${subject}/versions`, { body });

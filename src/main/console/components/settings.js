@@ -63,10 +63,17 @@ function Setting({ setting, scopes }) {
     setEdited(false);
     announce(`Changed ${name}`);
   };
+  const isRetention = name.endsWith('retention.ms');
+  const save = fields => {
+    const typed = fields.value.trim();
+    // A number that was meant as days or hours would delete data.
+    if (isRetention && typed !== value && /^\d+$/.test(typed)) throw new Error(`Add a unit, as in ${typed}d, ${typed}h or ${typed}ms`);
+    return change('PUT', fields.scope ?? scopes[0].path, { value: fields.value });
+  };
   const form = html`
-    <${Form} submit="Save" onCancel=${() => setEdited(false)} onSubmit=${fields => change('PUT', fields.scope ?? scopes[0].path, { value: fields.value })}>
+    <${Form} submit="Save" onCancel=${() => setEdited(false)} onSubmit=${save}>
       <${Field} label="New value" name="value" value=${value} type=${setting.is_sensitive ? 'password' : 'text'}
-        hint=${name.endsWith('.ms') ? 'Milliseconds, or a duration such as 30s, 15m, 12h, 3d' : name.endsWith('.bytes') && 'Bytes, or a size such as 2MB, 512MiB, 1.5GB'} />
+        hint=${name.endsWith('.ms') ? `${isRetention ? 'A' : 'Milliseconds, or a'} duration such as 30s, 15m, 12h, 3d` : name.endsWith('.bytes') && 'Bytes, or a size such as 2MB, 512MiB, 1.5GB'} />
       ${scopes.length > 1 && html`<${Field} label="Apply to" name="scope" value=${setIn?.path} options=${scopes.map(scope => [scope.path, scope.label])} />`}
     <//>`;
   return html`

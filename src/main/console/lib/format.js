@@ -60,7 +60,10 @@ export const time = ms => timestamp(ms).replace(/\.\d+/, '').replace(`${today()}
  * refers to today. Any other input is returned unchanged for the node to parse.
  */
 export function withZone(input) {
-  const dated = input?.trim().replace(/^(?=\d\d:\d\d)/, `${today()} `);
+  const dated = input
+    ?.trim()
+    .replace(/(?<=^|\d[T ])(?=\d:\d\d)/, '0')
+    .replace(/^(?=\d\d:\d\d)/, `${today()} `);
   const [, day, clock = '00:00'] = /^(?:timestamp:)?(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d[:.\d]*))?$/i.exec(dated) ?? [];
   const date = new Date(`${day}T${clock}`);
   return day && !Number.isNaN(date.getTime()) ? `${day} ${clock} ${offset(date)}` : dated;

@@ -21,8 +21,12 @@ const OPERATIONS_BY_RESOURCE = {
 };
 const RESOURCES = choices(Object.keys(OPERATIONS_BY_RESOURCE).join(' '));
 
+const trimmed = fields => Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, value.trim()]));
+
 function Password({ name, ...action }) {
-  const submit = async ({ user = name, password }) => {
+  const submit = async ({ user: typed, password }) => {
+    const user = name ?? typed.trim();
+    if (!name && user.includes(':')) throw new Error('A user with a colon in the name cannot log in over HTTP. Choose another name');
     await requestJson('PUT', path`/users/${user}`, { body: { password }, headers: name ? {} : { 'If-None-Match': '*' } });
     return `Saved the password for ${user}`;
   };
@@ -83,7 +87,7 @@ function NewRule() {
       },
     });
   return html`
-    <${Action} label="New ACL" submit="Add" onSubmit=${submit}>
+    <${Action} label="New ACL" submit="Add" onSubmit=${fields => submit(trimmed(fields))}>
       <div class="fields">
         <${Field} label="User" name="user" required placeholder="* for all" />
         <${Field} label="Permission" name="permission" options=${choices('ALLOW DENY')} />

@@ -98,16 +98,16 @@ function SearchResults({ topic, criteria, query, view, onRestart }) {
   const columns = chosenColumns(query);
   const decoding = { decode: true, keyDeserializer: criteria.keyDeserializer, valueDeserializer: criteria.valueDeserializer };
   const deadLetters = records.filter(isDeadLetter);
-  const save = async as => {
+  const save = async (as, form) => {
     if (search.failure?.status === 400) throw search.failure;
     if (unavailablePartitions.length)
       throw new Error('Cannot download while a partition has no leader. Limit the search to a partition that has one.');
-    await download(`${topic}.${as}`, '/stream', {
+    await download(`${topic}${form.columns ? '-table' : ''}.${as}`, '/stream', {
       ...criteria,
       topics: topic,
       ...search.downloadQuery,
       follow: false,
-      stored: true,
+      ...form,
       as,
     });
     if (records.some(record => record.transaction))
@@ -129,11 +129,12 @@ function SearchResults({ topic, criteria, query, view, onRestart }) {
       ${!criteria.from && html`<button onClick=${() => setPaused(!isPaused)}>${isPaused ? 'Resume' : 'Pause'}</button>`}
       ${deadLetters.length > 0 && html`<${Resend} label="Send ${number(deadLetters.length)} back" records=${deadLetters} />`}
       ${[
-        ['ndjson', 'Download JSON', 'with their exact bytes, for produce --input json'],
-        ['csv', 'Download CSV', 'as text for a spreadsheet'],
+        ['ndjson', 'Download JSON', { stored: true }, 'with their exact bytes, for produce --input json'],
+        ['csv', 'Download CSV', { stored: true }, 'with each value in one column, for a spreadsheet or produce --input csv'],
+        ['csv', 'Download table', { columns: columns.join(',') || '*' }, 'as CSV with one column per field'],
       ].map(
-        ([as, label, form]) => html`
-        <button title="Downloads all matching records, including those not shown, ${form}" onClick=${() => save(as).catch(failure => announce(failure.message))}>${label}</button>`,
+        ([as, label, form, purpose]) => html`
+        <button title="Downloads all matching records, including those not shown, ${purpose}" onClick=${() => save(as, form).catch(failure => announce(failure.message))}>${label}</button>`,
       )}
     </div>
     <${Failure} of=${search.failure} />

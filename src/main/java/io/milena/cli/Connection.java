@@ -266,9 +266,7 @@ public final class Connection {
       localNodeProperties(addresses).ifPresent(local -> given.putAll(known(local)));
     }
     override(given, properties);
-    // Kafka's clients ignore the spaces around a value, except in a password.
-    given.computeIfPresent(
-        CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, (_, value) -> value.toString().strip());
+    ClientChoices.normalize(given);
     if (protocol(given).name.startsWith("SASL")) {
       requireValidJaas(given.getProperty(SaslConfigs.SASL_JAAS_CONFIG));
     }

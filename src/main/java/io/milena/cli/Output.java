@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.common.notation.Utf8;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -71,9 +72,14 @@ public final class Output {
     return JsonNodeFactory.instance.arrayNode();
   }
 
-  /** Prints to standard output. */
+  /** Prints to standard output. Text cannot control the terminal, whatever names it includes. */
   public void line(String text) {
-    out().println(text);
+    data((isJson() ? text : Utf8.printableLines(text)) + System.lineSeparator());
+  }
+
+  /** Prints the content of a file to standard output, exactly and without adding a line end. */
+  public void data(String text) {
+    out().print(text);
     out().flush();
   }
 
@@ -85,7 +91,8 @@ public final class Output {
   /** Prints a notice to standard error, which keeps it out of piped output. */
   public void note(String text) {
     PrintWriter err = spec().commandLine().getErr();
-    err.println(isJson() ? object().put("note", text) : text);
+    Progress.clear();
+    err.println(isJson() ? object().put("note", text) : Utf8.printableLines(text));
     err.flush();
   }
 
@@ -100,7 +107,7 @@ public final class Output {
     err.println(
         isJsonRequested(arguments)
             ? object().put("error", message).put("exitCode", exitCode)
-            : PREFIX + message);
+            : PREFIX + Utf8.printableLines(message));
   }
 
   /**
@@ -120,7 +127,9 @@ public final class Output {
 
   public void json(JsonNode node) {
     try {
-      line(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node));
+      data(
+          MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node)
+              + System.lineSeparator());
     } catch (JsonProcessingException e) {
       throw new AssertionError("a tree of JSON nodes is always writable", e);
     }

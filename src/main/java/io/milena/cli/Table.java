@@ -1,8 +1,9 @@
 package io.milena.cli;
 
+import io.milena.common.notation.Utf8;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A text table. Each column is as wide as its widest cell, and numeric columns are right-aligned.
@@ -10,13 +11,12 @@ import java.util.regex.Pattern;
 public final class Table {
 
   private static final String GAP = "  ";
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
   private final List<String> headings;
   private final List<List<String>> rows = new ArrayList<>();
 
   public Table(String... headings) {
-    this.headings = List.of(headings);
+    this.headings = Stream.of(headings).map(Utf8::printable).toList();
   }
 
   /** Adds a row, which must have one cell per heading. */
@@ -27,17 +27,10 @@ public final class Table {
     }
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(printable(String.valueOf(cell)));
+      row.add(Utf8.printable(String.valueOf(cell)));
     }
     rows.add(row);
     return this;
-  }
-
-  /** Escapes control characters, with which a client's text could manipulate the terminal. */
-  public static String printable(String text) {
-    return CONTROL
-        .matcher(text)
-        .replaceAll(match -> "\\\\x%02x".formatted((int) match.group().charAt(0)));
   }
 
   public boolean isEmpty() {

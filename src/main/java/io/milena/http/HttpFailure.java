@@ -36,7 +36,7 @@ public final class HttpFailure extends RuntimeException {
 
   /** Creates a failure for a request that may be retried after the given number of seconds. */
   HttpFailure(int status, int code, String message, long retryAfterSeconds) {
-    super(Utf8.printable(message), null, false, false);
+    super(Utf8.wellFormed(message), null, false, false);
     this.status = status;
     this.code = code;
     this.retryAfterSeconds = retryAfterSeconds;

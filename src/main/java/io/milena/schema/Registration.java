@@ -310,6 +310,10 @@ public final class Registration {
       String normalized = parsed.normalized();
       if (registry.versions(subject, true).stream()
           .noneMatch(each -> isSame(each.content(), content, parsed.text(), whole, normalized))) {
+        // Without its imports a schema cannot be used, so accepting it is no remedy.
+        if (String.valueOf(invalid.getMessage()).contains(ProtobufSchema.MISSING_IMPORT)) {
+          throw invalid;
+        }
         throw new RegistryException(
             invalid.code(),
             invalid.getMessage()

@@ -172,6 +172,9 @@ class ConsoleIT {
     visitor.enter();
     visitor.sees("Invalid value soon");
     assertThat(visitor.takeErrors()).singleElement().asString().contains("400");
+    visitor.type("New value", "7");
+    visitor.enter();
+    visitor.sees("Add a unit, as in 7d");
     visitor.type("New value", "2h");
     visitor.enter();
     visitor.sees("retention.ms set for this topic", "7200000 2 h");
@@ -221,7 +224,9 @@ class ConsoleIT {
     visitor.enter();
     visitor.sees("3 records shown, searched all 82");
     visitor.press("Download CSV");
-    assertThat(visitor.downloaded("orders.csv")).hasSize(4);
+    assertThat(visitor.downloaded("orders.csv")).hasSize(4).first().asString().startsWith("\ufefftopic,");
+    visitor.press("Download table");
+    assertThat(visitor.downloaded("orders-table.csv")).hasSize(4).first().asString().contains("customer,", ",_key,");
     visitor.press("Download JSON");
     assertThat(visitor.downloaded("orders.ndjson"))
         .hasSize(3)
@@ -258,6 +263,9 @@ class ConsoleIT {
     visitor.type("Key", "zoë");
     visitor.type("Value", value);
     visitor.type("Partition", "2");
+    visitor.type("Headers", "trace: abc");
+    visitor.press("Produce");
+    visitor.sees("as name=value");
     visitor.type("Headers", "trace=a=b");
     visitor.inspect("produce");
     visitor.press("Produce");

@@ -61,13 +61,16 @@ class SecuredConsoleIT {
           "Denied:",
           "bin/milena acls add --user ana");
       visitor.press("New user");
-      visitor.type("Name", "ana");
+      visitor.type("Name", "a:b");
       visitor.type("Password", "sécret");
+      visitor.enter();
+      visitor.sees("cannot log in over HTTP");
+      visitor.type("Name", "ana ");
       visitor.enter();
       visitor.sees("ana SCRAM");
       visitor.press("New ACL");
-      visitor.type("User", "ana");
-      visitor.type("Name", "orders");
+      visitor.type("User", " ana");
+      visitor.type("Name", "orders ");
       visitor.enter();
       visitor.sees("User:ana Allow Read Topic orders anywhere", "Allowed:");
       visitor.inspect("access");

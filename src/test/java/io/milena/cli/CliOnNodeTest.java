@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.milena.cli.schemas.Decoding;
 import io.milena.cli.topics.TopicsCommand;
+import io.milena.common.notation.CsvExport;
 import io.milena.network.WireClient;
 import io.milena.node.TestNode;
 import io.milena.node.cli.Main;
@@ -496,8 +497,9 @@ class CliOnNodeTest {
       consumer.assign(List.of(new TopicPartition("prices", 0)));
       var record = consumer.poll(Duration.ofMinutes(1)).iterator().next();
       assertThat(record.key()).containsExactly(0, 0, 0, 0, 0, 0, 0, 42);
-      assertThat(new Decoding(connection, "prices", _ -> {}).csvRow(record))
-          .endsWith(",42,12.50,,long,schema\r\n");
+      CsvExport export = CsvExport.ofRecords(false, false);
+      export.add(new Decoding(connection, "prices", _ -> {}).csv(record));
+      assertThat(export.take()).endsWith(",42,12.50,,long,schema\r\n");
       record.headers().add("attempt", new byte[] {0, 0, 0, 3});
       assertThat(
               new Decoding(connection, "prices", _ -> {})

@@ -6,9 +6,9 @@ import io.milena.cli.DurationConverter;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.cli.Progress;
 import io.milena.cli.StartOffsetConverter;
 import io.milena.cli.schemas.Decoding;
-import io.milena.common.notation.CsvRecord;
 import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.StartOffset;
 import java.io.BufferedOutputStream;
@@ -16,6 +16,8 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,7 +32,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.WakeupException;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,6 +60,7 @@ import picocli.CommandLine.Parameters;
       "  bin/milena consume orders --offset -15m --format '%%p/%%o %%k: %%s\\n'",
       "  bin/milena consume counts --show key --key-deserializer long --value-deserializer double",
       "  bin/milena consume orders --offset -3d --csv > orders.csv",
+      "  bin/milena consume orders --csv-fields > orders.csv",
       "  bin/milena consume orders --group billing --follow",
       "  bin/milena consume jobs --share mailer --count 1",
       "",
@@ -223,25 +225,35 @@ public final class ConsumeCommand implements Callable<Integer> {
       description = "How values are decoded; see --key-deserializer.")
   private @Nullable DataFormat valueFormat;
 
-  @Option(names = "--csv", description = "Print CSV with a header row. Timestamps are in UTC.")
-  private boolean isCsv;
-
+  @Mixin private CsvOutput csv = new CsvOutput();
   @Mixin private Output output = new Output();
   @Mixin private Connection connection = new Connection();
 
+  private final OutputStream destination;
+
+  public ConsumeCommand() {
+    this(new FileOutputStream(FileDescriptor.out));
+  }
+
+  /** Creates a command that prints the records to a stream instead of standard output. */
+  public ConsumeCommand(OutputStream destination) {
+    this.destination = destination;
+  }
+
   @Override
   public Integer call() {
-    RecordFormat format = decoding(format());
+    RecordFormat chosen = decoding(format());
     StartOffset start =
         offset != null ? offset : isTail ? new StartOffset.Latest() : new StartOffset.Earliest();
     checkOptions(start);
     CountDownLatch isDone = new CountDownLatch(1);
     // The stream is not closed, because standard output belongs to the process. Each poll flushes
     // it.
-    OutputStream out =
-        new BufferedOutputStream(
-            new FileOutputStream(FileDescriptor.out), OUTPUT_BUFFER_SIZE_BYTES);
-    try {
+    OutputStream out = new BufferedOutputStream(destination, OUTPUT_BUFFER_SIZE_BYTES);
+    // A progress line would garble the records on a terminal, also those that pass through a pipe.
+    boolean isSaved = Progress.IS_TERMINAL && Files.isRegularFile(Path.of("/dev/stdout"));
+    try (TransferProgress progress = new TransferProgress("consumed", 0, isSaved)) {
+      RecordFormat format = progress.counting(chosen);
       if (shareGroup == null) {
         read(format, start, out, isDone);
       } else {
@@ -264,7 +276,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       throws IOException {
     try (KafkaShareConsumer<byte[], byte[]> consumer =
         connection.shareConsumer(ShareLoop.settings(id, count))) {
-      begin(consumer::wakeup, out, isDone);
+      begin(consumer::wakeup, format, out, isDone);
       ShareLoop loop =
           new ShareLoop(
               consumer,
@@ -283,18 +295,16 @@ public final class ConsumeCommand implements Callable<Integer> {
   }
 
   /** Lets an interrupt end the command cleanly, and prints the header. */
-  private void begin(Runnable wakeup, OutputStream out, CountDownLatch isDone) throws IOException {
+  private void begin(Runnable wakeup, RecordFormat format, OutputStream out, CountDownLatch isDone)
+      throws IOException {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupt(wakeup, isDone), "interrupt"));
-    if (isCsv) {
-      out.write(Utils.utf8(CsvRecord.HEADER));
-      out.flush();
-    }
+    format.flush(out);
   }
 
   private void read(RecordFormat format, StartOffset start, OutputStream out, CountDownLatch isDone)
       throws IOException {
     try (KafkaConsumer<byte[], byte[]> consumer = connection.consumer(settings())) {
-      begin(consumer::wakeup, out, isDone);
+      begin(consumer::wakeup, format, out, isDone);
       ConsumeLoop loop =
           new ConsumeLoop(
               consumer,
@@ -349,7 +359,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       throw CliException.usage(
           "--format cannot be combined with --output json, --show or --key-separator");
     }
-    if (isCsv
+    if (csv.isChosen()
         && (template != null || output.isJson() || keySeparator != null || !displayed.isEmpty())) {
       throw CliException.usage(
           "--csv cannot be combined with --output json, --format, --show or --key-separator");
@@ -386,7 +396,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         isRaw || (output.isJson() && !isDecoded) ? DataFormat.STRING : DataFormat.AUTO;
     // A guess about keys that are not printed would only cause a confusing warning.
     boolean printsKeys =
-        isCsv
+        csv.isChosen()
             || output.isJson()
             || template != null
             || keySeparator != null
@@ -394,12 +404,12 @@ public final class ConsumeCommand implements Callable<Integer> {
     DataFormat keys =
         printsKeys ? Objects.requireNonNullElse(keyFormat, fallback) : DataFormat.STRING;
     DataFormat values = Objects.requireNonNullElse(valueFormat, fallback);
-    if (keys == DataFormat.STRING && values == DataFormat.STRING && !isCsv) {
+    if (keys == DataFormat.STRING && values == DataFormat.STRING && !csv.isChosen()) {
       return format;
     }
     Decoding decoding = new Decoding(connection, topic, keys, values, output::warning);
-    if (isCsv) {
-      return (record, out) -> out.write(Utils.utf8(decoding.csvRow(record)));
+    if (csv.isChosen()) {
+      return csv.format(decoding, output::warning);
     }
     return (record, out) -> format.write(decoding.apply(record), out);
   }

@@ -270,7 +270,7 @@ final class ConsumeLoop {
         printed.put(
             partition, new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
       }
-      out.flush();
+      format.flush(out);
     } catch (IOException e) {
       if (OsError.of(e) == OsError.EPIPE) {
         throw new OutputClosedException(e);

@@ -18,6 +18,9 @@ final class InputLines {
    */
   static final int LINE_MAX_BYTES = 32 * 1024 * 1024;
 
+  static final String TOO_LONG =
+      "it is longer than " + LINE_MAX_BYTES + " bytes, the limit for a record";
+
   private static final int BUFFER_BYTES = 64 * 1024;
 
   private final InputStream in;
@@ -52,8 +55,7 @@ final class InputLines {
       }
       line.write(buffer, from, next - from);
       if (line.size() > LINE_MAX_BYTES) {
-        throw CliException.usage(
-            "it is longer than " + LINE_MAX_BYTES + " bytes, the limit for a record");
+        throw CliException.usage(TOO_LONG);
       }
       if (next < end) {
         next++;

@@ -5,12 +5,20 @@ import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
+import io.milena.cli.Progress;
 import io.milena.cli.schemas.SchemaOptions;
+import io.milena.common.files.TextFile;
+import io.milena.common.notation.Excerpts;
+import io.milena.common.notation.FieldFilterParser;
 import io.milena.common.notation.InputException;
+import io.milena.common.notation.Utf8;
+import io.milena.schema.payload.InvalidPayloadException;
+import java.io.File;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,29 +27,32 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.UnaryOperator;
-import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Sends lines of text, or of JSON, as records. */
+/** Sends the lines, rows or JSON values of files as records. */
 @Command(
     name = "produce",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Send records, one per line, from standard input or files.",
-      "Prints the number of acknowledged records to standard error. If a record is rejected, the"
-          + " command exits with code 1, and the records sent before it remain in the topic."
+      "Send records from standard input or files: by default, one per line.",
+      "Prints the number of acknowledged records to standard error. If a record is invalid or"
+          + " rejected, the command stops and names its line. The records sent before it remain"
+          + " in the topic."
     },
     footerHeading = "%nExamples:%n",
     footer = {
@@ -50,10 +61,13 @@ import picocli.CommandLine.Parameters;
       "  bin/milena produce users --key-separator : --null-marker NULL < changes.txt",
       "  bin/milena produce orders --header source=import --compression zstd orders-*.txt",
       "  bin/milena produce orders --schema orders.avsc < orders.jsonl",
+      "  bin/milena produce orders --input csv --key-column id --schema latest orders.csv",
+      "  bin/milena produce orders --input documents --key-field id orders.json",
+      "  bin/milena produce images --input file --key logo logo.png",
       "  bin/milena consume a --output json | bin/milena produce b --input json",
       "  curl -N 'http://127.0.0.1:8080/stream?topics=a' | bin/milena produce b --input json",
       "",
-      "A line of JSON input, in which only \"value\" is required:",
+      "A record of --input json, in which only \"value\" is required:",
       "  {\"key\":\"k\",\"value\":\"v\",\"headers\":{\"h\":\"x\"},\"partition\":0,",
       "   \"timestamp\":1763700000000}",
       "A null value is a tombstone, an object is sent as its JSON text, and keyBase64",
@@ -61,10 +75,15 @@ import picocli.CommandLine.Parameters;
     })
 public final class ProduceCommand implements Callable<Integer> {
 
+  static final String NOT_TEXT = "it is not UTF-8 text: save the file as UTF-8";
+
   /** The input format. */
   enum InputForm {
     TEXT,
-    JSON;
+    JSON,
+    DOCUMENTS,
+    CSV,
+    FILE;
 
     @Override
     public String toString() {
@@ -107,14 +126,24 @@ public final class ProduceCommand implements Callable<Integer> {
   @Option(
       names = {"-i", "--input"},
       paramLabel = "FORM",
-      defaultValue = "text",
-      description = "Input format: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-  private InputForm input = InputForm.TEXT;
+      description =
+          "text (the default): a record per line. json: records with their keys and headers, also"
+              + " those of kcat -J. documents: each JSON value is a record's value. Both take"
+              + " arrays and indented JSON. csv: a record per row. file: a record per file.")
+  private @Nullable InputForm chosenInput;
+
+  @Option(
+      names = "--start-line",
+      paramLabel = "N",
+      description =
+          "Skip the records before this line of the first file, to continue after an error.")
+  private long startLine = 1;
 
   @Option(
       names = "--null-marker",
       paramLabel = "TEXT",
-      description = "Text that represents a null key or value. A null value is a tombstone.")
+      description =
+          "Text that represents a null key, value or CSV cell. A null value is a tombstone.")
   private @Nullable String nullMarker;
 
   @Option(
@@ -125,7 +154,8 @@ public final class ProduceCommand implements Callable<Integer> {
 
   @Option(
       names = "--by-key",
-      description = "With --input json, partition by key and ignore each line's partition.")
+      description =
+          "With --input json or csv, partition by key and ignore each record's partition.")
   private boolean isByKey;
 
   @Option(
@@ -133,29 +163,28 @@ public final class ProduceCommand implements Callable<Integer> {
       description = "Do not print the number of records sent.")
   private boolean isQuiet;
 
+  @Mixin private CsvOptions csv = new CsvOptions();
   @Mixin private SchemaOptions schemas = new SchemaOptions();
   @Mixin private ProducerOptions producing = new ProducerOptions();
   @Mixin private Connection connection = new Connection();
   @Mixin private Output output = new Output();
 
+  private InputForm input = InputForm.TEXT;
   private boolean isDone;
   private int partitionCount;
-  private final LongAdder acknowledged = new LongAdder();
-  private final AtomicReference<Exception> sendFailure = new AtomicReference<>();
+  private final AtomicReference<Rejection> rejection = new AtomicReference<>();
+
+  /** The failure to send the record that begins on a line. */
+  private record Rejection(String file, long line, Exception cause) {}
 
   @Override
   public Integer call() {
-    if (input == InputForm.JSON && (keySeparator != null || hasHeaders || key != null)) {
-      throw CliException.usage(
-          "--input json takes the key and headers from each line and cannot be combined with --key,"
-              + " --key-separator or --headers");
-    }
-    if (isByKey && (input != InputForm.JSON || partition != null)) {
-      throw CliException.usage(
-          "--by-key requires --input json and cannot be combined with --partition");
-    }
+    input = Objects.requireNonNullElse(chosenInput, InputForm.TEXT);
+    checkCombinations();
     checkArguments();
-    try (KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
+    TransferProgress progress = new TransferProgress("produced", totalBytes(), showsProgress());
+    try (progress;
+        KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
       // If the command is interrupted, send the records that it has already read.
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
@@ -164,78 +193,229 @@ public final class ProduceCommand implements Callable<Integer> {
       if (isNew) {
         output.note("created the topic '%s', which did not exist".formatted(topic));
       }
-      UnaryOperator<ProducerRecord<byte[], byte[]>> encoder =
-          schemas.encoder(connection, topic, input == InputForm.TEXT ? output::warning : _ -> {});
-      for (String file : files) {
-        send(producer, encoder, file);
+      SchemaOptions.Encoder encoder = schemas.encoder(connection, topic);
+      warnAboutForm();
+      for (int i = 0; i < files.size(); i++) {
+        String file = files.get(i);
+        try (InputStream stream =
+            file.equals("-")
+                ? new FileInputStream(FileDescriptor.in)
+                : Files.newInputStream(Path.of(file))) {
+          send(producer, encoder, open(progress.counting(stream), encoder), i, progress);
+        }
       }
       producer.flush();
-      checkSendFailure();
+      checkRejection();
       isDone = true;
       var _ = Runtime.getRuntime().removeShutdownHook(flush);
+    } catch (CharacterCodingException _) {
+      throw CliException.usage("the input is not valid text: save it as UTF-8");
     } catch (IOException | KafkaException e) {
       throw failed(e);
     } finally {
-      printSummary();
+      printSummary(progress.records());
     }
     return ExitCode.OK;
   }
 
+  private void checkCombinations() {
+    csv.check();
+    if (input == InputForm.JSON && (keySeparator != null || hasHeaders || key != null)) {
+      throw CliException.usage(
+          "--input json takes the key and headers from each line and cannot be combined with --key,"
+              + " --key-separator or --headers");
+    }
+    if (input != InputForm.TEXT && (keySeparator != null || hasHeaders)) {
+      throw CliException.usage(
+          "--key-separator and --headers apply to lines of text: see --key-column and --header");
+    }
+    if (isByKey && ((input != InputForm.JSON && input != InputForm.CSV) || partition != null)) {
+      throw CliException.usage(
+          "--by-key requires --input json or csv and cannot be combined with --partition");
+    }
+    if (input != InputForm.CSV && csv.isUsed()) {
+      throw CliException.usage(
+          "--delimiter, --columns, --skip-lines and --decimal-separator require --input csv");
+    }
+    int keyColumnsMax =
+        input == InputForm.CSV ? Integer.MAX_VALUE : input == InputForm.DOCUMENTS ? 1 : 0;
+    if (csv.keyColumns.size() > (key == null ? keyColumnsMax : 0)) {
+      throw CliException.usage(
+          "--key-column requires --input csv, or --input documents and a single field, and cannot"
+              + " be combined with --key");
+    }
+  }
+
+  private void warnAboutForm() {
+    if (input == InputForm.TEXT || input == InputForm.DOCUMENTS) {
+      schemas.unusedSchema(connection, topic).ifPresent(output::warning);
+    }
+    if (chosenInput == null && keySeparator == null) {
+      files.stream()
+          .filter(file -> file.matches("(?i).*\\.[ct]sv"))
+          .limit(1)
+          .forEach(file ->
+              output.warning(
+                  file
+                      + " is sent line by line, including its headings. --input csv reads it as a"
+                      + " table, and --input text turns this warning off"));
+    }
+  }
+
+  /** A progress line would overwrite what the user types. */
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null without a terminal.
+  private boolean showsProgress() {
+    return Progress.IS_TERMINAL
+        && !isQuiet
+        && !output.isJson()
+        && (!files.contains("-") || System.console() == null);
+  }
+
+  /** Returns the size of all files, or 0 if one of them is a pipe. */
+  private long totalBytes() {
+    List<File> all =
+        files.stream().map(file -> new File(file.equals("-") ? "/dev/stdin" : file)).toList();
+    return all.stream().allMatch(File::isFile) ? all.stream().mapToLong(File::length).sum() : 0;
+  }
+
+  private RecordInput open(InputStream in, SchemaOptions.Encoder encoder) throws IOException {
+    Destination destination = new Destination(topic, partition, isByKey);
+    byte[] fixedKey = key == null || key.equals(nullMarker) ? null : Utils.utf8(key);
+    return switch (input) {
+      case TEXT ->
+          new LineInput(
+              TextFile.utf8(in),
+              new LineReader(
+                  topic,
+                  keySeparator == null ? null : RecordFormat.unescape(keySeparator),
+                  hasHeaders,
+                  nullMarker,
+                  partition,
+                  key),
+              schemas.hasValueSchema() && !"".equals(nullMarker),
+              chosenInput != null);
+      case JSON -> new JsonInput(TextFile.utf8(in), new JsonRecords(destination));
+      case DOCUMENTS ->
+          new JsonInput(
+              TextFile.utf8(in),
+              new JsonDocuments(
+                  destination,
+                  fixedKey,
+                  csv.keyColumns.isEmpty()
+                      ? null
+                      : FieldFilterParser.column(csv.keyColumns.getFirst()),
+                  schemas.hasKeySchema()));
+      case CSV ->
+          new CsvInput(
+              in,
+              csv,
+              encoder,
+              destination,
+              fixedKey,
+              nullMarker,
+              () -> schemas.unusedSchema(connection, topic).ifPresent(output::warning));
+      // A serializer reads text, but otherwise even a byte order mark belongs to the value.
+      case FILE ->
+          new FileInput(encoder.encodesValues() ? TextFile.utf8(in) : in, destination, fixedKey);
+    };
+  }
+
   private void send(
       KafkaProducer<byte[], byte[]> producer,
-      UnaryOperator<ProducerRecord<byte[], byte[]>> encoder,
-      String file)
+      SchemaOptions.Encoder encoder,
+      RecordInput entries,
+      int fileIndex,
+      TransferProgress progress)
       throws IOException {
-    LineReader lineReader =
-        new LineReader(
-            topic,
-            keySeparator == null ? null : RecordFormat.unescape(keySeparator),
-            hasHeaders,
-            nullMarker,
-            partition,
-            key);
-    Callback onResponse =
-        (_, failure) -> {
-          if (failure == null) {
-            acknowledged.increment();
-          } else {
-            sendFailure.compareAndSet(null, failure);
-          }
-        };
-    try (InputStream stream =
-        file.equals("-")
-            ? new FileInputStream(FileDescriptor.in)
-            : Files.newInputStream(Path.of(file))) {
-      InputLines lines = new InputLines(stream);
-      for (long lineNumber = 1; ; lineNumber++) {
-        ProducerRecord<byte[], byte[]> record;
-        try {
-          byte[] line = lines.next();
-          if (line == null) {
-            break;
-          }
-          ProducerRecord<byte[], byte[]> read =
-              input == InputForm.JSON
-                  ? RecordJson.read(line, topic, partition, isByKey)
-                  : lineReader.read(line);
-          if (read == null) {
-            continue;
-          }
-          checkPartition(producer, read.partition());
-          record = encoder.apply(read);
-        } catch (CliException | InputException | IllegalArgumentException e) {
-          throw new CliException(
-              e instanceof CliException reported ? reported.exitCode() : ExitCode.USAGE,
-              "%s, line %d: %s"
-                  .formatted(
-                      file.equals("-") ? "standard input" : file, lineNumber, e.getMessage()));
+    String file = files.get(fileIndex).equals("-") ? "standard input" : files.get(fileIndex);
+    long firstLine = fileIndex == 0 ? startLine : 1;
+    long sent = 0;
+    long lastSentLine = 0;
+    while (true) {
+      ProducerRecord<byte[], byte[]> record;
+      boolean isFound = false;
+      try {
+        isFound = entries.advance();
+        if (!isFound) {
+          return;
         }
-        fixedHeaders.forEach(
-            (name, value) -> record.headers().add(name, value.getBytes(StandardCharsets.UTF_8)));
-        producer.send(record, onResponse);
-        checkSendFailure();
+        ProducerRecord<byte[], byte[]> read = entries.line() < firstLine ? null : entries.record();
+        if (read == null) {
+          continue;
+        }
+        checkPartition(producer, read.partition());
+        record = encoder.apply(read);
+      } catch (CliException
+          | InputException
+          | InvalidPayloadException
+          | IllegalArgumentException
+          | CharacterCodingException e) {
+        producer.flush();
+        checkRejection();
+        // Lines cannot identify the elements of an array that is on one line.
+        String resumption =
+            sent == 0 || lastSentLine == entries.line()
+                ? ""
+                : " After correcting it, continue with --start-line " + entries.line();
+        throw invalid(file, entries, isFound, e, sent, resumption);
       }
+      fixedHeaders.forEach(
+          (name, value) -> record.headers().add(name, value.getBytes(StandardCharsets.UTF_8)));
+      long line = entries.line();
+      producer.send(
+          record,
+          (_, failure) -> {
+            if (failure == null) {
+              progress.add();
+            } else {
+              rejection.compareAndSet(null, new Rejection(file, line, failure));
+            }
+          });
+      sent++;
+      lastSentLine = line;
+      checkRejection();
     }
+  }
+
+  /**
+   * Describes an entry that is no record.
+   *
+   * @param isFound whether the entry could be read, and has a text
+   * @param sent the number of records of this file that are in the topic
+   */
+  private CliException invalid(
+      String file,
+      RecordInput entries,
+      boolean isFound,
+      Exception cause,
+      long sent,
+      String resumption) {
+    // A decoder reads ahead, so the invalid bytes may be on a later line.
+    boolean isNotText = cause instanceof CharacterCodingException;
+    String problem = isNotText ? NOT_TEXT : String.valueOf(cause.getMessage());
+    if (input == InputForm.TEXT && problem.startsWith("the value is not JSON")) {
+      problem += ". Each line must be a value: see --input for indented JSON, arrays and CSV";
+    }
+    StringBuilder message = new StringBuilder(file);
+    if (input != InputForm.FILE) {
+      message.append(", line ").append(entries.line()).append(isNotText ? " or later" : "");
+    }
+    message.append(": ").append(Utf8.printable(problem));
+    if (isFound && !entries.text().isEmpty()) {
+      message.append("\n  ").append(Utf8.printable(Excerpts.of(entries.text())));
+    }
+    if (sent > 0) {
+      message
+          .append(
+              sent == 1
+                  ? "\nThe record before it was"
+                  : "\nThe %d records before it were".formatted(sent))
+          .append(" sent, and none after it.")
+          .append(resumption);
+    }
+    return new CliException(
+        cause instanceof CliException reported ? reported.exitCode() : ExitCode.USAGE,
+        message.toString());
   }
 
   /** Fails if the partition does not exist. The producer would wait for it until its timeout. */
@@ -265,11 +445,23 @@ public final class ProduceCommand implements Callable<Integer> {
     }
   }
 
-  private void checkSendFailure() {
-    Exception failure = sendFailure.get();
-    if (failure != null) {
-      throw failed(failure);
+  private void checkRejection() {
+    Rejection first = rejection.get();
+    if (first == null) {
+      return;
     }
+    CliException failure = failed(first.cause());
+    boolean isAboutRecord =
+        first.cause() instanceof RecordTooLargeException
+            || first.cause() instanceof InvalidRecordException
+            || first.cause() instanceof InvalidTimestampException;
+    throw isAboutRecord
+        ? new CliException(
+            failure.exitCode(),
+            "%s, line %d or a later one of its batch: %s"
+                .formatted(first.file(), first.line(), failure.getMessage()),
+            failure)
+        : failure;
   }
 
   private CliException failed(Exception failure) {
@@ -277,8 +469,7 @@ public final class ProduceCommand implements Callable<Integer> {
     return Failures.failed("produce to '" + topic + "'", failure);
   }
 
-  private void printSummary() {
-    long count = acknowledged.sum();
+  private void printSummary(long count) {
     if (isQuiet || (!isDone && count == 0 && !output.isJson())) {
       return; // the error message already implies that nothing was sent
     }

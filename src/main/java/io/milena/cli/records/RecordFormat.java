@@ -18,6 +18,11 @@ interface RecordFormat {
   /** Writes the record and its trailing separator. */
   void write(ConsumerRecord<byte[], byte[]> record, OutputStream out) throws IOException;
 
+  /** Writes what the format has held back, and flushes the stream. */
+  default void flush(OutputStream out) throws IOException {
+    out.flush();
+  }
+
   /** Returns a format that writes one line of JSON per record. */
   static RecordFormat json() {
     return (record, out) -> {

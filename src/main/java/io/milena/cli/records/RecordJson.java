@@ -12,7 +12,6 @@ import io.milena.common.notation.StrictJson;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -43,45 +42,22 @@ final class RecordJson {
   }
 
   /**
-   * Parses one line.
+   * Parses one record.
    *
-   * @param partition overrides the line's partition; null to use the line's
-   * @param isByKey whether to ignore the line's partition
-   * @return the record, or null for a blank or position-only line, which idle streams send
-   * @throws InputException if the line is not a record or has additional content
-   * @throws CliException if the line is the error that ended a stream
+   * @param line the line of the file on which it begins
+   * @return the record, or null for a position, which idle streams send
+   * @throws InputException if the JSON is not a record or has additional content
+   * @throws CliException if it is the error that ended a stream
    */
-  static @Nullable ProducerRecord<byte[], byte[]> read(
-      byte[] line, String topic, @Nullable Integer partition, boolean isByKey) {
-    if (isBlank(line)) {
-      return null;
-    }
-    NewRecord record;
-    try (JsonParser json = StrictJson.parser(line)) {
+  static @Nullable NewRecord read(byte[] source, long line) {
+    try (JsonParser json = StrictJson.parser(source)) {
       json.nextToken();
-      record = StreamLine.read(json, line, error -> new CliException(ExitCode.FAILURE, error));
+      NewRecord record =
+          StreamLine.read(json, source, error -> new CliException(ExitCode.FAILURE, error));
       StrictJson.end(json);
+      return record;
     } catch (IOException wrong) {
-      throw StrictJson.notJson("it", wrong);
+      throw StrictJson.notJson("it", wrong, line);
     }
-    if (record == null) {
-      return null;
-    }
-    return new ProducerRecord<>(
-        topic,
-        partition == null && !isByKey ? record.partition() : partition,
-        record.timestampMs(),
-        Utils.toNullableArray(record.key()),
-        Utils.toNullableArray(record.value()),
-        record.headers());
-  }
-
-  private static boolean isBlank(byte[] line) {
-    for (byte each : line) {
-      if (each != ' ' && each != '\t' && each != '\r') {
-        return false;
-      }
-    }
-    return true;
   }
 }

@@ -103,7 +103,7 @@ record ShareLoop(
           printed.add(record);
         }
       }
-      out.flush();
+      format.flush(out);
     } catch (IOException e) {
       if (OsError.of(e) == OsError.EPIPE) {
         throw new ConsumeLoop.OutputClosedException(e);

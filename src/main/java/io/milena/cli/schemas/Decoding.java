@@ -15,6 +15,7 @@ import io.milena.schema.payload.InvalidPayloadException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -95,16 +96,17 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         : new RecordHeader(header.key(), Utils.utf8(number.deserialize(bytes)));
   }
 
-  /** Returns a record as a row of CSV. */
-  public String csvRow(ConsumerRecord<byte[], byte[]> record) {
+  /** Returns a record for an export to CSV. */
+  public CsvRecord csv(ConsumerRecord<byte[], byte[]> record) {
     Header[] headers = record.headers().toArray();
-    return CsvRecord.row(
+    return new CsvRecord(
         new TopicPartition(record.topic(), record.partition()),
         record.offset(),
         record.timestamp(),
         keys.cell(record.key(), headers),
         values.cell(record.value(), headers),
-        headers);
+        List.of(headers),
+        null);
   }
 
   private final class Part {
@@ -129,8 +131,8 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
       DataDecoder.Decoded decoded = decodeAndWarn(bytes, headers);
       String text = decoded.text();
       return text == null
-          ? CsvRecord.Cell.of(Utils.wrapNullable(bytes), null)
-          : new CsvRecord.Cell(text, String.valueOf(decoded.format()));
+          ? CsvRecord.Cell.of(Utils.wrapNullable(bytes))
+          : new CsvRecord.Cell(text, String.valueOf(decoded.format()), Utils.wrapNullable(bytes));
     }
 
     private DataDecoder.Decoded decodeAndWarn(byte @Nullable [] bytes, Header[] headers) {

@@ -3,27 +3,27 @@ package io.milena.cli.schemas;
 import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
-import io.milena.cli.Failures;
 import io.milena.common.notation.DataFormat;
+import io.milena.common.notation.StrictJson;
 import io.milena.metadata.config.SubjectStrategy;
 import io.milena.schema.RegistryException;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaReference;
 import io.milena.schema.client.LoadedSchema;
 import io.milena.schema.client.RegistryClient;
+import io.milena.schema.data.DataType;
+import io.milena.schema.mapping.ValueCodec;
 import io.milena.schema.payload.Codec;
 import io.milena.schema.payload.Envelope;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.schema.store.SchemaChoice;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.Consumer;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -35,9 +35,6 @@ import picocli.CommandLine.Option;
  * The options with which {@code produce} serializes JSON input as Confluent's serializers would.
  */
 public final class SchemaOptions {
-
-  private static final Map<String, String> TYPES =
-      Map.of("avsc", "AVRO", "proto", "PROTOBUF", "json", "JSON");
 
   @Option(
       names = "--schema",
@@ -87,44 +84,91 @@ public final class SchemaOptions {
   private SubjectStrategy strategy = SubjectStrategy.TOPIC_NAME;
 
   /**
-   * Registers or fetches the schemas.
+   * Converts a key or a value.
    *
-   * @param warnings notified if the topic has a schema that the values are not encoded with
-   * @return a function that serializes JSON records and throws a {@link CliException} if one does
-   *     not match its schema
+   * @param bytes the conversion, or null if the bytes are sent as they are
+   * @param type returns the type of the schema, or null without one
    */
-  public UnaryOperator<ProducerRecord<byte[], byte[]>> encoder(
-      Connection connection, String topic, Consumer<String> warnings) {
+  private record Part(@Nullable UnaryOperator<byte[]> bytes, Supplier<@Nullable DataType> type) {
+    private byte @Nullable [] apply(byte @Nullable [] given) {
+      return given == null || bytes == null ? given : bytes.apply(given);
+    }
+  }
+
+  /** Serializes records, and throws a {@link CliException} if one does not match its schema. */
+  public static final class Encoder {
+    private final Part keys;
+    private final Part values;
+
+    private Encoder(Part keys, Part values) {
+      this.keys = keys;
+      this.values = values;
+    }
+
+    public boolean encodesKeys() {
+      return keys.bytes() != null;
+    }
+
+    public boolean encodesValues() {
+      return values.bytes() != null;
+    }
+
+    /** Maps the schema of the keys, or returns null if there is none. */
+    public @Nullable DataType keyType() {
+      return keys.type().get();
+    }
+
+    /** Maps the schema of the values, or returns null if there is none. */
+    public @Nullable DataType valueType() {
+      return values.type().get();
+    }
+
+    public ProducerRecord<byte[], byte[]> apply(ProducerRecord<byte[], byte[]> record) {
+      return !encodesKeys() && !encodesValues()
+          ? record
+          : new ProducerRecord<>(
+              record.topic(),
+              record.partition(),
+              record.timestamp(),
+              keys.apply(record.key()),
+              values.apply(record.value()),
+              record.headers());
+    }
+  }
+
+  public boolean hasValueSchema() {
+    return valueSchema != null;
+  }
+
+  public boolean hasKeySchema() {
+    return keySchema != null;
+  }
+
+  /** Returns a warning if the topic has a schema that the values will not be encoded with. */
+  public Optional<String> unusedSchema(Connection connection, String topic) {
+    if (valueSchema != null || valueFormat != null) {
+      return Optional.empty();
+    }
+    return valueSchemaId(connection.registry(), topic).stream()
+        .mapToObj(id ->
+            ("the subject %s-value has a schema (ID %d), but values are sent as plain text."
+                    + " Its consumers may fail on them. --schema latest encodes values, and"
+                    + " --value-serializer string turns this warning off")
+                .formatted(topic, id))
+        .findFirst();
+  }
+
+  /** Registers or fetches the schemas. */
+  public Encoder encoder(Connection connection, String topic) {
     if (valueSchema == null && (message != null || !references.isEmpty())) {
       throw CliException.usage("--message and --reference require --schema");
     }
     RegistryClient registry = connection.registry();
-    if (valueSchema == null && valueFormat == null) {
-      valueSchemaId(registry, topic)
-          .ifPresent(id ->
-              warnings.accept(
-                  ("the subject %s-value has a schema (ID %d), but values are sent as plain text."
-                          + " Its consumers may fail on them. --schema latest encodes values, and"
-                          + " --value-serializer string turns this warning off")
-                      .formatted(topic, id)));
-    }
-    if (valueSchema == null && keySchema == null && valueFormat == null && keyFormat == null) {
-      return UnaryOperator.identity();
-    }
-    UnaryOperator<byte[]> keys = encoder(registry, topic, keySchema, true);
-    UnaryOperator<byte[]> values = encoder(registry, topic, valueSchema, false);
-    return record ->
-        new ProducerRecord<>(
-            record.topic(),
-            record.partition(),
-            record.timestamp(),
-            record.key() == null ? null : keys.apply(record.key()),
-            record.value() == null ? null : values.apply(record.value()),
-            record.headers());
+    return new Encoder(
+        part(registry, topic, keySchema, true), part(registry, topic, valueSchema, false));
   }
 
-  private UnaryOperator<byte[]> encoder(
-      RegistryClient registry, String topic, @Nullable String schema, boolean isKey) {
+  private Part part(RegistryClient registry, String topic, @Nullable String schema, boolean isKey) {
     DataFormat format = isKey ? keyFormat : valueFormat;
     if (format != null && (schema != null || format.usesSchemas())) {
       throw CliException.usage(
@@ -132,15 +176,17 @@ public final class SchemaOptions {
               + " and schema");
     }
     if (schema == null) {
-      return format == null || format == DataFormat.STRING
-          ? UnaryOperator.identity()
-          : text -> format.serialize(Utils.utf8(text));
+      return new Part(
+          format == null || format == DataFormat.STRING
+              ? null
+              : text -> format.serialize(Utils.utf8(text)),
+          () -> null);
     }
     int id = schema.matches("\\d{1,9}") ? Integer.parseInt(schema) : -1;
     SchemaContent content =
         id >= 0 || schema.equals("latest")
             ? null
-            : read(
+            : SchemaFile.read(
                 Path.of(schema),
                 isKey ? List.of() : registerReferences(registry, topic, Path.of(schema)));
     String chosen = isKey ? null : message;
@@ -151,7 +197,9 @@ public final class SchemaOptions {
       LoadedSchema found = request(() -> registry.resolve(topic, choice));
       Codec whole = found.codec().readable();
       Codec codec = chosen == null ? whole : whole.message(chosen);
-      return json -> encode(found.id(), codec, json, isKey ? "key" : "value");
+      return new Part(
+          json -> encode(found.id(), codec, json, isKey ? "key" : "value"),
+          () -> ValueCodec.of(found.schema(), codec, Set.of()).type());
     } catch (InvalidPayloadException wrong) {
       throw CliException.usage(schema + ": " + wrong.getMessage());
     }
@@ -182,6 +230,7 @@ public final class SchemaOptions {
     try {
       return Envelope.write(id, codec, ByteBuffer.wrap(json));
     } catch (InvalidPayloadException wrong) {
+      StrictJson.require(json, "the " + part, 1); // Its error has no jargon of the parser.
       throw CliException.usage(
           "the %s does not match schema %d: %s".formatted(part, id, wrong.getMessage()));
     }
@@ -193,23 +242,16 @@ public final class SchemaOptions {
     for (String name : references) {
       SchemaChoice choice =
           new SchemaChoice(
-              false, name, strategy, read(schema.resolveSibling(name), registered), -1, -1, null);
+              false,
+              name,
+              strategy,
+              SchemaFile.read(schema.resolveSibling(name), registered),
+              -1,
+              -1,
+              null);
       registered.add(
           new SchemaReference(name, name, request(() -> registry.locate(topic, choice)).version()));
     }
     return registered;
-  }
-
-  static SchemaContent read(Path file, List<SchemaReference> referred) {
-    String name = file.toString();
-    String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
-    if (type == null) {
-      throw CliException.usage(name + " is not a schema: specify a .avsc, .proto or .json file");
-    }
-    try {
-      return new SchemaContent(type, Files.readString(file), referred, null, null);
-    } catch (IOException failure) {
-      throw Failures.failed("read the schema " + file, failure);
-    }
   }
 }

@@ -7,7 +7,6 @@ import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
 import io.milena.cli.TerminalPrompt;
-import io.milena.common.notation.Utf8;
 import io.milena.schema.SchemaContent;
 import io.milena.schema.SchemaReference;
 import io.milena.schema.store.SchemaApi.SchemaResponse;
@@ -64,7 +63,7 @@ public final class SchemasCommand {
       ArrayNode report = Output.array();
       for (SubjectsApi.Summary each : connection.registry().subjects()) {
         table.row(
-            Utf8.printable(each.subject()),
+            each.subject(),
             each.type(),
             each.versions().size(),
             each.versions().getLast(),
@@ -148,7 +147,7 @@ public final class SchemasCommand {
     @Override
     public Integer call() {
       SchemaContent content =
-          SchemaOptions.read(
+          SchemaFile.read(
               file,
               references.entrySet().stream()
                   .map(each -> new SchemaReference(each.getKey(), each.getValue(), -1))

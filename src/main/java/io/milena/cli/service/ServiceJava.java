@@ -20,7 +20,7 @@ public final class ServiceJava {
   private static final String COMMON_LIBRARIES =
       "jackson-(core|databind|annotations|dataformat-cbor)|slf4j-api|logback-\\w+|jose4j|lz4-java|snappy-java|zstd-jni"
           + "|avro|protobuf-java(-util)?|proto-google-common-protos|gson|wire-\\w+-jvm|okio-jvm|kotlin-stdlib"
-          + "|json-schema-validator|itu|re2j|jspecify";
+          + "|json-schema-validator|itu|re2j|fastcsv|jspecify";
 
   /** The further libraries of a process that sends Milena's own requests to nodes. */
   public static final String PRIVATE_CLIENT_LIBRARIES =

@@ -139,7 +139,7 @@ public record DeadLetter(
         .lines()
         .findFirst()
         .map(line ->
-            Utf8.printable(line.substring(0, Math.min(line.length(), CAUSE_CHARACTERS_MAX))))
+            Utf8.wellFormed(line.substring(0, Math.min(line.length(), CAUSE_CHARACTERS_MAX))))
         .orElse(null);
   }
 

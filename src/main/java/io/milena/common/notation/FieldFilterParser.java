@@ -155,4 +155,23 @@ public final class FieldFilterParser {
                 + " items[0].sku = X and total > 498 and ['first name'] = \"Ann\"")
             .formatted(Excerpts.of(filter), problem));
   }
+
+  /**
+   * Parses the path of a field that is shown as a column.
+   *
+   * @throws InputException if it is not a single path
+   */
+  public static FieldCondition column(String path) {
+    try {
+      List<FieldCondition> parsed = parse(path.strip());
+      if (parsed.size() == 1 && parsed.getFirst().operator() == Operator.EXISTS) {
+        return parsed.getFirst();
+      }
+    } catch (InputException _) {
+      // That message describes filters.
+    }
+    throw new InputException(
+        "Invalid column '%s': specify a field such as price, customer.city or ['unit price']"
+            .formatted(Excerpts.of(path)));
+  }
 }

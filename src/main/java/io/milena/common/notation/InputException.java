@@ -12,6 +12,6 @@ public class InputException extends RuntimeException {
    *     caller adds
    */
   public InputException(String message) {
-    super(Utf8.printable(message), null, false, false);
+    super(Utf8.wellFormed(message), null, false, false);
   }
 }

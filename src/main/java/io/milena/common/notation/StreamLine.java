@@ -77,15 +77,19 @@ public final class StreamLine {
     }
   }
 
+  static InputException uncommitted(String state) {
+    return new InputException(
+        "the record's transaction is %s, but a copy would be visible to all consumers. Read the stream with isolation=read_committed"
+            .formatted(state));
+  }
+
   private boolean take(String name, JsonParser json) throws IOException {
     names.add(name);
     if (name.equals(ERROR)) {
       error = json.getText();
     }
     if (name.equals("transaction")) {
-      throw new InputException(
-          "the record's transaction is %s, but a copy would be visible to all consumers. Read the stream with isolation=read_committed"
-              .formatted(json.getText()));
+      throw uncommitted(json.getText());
     }
     if (name.equals("records")) {
       throw new InputException("send the records themselves, without the field \"records\"");

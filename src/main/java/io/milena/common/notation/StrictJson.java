@@ -109,6 +109,11 @@ public final class StrictJson {
    * @param description describes the input in the message
    */
   public static InputException notJson(String description, IOException wrong) {
+    return notJson(description, wrong, 1);
+  }
+
+  /** Like {@link #notJson(String, IOException)}, for an input that begins on a later line. */
+  public static InputException notJson(String description, IOException wrong, long firstLine) {
     if (!(wrong instanceof JsonProcessingException parsing)) {
       return new InputException(
           description + " is not UTF-8, which JSON requires: send binary data as Base64");
@@ -117,7 +122,7 @@ public final class StrictJson {
     String location =
         at == null
             ? ""
-            : (at.getLineNr() == 1 ? " at " : " at line " + at.getLineNr() + ", ")
+            : (at.getLineNr() == 1 ? " at " : " at line " + (firstLine - 1 + at.getLineNr()) + ", ")
                 + "column "
                 + at.getColumnNr();
     return new InputException(description + " is not JSON: " + reason(parsing) + location);
@@ -263,6 +268,24 @@ public final class StrictJson {
   /** Returns the exception for an unknown field, which is either misspelled or unsupported. */
   public static InputException unknown(String field) {
     return new InputException("Unrecognized field: " + Excerpts.of(field));
+  }
+
+  /**
+   * Checks that the source is exactly one JSON value.
+   *
+   * @param firstLine the line of its file on which the source begins
+   * @throws InputException if it is not
+   */
+  public static void require(byte[] source, String description, long firstLine) {
+    try (JsonParser json = parser(source)) {
+      if (json.nextToken() == null) {
+        throw new InputException(description + " is empty, but must be JSON");
+      }
+      json.skipChildren();
+      end(json);
+    } catch (IOException wrong) {
+      throw notJson(description, wrong, firstLine);
+    }
   }
 
   /** Checks that nothing follows the single JSON value of a request body or message. */

@@ -53,9 +53,40 @@ public final class Utf8 {
     return text;
   }
 
-  /** Returns the text for display, with unpaired surrogates replaced by question marks. */
-  public static String printable(String text) {
+  /** Returns the text with unpaired surrogates replaced by question marks. */
+  public static String wellFormed(String text) {
     return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns a name or message for a terminal, on one line. The characters with which a client could
+   * control the terminal, begin a line or reverse the text are replaced by visible escapes.
+   */
+  public static String printable(String text) {
+    return escape(text, false);
+  }
+
+  /** Like {@link #printable}, but keeps tabs and line ends. */
+  public static String printableLines(String text) {
+    return escape(text, true);
+  }
+
+  private static String escape(String text, boolean keepsLayout) {
+    StringBuilder shown = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char each = text.charAt(i);
+      if (keepsLayout && (each == '\n' || each == '\t' || text.startsWith("\r\n", i))) {
+        shown.append(each);
+      } else if (Character.isISOControl(each)) {
+        shown.append("\\x%02x".formatted((int) each));
+      } else if ((each >= 0x2028 && each <= 0x202e) || (each >= 0x2066 && each <= 0x2069)) {
+        // These are Unicode's line separators, and its controls of the text's direction.
+        shown.append("\\u%04x".formatted((int) each));
+      } else {
+        shown.append(each);
+      }
+    }
+    return wellFormed(shown.toString());
   }
 
   /** Returns whether the bytes are valid UTF-8. */

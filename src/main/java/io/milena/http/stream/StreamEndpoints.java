@@ -108,7 +108,7 @@ public final class StreamEndpoints {
             "as=csv requires follow=false, and supports neither positions nor truncate");
       }
       type = ContentTypes.parse(CsvEncoder.MEDIA_TYPE);
-      encoder = CsvEncoder::new;
+      encoder = CsvEncoder.of(exchange);
     } else {
       Framing framing = framing(exchange);
       // An SSE event already has its position as its ID.

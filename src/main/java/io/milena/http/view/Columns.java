@@ -1,7 +1,6 @@
 package io.milena.http.view;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.milena.common.notation.Excerpts;
 import io.milena.common.notation.FieldCondition;
 import io.milena.common.notation.FieldFilterParser;
 import io.milena.common.notation.InputException;
@@ -36,16 +35,10 @@ public record Columns(List<FieldCondition> fields) {
 
   private static FieldCondition field(String path) {
     try {
-      List<FieldCondition> parsed = FieldFilterParser.parse(path.strip());
-      if (parsed.size() == 1 && parsed.getFirst().operator() == FieldCondition.Operator.EXISTS) {
-        return parsed.getFirst();
-      }
-    } catch (InputException _) {
-      // The parser's message describes filters.
+      return FieldFilterParser.column(path);
+    } catch (InputException invalid) {
+      throw HttpFailure.badRequest(String.valueOf(invalid.getMessage()));
     }
-    throw HttpFailure.badRequest(
-        "Invalid column '%s': specify a field such as price, customer.city or ['unit price']"
-            .formatted(Excerpts.of(path)));
   }
 
   /**

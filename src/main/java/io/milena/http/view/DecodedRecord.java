@@ -7,6 +7,7 @@ import io.milena.common.notation.DataFormat;
 import io.milena.common.notation.FieldCondition;
 import io.milena.schema.client.DataDecoder;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.utils.Utils;
@@ -86,15 +87,21 @@ public final class DecodedRecord {
     return condition;
   }
 
-  /** Returns the record as a row of CSV, with the state of its transaction in the last column. */
-  public String csvRow(TopicPartition partition, @Nullable String transaction) {
-    return CsvRecord.row(
+  /** Returns the record for an export to CSV. */
+  public CsvRecord csv(TopicPartition partition, @Nullable String transaction) {
+    return new CsvRecord(
         partition,
         stored.offset(),
         stored.timestamp(),
-        CsvRecord.Cell.of(key().bytes(), key().format()),
-        CsvRecord.Cell.of(value().bytes(), value().format()),
-        stored.headers(),
-        transaction == null ? "" : transaction);
+        cell(key(), stored.key()),
+        cell(value(), stored.value()),
+        List.of(stored.headers()),
+        transaction);
+  }
+
+  private static CsvRecord.Cell cell(Data shown, @Nullable ByteBuffer bytes) {
+    return shown.format() == null || shown.bytes() == null
+        ? CsvRecord.Cell.of(bytes)
+        : new CsvRecord.Cell(Utils.utf8(shown.bytes()), shown.format().toString(), bytes);
   }
 }

@@ -1,6 +1,6 @@
 package io.milena.node.joining;
 
-import io.milena.common.files.PropertiesFile;
+import io.milena.common.files.TextFile;
 import io.milena.metadata.command.MetadataCommand.ScramChange;
 import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.network.sasl.Credentials;
@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
@@ -45,10 +46,17 @@ public final class InitialUsers {
     if (config.akka().hasPath(SETTING)) {
       Path file = Path.of(config.akka().getString(SETTING));
       try {
-        passwords.putAll(PropertiesFile.read(file));
+        passwords.putAll(parse(TextFile.read(file)));
       } catch (IOException | IllegalArgumentException unreadable) {
         throw StartupException.wrongConfiguration(
-            SETTING + " names " + file + ", which cannot be read: " + unreadable, unreadable);
+            SETTING
+                + " names "
+                + file
+                + ", which cannot be read: "
+                + (unreadable instanceof IllegalArgumentException
+                    ? unreadable.getMessage()
+                    : unreadable),
+            unreadable);
       }
     }
     List<ScramChange> users = new ArrayList<>();
@@ -60,6 +68,28 @@ public final class InitialUsers {
       }
     }
     return users;
+  }
+
+  /**
+   * Parses the lines of the file. Unlike in a properties file, a backslash is no escape.
+   *
+   * @throws IllegalArgumentException for a malformed line, which is not quoted, because it may be a
+   *     password
+   */
+  static Map<String, String> parse(String text) {
+    Map<String, String> passwords = new TreeMap<>();
+    List<String> lines = text.lines().map(String::strip).toList();
+    for (int i = 0; i < lines.size(); i++) {
+      String[] parts = lines.get(i).split("=", 2);
+      if (lines.get(i).isEmpty() || parts[0].startsWith("#")) {
+        continue;
+      }
+      if (parts.length < 2 || parts[0].isEmpty() || parts[1].isEmpty()) {
+        throw new IllegalArgumentException("line %d is not NAME=PASSWORD".formatted(i + 1));
+      }
+      passwords.put(parts[0].strip(), parts[1].strip());
+    }
+    return passwords;
   }
 
   /** Returns the changes that set a user's password for both SCRAM mechanisms. */

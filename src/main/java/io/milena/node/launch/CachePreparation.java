@@ -2,6 +2,7 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.milena.node.launch;
 
+import io.milena.cli.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

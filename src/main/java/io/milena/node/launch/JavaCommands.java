@@ -3,6 +3,7 @@ package io.milena.node.launch;
 import com.sun.management.OperatingSystemMXBean;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.Installation;
+import io.milena.cli.Progress;
 import io.milena.common.files.TemporaryDirectory;
 import io.milena.node.Banner;
 import java.io.IOException;

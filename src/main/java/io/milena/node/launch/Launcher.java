@@ -2,6 +2,7 @@ package io.milena.node.launch;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Progress;
 import io.milena.common.ProcessLocale;
 import io.milena.node.settings.StartOption;
 import io.milena.node.settings.StartupException;

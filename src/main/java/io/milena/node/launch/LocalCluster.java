@@ -3,6 +3,7 @@ package io.milena.node.launch;
 import io.milena.cli.CliException;
 import io.milena.cli.DataDirectory;
 import io.milena.cli.ExitCode;
+import io.milena.cli.Progress;
 import io.milena.node.Banner;
 import io.milena.node.settings.JmxSettings;
 import java.io.IOException;

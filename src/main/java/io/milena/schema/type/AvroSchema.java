@@ -43,7 +43,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
               @Override
               public Result validate(String name) {
                 return checksNames.get()
-                    ? NameValidator.STRICT_VALIDATOR.validate(name)
+                    ? NameValidator.UTF_VALIDATOR.validate(name)
                     : NameValidator.OK;
               }
             });
@@ -65,7 +65,9 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
       return new AvroSchema(
           schema, known.isEmpty() ? schema.toString() : schema.toString(known, false));
     } catch (AvroRuntimeException wrong) {
-      throw new InvalidSchemaException(String.valueOf(wrong.getMessage()));
+      throw wrong.getCause() instanceof JsonProcessingException syntax
+          ? InvalidSchemaException.notJson(syntax)
+          : new InvalidSchemaException(String.valueOf(wrong.getMessage()));
     }
   }
 

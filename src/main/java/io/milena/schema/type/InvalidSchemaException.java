@@ -1,5 +1,9 @@
 package io.milena.schema.type;
 
+import io.milena.common.notation.StrictJson;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonParseException;
+
 /** Thrown when a schema is malformed or has an unresolved reference. */
 public final class InvalidSchemaException extends Exception {
 
@@ -10,5 +14,14 @@ public final class InvalidSchemaException extends Exception {
    */
   InvalidSchemaException(String reason) {
     super(reason);
+  }
+
+  static InvalidSchemaException notJson(JsonProcessingException wrong) {
+    // The parser rejects duplicates and large inputs too, and its own words describe those.
+    String reason = String.valueOf(wrong.getOriginalMessage());
+    return new InvalidSchemaException(
+        wrong instanceof JsonParseException && !reason.startsWith("Duplicate")
+            ? String.valueOf(StrictJson.notJson("it", wrong).getMessage())
+            : "invalid JSON: " + reason);
   }
 }

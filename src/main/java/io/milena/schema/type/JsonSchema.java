@@ -63,7 +63,7 @@ public record JsonSchema(JsonNode root, String text, List<JsonSchema.Document> r
         return root;
       }
     } catch (JsonProcessingException wrong) {
-      throw new InvalidSchemaException("invalid JSON: " + wrong.getOriginalMessage());
+      throw InvalidSchemaException.notJson(wrong);
     }
     throw new InvalidSchemaException("a schema must be an object or a boolean");
   }

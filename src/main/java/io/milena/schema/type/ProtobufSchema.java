@@ -44,6 +44,9 @@ public record ProtobufSchema(
   /** The highest field number. The parser also reads the word {@code max} as this number. */
   static final int NUMBER_MAX = (1 << 29) - 1;
 
+  /** The error that follows the name of an import without a reference. */
+  public static final String MISSING_IMPORT = " is imported, but not among the references: register it, and name it with --reference or in \"references\"";
+
   /** Limits memory use: a package name is written once, but stored once for each type. */
   private static final int FULL_NAME_MAX = 500;
 
@@ -264,7 +267,7 @@ public record ProtobufSchema(
     Set<String> names = referred.stream().map(ReferencedSchema::name).collect(Collectors.toSet());
     for (String each : imports(file)) {
       if (!names.contains(each) && !ProtobufImports.isBuiltIn(each)) {
-        throw new InvalidSchemaException(each + " is imported, but not among the references");
+        throw new InvalidSchemaException(each + MISSING_IMPORT);
       }
     }
     for (Map.Entry<String, MessageElement> each : messages().entrySet()) {

@@ -54,7 +54,8 @@ class DumpCommandTest {
             Compression.gzip().build(), new SimpleRecord(7, key, null, headers)));
 
     ProducerRecord<byte[], byte[]> copy =
-        RecordJson.read(dump(0, log, "-Ojson").getBytes(UTF_8), "copy", null, false);
+        new JsonRecords(new Destination("copy", null, false))
+            .read(dump(0, log, "-Ojson").getBytes(UTF_8), 1);
     assertThat(copy.partition()).isEqualTo(2);
     assertThat(copy.timestamp()).isEqualTo(7);
     assertThat(copy.key()).isEqualTo(key);

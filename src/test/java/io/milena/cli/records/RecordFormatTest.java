@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.common.notation.InputException;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -72,15 +73,21 @@ class RecordFormatTest {
 
   @Test
   void thePartitionOfTheCommandWins() {
-    assertThat(RecordJson.read(utf8("{\"value\":\"v\",\"partition\":1}"), "t", 4, false))
+    assertThat(
+            new JsonRecords(new Destination("t", 4, false))
+                .read(utf8("{\"value\":\"v\",\"partition\":1}"), 1))
         .usingRecursiveComparison()
         .isEqualTo(new ProducerRecord<>("t", 4, null, null, utf8("v")));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", " \t", "{\"position\":\"orders@Xk3f:0=15\"}"})
-  void skipsBlankAndPositionLines(String line) {
-    assertThat(RecordJson.read(utf8(line), "t", null, false)).isNull();
+  void skipsBlankAndPositionLines(String line) throws IOException {
+    JsonInput input =
+        new JsonInput(
+            new ByteArrayInputStream(utf8(line)),
+            new JsonRecords(new Destination("t", null, false)));
+    assertThat(input.advance() ? input.record() : null).isNull();
   }
 
   @Test
@@ -115,7 +122,8 @@ class RecordFormatTest {
   }
 
   private static ProducerRecord<byte[], byte[]> read(String line) {
-    ProducerRecord<byte[], byte[]> record = RecordJson.read(utf8(line), "copy", null, false);
+    ProducerRecord<byte[], byte[]> record =
+        new JsonRecords(new Destination("copy", null, false)).read(utf8(line), 1);
     assertThat(record).isNotNull();
     return record;
   }
@@ -149,7 +157,7 @@ class RecordFormatTest {
   @Test
   void anAbortedRecordIsNotCopied() {
     byte[] line = utf8("{\"value\":\"v\",\"transaction\":\"aborted\"}");
-    assertThatThrownBy(() -> RecordJson.read(line, "t", null, false))
+    assertThatThrownBy(() -> RecordJson.read(line, 1))
         .hasMessageContaining("isolation=read_committed");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -52,16 +53,21 @@ class DataFormatTest {
     Header[] headers = {
       new RecordHeader("n", hex("0000002a").array()), new RecordHeader("none", null)
     };
-    assertThat(
-            CsvRecord.row(
-                new TopicPartition("t", 1),
-                2,
-                3,
-                CsvRecord.Cell.of(null, null),
-                CsvRecord.Cell.of(hex("ff00"), null),
-                headers))
-        .isEqualTo("t,1,2,1970-01-01T00:00:00.003Z,,/wA=,\"n=42\nnone\",null,base64\r\n");
-    assertThat(CsvRecord.row("a\"b", "=1+1", "-1.5", "-1+A1"))
+    CsvExport export = CsvExport.ofRecords(false, false);
+    export.add(
+        new CsvRecord(
+            new TopicPartition("t", 1),
+            2,
+            3,
+            CsvRecord.Cell.of(null),
+            CsvRecord.Cell.of(hex("ff00")),
+            List.of(headers),
+            null));
+    assertThat(export.take())
+        .isEqualTo(
+            "topic,partition,offset,timestamp,key,value,headers,key_format,value_format\r\n"
+                + "t,1,2,1970-01-01T00:00:00.003Z,,/wA=,\"n=42\nnone\",null,base64\r\n");
+    assertThat(Spreadsheet.RECORDS.row(List.of("a\"b", "=1+1", "-1.5", "-1+A1")))
         .isEqualTo("\"a\"\"b\",'=1+1,-1.5,'-1+A1\r\n");
   }
 }

@@ -250,7 +250,7 @@ class JsonSchemaTest {
           {'items':{'required':'a'}}    | $.items
           {'$schema':'https://json-schema.org/draft/2020-12/schema','not':{'items':[{}]}} | $.not.items
           [1]                           | must be an object or
-          {'type'                       | invalid JSON
+          {'type'                       | is not JSON
           """)
   void rejectsInvalidSchemas(String text, String reason) {
     assertThatThrownBy(() -> parse(text)).hasMessageContaining(reason);

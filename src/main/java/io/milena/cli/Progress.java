@@ -1,41 +1,45 @@
-package io.milena.node.launch;
+package io.milena.cli;
 
 import java.time.Duration;
 
 /**
  * Writes messages to standard error, and a progress line that is updated in place on a terminal.
  */
-final class Progress {
+public final class Progress {
 
   /** Set by {@code bin/milena}, because Java cannot detect whether standard error is a terminal. */
-  private static final boolean IS_TERMINAL = Boolean.getBoolean("milena.terminal");
+  public static final boolean IS_TERMINAL = Boolean.getBoolean("milena.terminal");
 
   private static final String CLEAR_LINE = "\r\033[K";
+
+  private static volatile boolean isShown;
 
   private Progress() {}
 
   /** Shows an activity and its duration, if it has taken at least a second. */
-  static void show(String activity, Duration elapsed) {
+  public static void show(String activity, Duration elapsed) {
     if (IS_TERMINAL && elapsed.toSeconds() > 0) {
+      isShown = true;
       System.err.print(CLEAR_LINE + "milena: " + activity + " (" + elapsed.toSeconds() + " s)");
     }
   }
 
   /** Removes the progress line. */
-  static void clear() {
-    if (IS_TERMINAL) {
+  public static void clear() {
+    if (isShown) {
+      isShown = false;
       System.err.print(CLEAR_LINE);
     }
   }
 
   /** Replaces the progress line with a message. */
-  static void report(String message) {
+  public static void report(String message) {
     clear();
     System.err.println("milena: " + message);
   }
 
   /** Returns the time since a value of {@link System#nanoTime}. */
-  static Duration since(long startNanos) {
+  public static Duration since(long startNanos) {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 }

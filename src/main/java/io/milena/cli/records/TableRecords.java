@@ -1,0 +1,248 @@
+package io.milena.cli.records;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.milena.cli.schemas.SchemaOptions;
+import io.milena.common.notation.CsvRecord;
+import io.milena.common.notation.Excerpts;
+import io.milena.common.notation.FieldExport;
+import io.milena.common.notation.InputException;
+import io.milena.common.notation.Spreadsheet;
+import io.milena.schema.data.DataType;
+import io.milena.schema.data.Field;
+import io.milena.schema.data.Shape;
+import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.schema.payload.JsonPayload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a JSON object of each row of a table, with a field for each column. The columns that a
+ * {@link FieldExport} adds are not fields.
+ */
+final class TableRecords {
+
+  /**
+   * A column and the field that it fills.
+   *
+   * @param parents the names of the structs that contain the field
+   */
+  private record Column(int index, List<String> parents, Field field) {}
+
+  private final List<String> headings;
+  private final CellTypes types;
+  private final Destination destination;
+  private final byte @Nullable [] fixedKey;
+  private final boolean isExport;
+  private final List<Column> valueColumns = new ArrayList<>();
+  private final List<Column> keyColumns = new ArrayList<>();
+  private final boolean isKeyAnObject;
+  private final boolean isKeyJson;
+
+  /**
+   * Maps the columns to the fields of the schemas, if there are any.
+   *
+   * @throws InputException if a column has no field, or a key column does not exist
+   */
+  TableRecords(
+      List<String> headings,
+      List<String> keyHeadings,
+      CellTypes types,
+      SchemaOptions.Encoder encoder,
+      Destination destination,
+      byte @Nullable [] fixedKey) {
+    this.isExport = headings.containsAll(FieldExport.ORIGIN);
+    this.headings =
+        isExport ? headings.stream().map(Spreadsheet.FIELDS::unguard).toList() : headings;
+    this.types = types;
+    this.destination = destination;
+    this.fixedKey = fixedKey;
+    DataType keyType = encoder.keyType();
+    this.isKeyJson = keyType != null;
+    this.isKeyAnObject = keyHeadings.size() > 1 || (keyType != null && isRow(keyType));
+    for (String heading : keyHeadings) {
+      int index = this.headings.indexOf(heading);
+      if (index < 0) {
+        throw new InputException(
+            "--key-column %s is not one of the headings %s"
+                .formatted(Excerpts.quote(heading), Excerpts.list(headings)));
+      }
+      DataType type = Objects.requireNonNullElse(keyType, DataType.ANY);
+      keyColumns.add(
+          isKeyAnObject
+              ? require(column(index, List.of(), heading, type), heading, type)
+              : new Column(index, List.of(), new Field(heading, type)));
+    }
+    DataType valueType = Objects.requireNonNullElse(encoder.valueType(), DataType.ANY);
+    for (int index = 0; index < headings.size(); index++) {
+      String heading = this.headings.get(index);
+      if (!heading.isEmpty() && !(isExport && FieldExport.isReserved(heading))) {
+        Column column = column(index, List.of(), heading, valueType);
+        // A schema need not repeat the key in the value.
+        if (column != null || !keyHeadings.contains(heading)) {
+          addValueColumn(require(column, heading, valueType));
+        }
+      }
+    }
+  }
+
+  private void addValueColumn(Column column) {
+    List<String> path = path(column);
+    for (Column earlier : valueColumns) {
+      int shared = Math.min(path.size(), path(earlier).size());
+      if (path.subList(0, shared).equals(path(earlier).subList(0, shared))) {
+        throw new InputException(
+            "the columns %s and %s fill the same field: remove one"
+                .formatted(
+                    Excerpts.quote(headings.get(earlier.index())),
+                    Excerpts.quote(headings.get(column.index()))));
+      }
+    }
+    valueColumns.add(column);
+  }
+
+  private static List<String> path(Column column) {
+    return with(column.parents(), column.field().name());
+  }
+
+  private static List<String> with(List<String> parents, String name) {
+    List<String> path = new ArrayList<>(parents);
+    path.add(name);
+    return path;
+  }
+
+  private static boolean isRow(DataType type) {
+    return type.logical() == null && type.shape() instanceof Shape.Struct;
+  }
+
+  /** Finds the field that a heading names. With a schema, a dot leads into a struct. */
+  private static @Nullable Column column(
+      int index, List<String> parents, String name, DataType parent) {
+    if (parent.shape() instanceof Shape.MapOf map) {
+      return new Column(index, parents, new Field(name, map.value()));
+    }
+    if (!(parent.shape() instanceof Shape.Struct struct)) {
+      return parent.shape() == Shape.Primitive.ANY
+          ? new Column(index, parents, new Field(name, DataType.ANY))
+          : null;
+    }
+    Field field = field(struct, name);
+    if (field != null) {
+      return new Column(index, parents, field);
+    }
+    int dot = name.indexOf('.');
+    Field outer = dot < 0 ? null : field(struct, name.substring(0, dot));
+    if (outer != null) {
+      return column(index, with(parents, outer.name()), name.substring(dot + 1), outer.type());
+    }
+    return struct.isOpen() ? new Column(index, parents, new Field(name, DataType.ANY)) : null;
+  }
+
+  private static @Nullable Field field(Shape.Struct struct, String name) {
+    int index = struct.indexOfAlias(name);
+    if (index >= 0) {
+      return struct.fields().get(index);
+    }
+    List<Field> similar =
+        struct.fields().stream().filter(field -> field.name().equalsIgnoreCase(name)).toList();
+    return similar.size() == 1 ? similar.getFirst() : null;
+  }
+
+  private static Column require(@Nullable Column column, String heading, DataType type) {
+    if (column != null) {
+      return column;
+    }
+    throw new InputException(
+        type.shape() instanceof Shape.Struct struct
+            ? "the schema has no field for the column %s, but only %s: rename or remove the column. If these are not the headings, see --skip-lines and --columns"
+                .formatted(
+                    Excerpts.quote(heading),
+                    Excerpts.list(struct.fields().stream().map(Field::name).toList()))
+            : "the schema describes %s, but a row needs fields".formatted(type.describe()));
+  }
+
+  /** Returns the record of a row that has a cell for each heading. */
+  ProducerRecord<byte[], byte[]> read(List<@Nullable String> row) {
+    if (!isExport) {
+      return destination.of(key(row), json(object(valueColumns, row)));
+    }
+    CsvRecord.requireCommitted(Objects.toString(cell(row, FieldExport.TRANSACTION), ""));
+    String exportedKey = cell(row, FieldExport.KEY);
+    byte[] key =
+        fixedKey != null || !keyColumns.isEmpty() || exportedKey == null
+            ? key(row)
+            : Utils.utf8(exportedKey);
+    String other = cell(row, FieldExport.OTHER);
+    if ("null".equals(other)) {
+      return destination.of(key, null);
+    }
+    ObjectNode value = object(valueColumns, row);
+    return destination.of(key, json(other == null ? value : value.setAll(otherFields(other))));
+  }
+
+  private static ObjectNode otherFields(String cell) {
+    try {
+      if (JsonPayload.tree(cell) instanceof ObjectNode fields) {
+        return fields;
+      }
+    } catch (InvalidPayloadException _) {
+      // Reported below.
+    }
+    throw new InputException(
+        "the exported value had no fields: to copy such records, use 'consume --csv --stored'");
+  }
+
+  private byte @Nullable [] key(List<@Nullable String> row) {
+    if (keyColumns.isEmpty()) {
+      return fixedKey;
+    }
+    if (isKeyAnObject) {
+      return json(object(keyColumns, row));
+    }
+    JsonNode key = value(keyColumns.getFirst(), row);
+    return key == null || key.isNull() ? null : isKeyJson ? json(key) : Utils.utf8(key.asText());
+  }
+
+  private ObjectNode object(List<Column> columns, List<@Nullable String> row) {
+    ObjectNode object = JsonNodeFactory.instance.objectNode();
+    for (Column column : columns) {
+      JsonNode value = value(column, row);
+      if (value != null) {
+        ObjectNode parent = object;
+        for (String name : column.parents()) {
+          parent = parent.withObjectProperty(name);
+        }
+        parent.set(column.field().name(), value);
+      }
+    }
+    return object;
+  }
+
+  private @Nullable JsonNode value(Column column, List<@Nullable String> row) {
+    try {
+      return types.json(cell(row, column.index()), column.field());
+    } catch (InputException invalid) {
+      throw new InputException(
+          "column %s: %s"
+              .formatted(Excerpts.quote(headings.get(column.index())), invalid.getMessage()));
+    }
+  }
+
+  private @Nullable String cell(List<@Nullable String> row, String heading) {
+    return cell(row, headings.indexOf(heading));
+  }
+
+  private @Nullable String cell(List<@Nullable String> row, int index) {
+    String cell = index < 0 ? null : row.get(index);
+    return isExport && cell != null ? Spreadsheet.FIELDS.unguard(cell) : cell;
+  }
+
+  private static byte[] json(JsonNode value) {
+    return Utils.utf8(value.toString());
+  }
+}

@@ -1,0 +1,217 @@
+package io.milena.common.notation;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An export with one column for each field of the values, followed by {@link #ORIGIN}.
+ *
+ * <p>Unless the reader has chosen the fields, they are those of the records in the first piece, so
+ * that memory does not grow with the export. The last column, {@link #OTHER}, then has all that
+ * those columns cannot hold: an object with further fields, a value that is no JSON object, or
+ * {@code null} for a tombstone.
+ */
+public final class FieldExport implements CsvExport {
+
+  public static final String KEY = "_key";
+  public static final String TRANSACTION = "_transaction";
+  public static final String OTHER = "_other";
+
+  /** The columns that follow the fields in every export. */
+  public static final List<String> ORIGIN =
+      List.of(KEY, "_topic", "_partition", "_offset", "_timestamp");
+
+  private static final int COLUMNS_MAX = 1_000;
+  private static final int NAME_CHARACTERS_MAX = 256;
+
+  /** About the length of the cells of {@link #ORIGIN}, without the key. */
+  private static final int ORIGIN_CHARACTERS = 64;
+
+  private final List<FieldCondition> chosen;
+  private final boolean marksTransactions;
+  private final Consumer<String> lateFields;
+  private final Map<String, Integer> columns = new LinkedHashMap<>();
+  private final List<CsvRecord> first = new ArrayList<>();
+  private StringBuilder text = new StringBuilder();
+  private int firstSize;
+  private boolean hasHeadings;
+
+  /**
+   * Creates an export.
+   *
+   * @param chosen the paths of the fields, or none for all top-level fields
+   * @param marksTransactions whether to add the column {@link #TRANSACTION}
+   * @param lateFields notified of each field that is written to {@link #OTHER}
+   */
+  public FieldExport(
+      List<FieldCondition> chosen, boolean marksTransactions, Consumer<String> lateFields) {
+    this.chosen = chosen;
+    this.marksTransactions = marksTransactions;
+    this.lateFields = lateFields;
+    if (!chosen.isEmpty()) {
+      writeHeadings(chosen.stream().map(FieldCondition::path).toList());
+    }
+  }
+
+  /** Returns whether a heading is one of those that the export adds to the fields. */
+  public static boolean isReserved(String heading) {
+    return ORIGIN.contains(heading) || heading.equals(TRANSACTION) || heading.equals(OTHER);
+  }
+
+  @Override
+  public void add(CsvRecord record) {
+    if (hasHeadings) {
+      write(record);
+      return;
+    }
+    Map<String, ByteBuffer> fields = fields(record.value());
+    for (String name : fields == null ? List.<String>of() : fields.keySet()) {
+      if (columns.size() < COLUMNS_MAX
+          && name.length() <= NAME_CHARACTERS_MAX
+          && !name.isBlank()
+          && !isReserved(name)) {
+        columns.putIfAbsent(name, columns.size());
+      }
+    }
+    // The stored bytes may belong to a buffer that the caller reuses.
+    first.add(
+        new CsvRecord(
+            record.partition(),
+            record.offset(),
+            record.timestampMs(),
+            record.key().textOnly(),
+            record.value().textOnly(),
+            List.of(),
+            record.transaction()));
+    firstSize +=
+        record.key().text().length()
+            + record.value().text().length()
+            + columns.size()
+            + ORIGIN_CHARACTERS;
+  }
+
+  @Override
+  public int size() {
+    return hasHeadings ? text.length() : firstSize;
+  }
+
+  @Override
+  public String take() {
+    if (!first.isEmpty()) {
+      writeHeadings(List.copyOf(columns.keySet()));
+      first.forEach(this::write);
+      first.clear();
+    }
+    String taken = text.toString();
+    text = new StringBuilder();
+    return taken;
+  }
+
+  private void writeHeadings(List<String> fields) {
+    List<String> headings = new ArrayList<>(fields);
+    headings.addAll(ORIGIN);
+    if (marksTransactions) {
+      headings.add(TRANSACTION);
+    }
+    if (chosen.isEmpty()) {
+      headings.add(OTHER);
+    }
+    text.append(Spreadsheet.BYTE_ORDER_MARK).append(Spreadsheet.FIELDS.row(headings));
+    hasHeadings = true;
+  }
+
+  private void write(CsvRecord record) {
+    CsvRecord.Cell value = record.value();
+    List<@Nullable String> cells = new ArrayList<>();
+    Map<String, ByteBuffer> fields = chosen.isEmpty() ? fields(value) : null;
+    for (String name : columns.keySet()) {
+      cells.add(fields == null ? null : cell(fields.remove(name)));
+    }
+    if (!chosen.isEmpty()) {
+      ByteBuffer json = ByteBuffer.wrap(Utils.utf8(value.text()));
+      chosen.forEach(field -> cells.add(cell(field.find(json))));
+    }
+    cells.add(record.key().isNull() ? null : record.key().text());
+    cells.add(record.partition().topic());
+    cells.add(Integer.toString(record.partition().partition()));
+    cells.add(Long.toString(record.offset()));
+    cells.add(record.time());
+    if (marksTransactions) {
+      cells.add(record.transaction());
+    }
+    if (chosen.isEmpty()) {
+      cells.add(value.isNull() ? "null" : fields == null ? value.text() : other(fields));
+    }
+    text.append(Spreadsheet.FIELDS.row(cells));
+  }
+
+  /** Returns the JSON of each field, or null if the value is not an object with distinct names. */
+  private static @Nullable Map<String, ByteBuffer> fields(CsvRecord.Cell value) {
+    byte[] source = Utils.utf8(value.text());
+    try (JsonParser json = StrictJson.parser(source)) {
+      if (json.nextToken() != JsonToken.START_OBJECT) {
+        return null;
+      }
+      Map<String, ByteBuffer> fields = new LinkedHashMap<>();
+      while (json.nextValue() != JsonToken.END_OBJECT) {
+        // Only the fields that can be columns are worth a map entry each.
+        if (fields.size() == 2 * COLUMNS_MAX
+            || fields.put(json.currentName(), StrictJson.raw(json, source)) != null) {
+          return null;
+        }
+      }
+      StrictJson.end(json);
+      return fields;
+    } catch (IOException | InputException _) {
+      return null;
+    }
+  }
+
+  /** Returns a string without its quotes, and other JSON as it is, with all its digits. */
+  public static @Nullable String cell(@Nullable ByteBuffer json) {
+    if (json == null || json.get(json.position()) == 'n') {
+      return null;
+    }
+    if (json.get(json.position()) == '"') {
+      try (JsonParser string = StrictJson.parser(json)) {
+        string.nextToken();
+        return string.getText();
+      } catch (IOException | InputException _) {
+        // An unpaired surrogate has no UTF-8, and stays an escape.
+      }
+    }
+    return Utils.utf8(json);
+  }
+
+  private @Nullable String other(Map<String, ByteBuffer> fields) {
+    if (fields.isEmpty()) {
+      return null;
+    }
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (JsonGenerator json = StrictJson.generator(bytes)) {
+      json.writeStartObject();
+      for (Map.Entry<String, ByteBuffer> field : fields.entrySet()) {
+        lateFields.accept(field.getKey());
+        json.writeFieldName(field.getKey());
+        json.writeRawValue(Utils.utf8(field.getValue()));
+      }
+      json.writeEndObject();
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
+    }
+    return bytes.toString(StandardCharsets.UTF_8);
+  }
+}

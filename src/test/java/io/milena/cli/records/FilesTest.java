@@ -1,0 +1,408 @@
+package io.milena.cli.records;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.milena.cli.ExitCode;
+import io.milena.node.TestNode;
+import io.milena.node.cli.Main;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.zip.GZIPOutputStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Tests the files that go into a topic and come out of it, through the commands and HTTP. */
+class FilesTest {
+
+  private static final String ORDER =
+      """
+      {"type": "record", "name": "Order", "fields": [
+        {"name": "id", "type": "long"},
+        {"name": "zip", "type": "string"},
+        {"name": "total", "type": {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}},
+        {"name": "day", "type": ["null", {"type": "int", "logicalType": "date"}]},
+        {"name": "paid", "type": "boolean", "default": false}]}\
+      """;
+
+  private static final AtomicInteger NAMES = new AtomicInteger();
+
+  @TempDir static Path directory;
+  private static TestNode node;
+
+  private final StringWriter err = new StringWriter();
+  private String topic = newTopic();
+
+  @BeforeAll
+  static void start() throws Exception {
+    node =
+        TestNode.start(
+            directory.resolve("data"), Map.of("milena.http", "127.0.0.1:0", "num.partitions", "1"));
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @Test
+  void byteOrderMarkIsNoPartOfTheFirstKeyButOtherBytesAreExact() throws IOException {
+    produce("-K ,", "\ufeffk1,a\n\ufeffk2,b\n".getBytes(UTF_8));
+    produce("-K ,", "\ufeffk3,größe\r\n".getBytes(UTF_16LE));
+    assertThat(texts()).containsExactly("k1=a", "\ufeffk2=b", "k3=größe");
+
+    topic = newTopic();
+    byte[] whole = "\ufeff{\r\n}\n".getBytes(UTF_8);
+    produce("", new byte[] {(byte) 0xe4, 0, '\n'});
+    produce("--input file", whole);
+    assertThat(records()).map(ConsumerRecord::value).containsExactly(new byte[] {-28, 0}, whole);
+  }
+
+  @Test
+  void compressedFileIsNotSentAsLines() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    new GZIPOutputStream(bytes).close();
+    assertThat(run("produce", topic, file(".gz", bytes.toByteArray()))).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("gzip", "zcat");
+    assertThat(records()).isEmpty();
+  }
+
+  @Test
+  void tableWithoutSchemaStaysText() throws IOException {
+    produce(
+        "--input csv --key-column name",
+        "\ufeffname;zip;note\r\n\"Doe; J\";01234;\"two\nlines\"\r\n;;\r\nZoë;1.234;\r\n"
+            .getBytes(UTF_16LE));
+    assertThat(texts())
+        .containsExactly(
+            "Doe; J={\"name\":\"Doe; J\",\"zip\":\"01234\",\"note\":\"two\\nlines\"}",
+            "Zoë={\"name\":\"Zoë\",\"zip\":\"1.234\",\"note\":null}");
+  }
+
+  @Test
+  void schemaTypesTheCellsAndTheExportOfFieldsIsReadAgain() throws IOException {
+    String schema = " --schema " + file(".avsc", ("\ufeff" + ORDER).getBytes(UTF_8));
+    produce(
+        "--input csv --key-column ref --decimal-separator ," + schema,
+        "ref;ID;zip;total;day;paid\n"
+            + "a;007;01234;1.234,50;2026-01-31;TRUE\n"
+            + "b;9007199254740993;=1+1;-3;;\n");
+    String values = consume();
+    assertThat(values)
+        .isEqualTo(
+            """
+            {"id":7,"zip":"01234","total":1234.50,"day":"2026-01-31","paid":true}
+            {"id":9007199254740993,"zip":"=1+1","total":-3.00,"day":null,"paid":false}
+            """);
+    String export = consume("--csv-fields");
+    assertThat(export.replaceAll(topic + ",0,(\\d),[^,]+", "@$1"))
+        .isEqualTo(
+            "\ufeffid,zip,total,day,paid,_key,_topic,_partition,_offset,_timestamp,_other\r\n"
+                + "7,'01234,1234.50,2026-01-31,true,a,@0,\r\n"
+                + "'9007199254740993,'=1+1,-3.00,,false,b,@1,\r\n");
+
+    topic = newTopic();
+    produce("--input csv" + schema, export);
+    assertThat(consume()).isEqualTo(values);
+    assertThat(consume("--format", "%k")).isEqualTo("ab");
+  }
+
+  @Test
+  void protobufAndJsonSchemaTypeNestedColumns() throws IOException {
+    String table = "unit_price,to.city,to.zip,tags\n1.5,Oslo,150,\"[\"\"a\"\"]\"\n,,,[]\n";
+    String proto =
+        "\ufeffsyntax = 'proto3'; message M { message To { string city = 1; int32 zip = 2; }"
+            + " double unit_price = 1; To to = 2; repeated string tags = 3; }";
+    produce("--input csv --schema " + file(".proto", proto.getBytes(UTF_8)), table);
+    assertThat(consume())
+        .startsWith(
+            "{\"unitPrice\":1.5,\"to\":{\"city\":\"Oslo\",\"zip\":150},\"tags\":[\"a\"]}\n");
+
+    topic = newTopic();
+    String json =
+        """
+        {"type": "object", "properties": {"unit_price": {"type": "number"}, "tags": {"type": "array"},
+          "to": {"type": "object", "properties": {"city": {"type": "string"}, "zip": {"type": "integer"}}}}}\
+        """;
+    produce("--input csv --schema " + file(".json", json.getBytes(UTF_8)), table);
+    assertThat(consume())
+        .isEqualTo(
+            "{\"unit_price\":1.5,\"to\":{\"city\":\"Oslo\",\"zip\":150},\"tags\":[\"a\"]}\n"
+                + "{\"tags\":[]}\n");
+  }
+
+  @Test
+  void badRowIsReportedWithWhatWasSentAndTheRestCanFollow() throws IOException {
+    String schema = file(".avsc", ORDER.getBytes(UTF_8));
+    String table = "id,zip,total,day\n1,\"a\nb\",1,\n2,b,2,%s\n3,c,3,\n";
+    String bad = file(".csv", table.formatted("01/02/2024").getBytes(UTF_8));
+    assertThat(run("produce", topic, "-icsv", "--schema", schema, bad)).isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString())
+        .contains(
+            bad + ", line 4: ",
+            "$.day: a date such as \"2026-01-31\"",
+            "\n  2,b,2,01/02/2024\n",
+            "The record before it was sent, and none after it.",
+            "--start-line 4");
+    produce("-icsv --start-line 4 --schema " + schema, table.formatted("2024-02-01"));
+    assertThat(consume().lines())
+        .map(line -> line.substring(0, 7))
+        .containsExactly("{\"id\":1", "{\"id\":2", "{\"id\":3");
+  }
+
+  @Test
+  void malformedTablesAreRejectedAtTheirLine() throws IOException {
+    Map<String, String> errors =
+        Map.of(
+            "a,b\n1\n", "line 2: the row has only 1 of 2 columns",
+            "Report\na,b\n", "line 2: column 2 has no heading",
+            "a,b\n\n1,\"x\n", "line 3: a quoted field has no closing quote",
+            "a,a\n", "line 1: two columns are named 'a'",
+            "a,b;c\n", "choose with --delimiter",
+            "a,b\na,b\n", "line 2: the row repeats the headings",
+            "a,b\n1,größe\n", "it is not UTF-8 text");
+    for (var error : errors.entrySet()) {
+      String table = file(".csv", error.getKey().getBytes(ISO_8859_1));
+      assertThat(run("produce", topic, "-icsv", table)).isEqualTo(ExitCode.USAGE);
+      assertThat(err.toString()).contains(table, error.getValue());
+    }
+    assertThat(records()).isEmpty();
+    produce("-icsv --skip-lines 1 --columns x,y", "Report, 2026\nsep=|\n1,5|2\n");
+    assertThat(texts()).containsExactly("null={\"x\":\"1,5\",\"y\":\"2\"}");
+  }
+
+  @Test
+  void jsonMayBeIndentedOrAnArray() throws IOException {
+    produce(
+        "--input json",
+        "[\n {\"key\": \"a\",\n  \"value\": \"]}\\\"\"},{\"value\":1}\n]\n{\n\"value\":2}");
+    produce("--input documents --key-field o.id", "[{\"o\": {\"id\": \"x\"},\n \"n\": 1.50}]");
+    assertThat(texts())
+        .containsExactly("a=]}\"", "null=1", "null=2", "x={\"o\": {\"id\": \"x\"},\n \"n\": 1.50}");
+
+    assertThat(run("produce", topic, "-ijson", file(".json", "[{\"id\":1}]".getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("--input documents");
+  }
+
+  @Test
+  void blankLineIsSkippedWithSchemaAndIndentedJsonGetsAdvice() throws IOException {
+    String schema = file(".avsc", "\"int\"".getBytes(UTF_8));
+    produce("--schema " + schema, "1\n\n2\n");
+    assertThat(consume()).isEqualTo("1\n2\n");
+    assertThat(run("produce", topic, "--schema", schema, file(".json", "{\n}".getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("it ends before it is complete", "see --input");
+  }
+
+  @Test
+  void jsonOfKcatKeepsBinaryDataAndTombstones() throws IOException {
+    String start =
+        "{\"topic\":\"a\",\"partition\":0,\"offset\":0,\"tstype\":\"create\",\"ts\":5,\"broker\":1,";
+    produce(
+        "--input json",
+        (start
+                + "\"headers\":[\"h\",\"1\",\"h\",null],\"key\":\"\u00ff\\u0000\",\"payload\":null}\n"
+                + start
+                + "\"key\":null,\"payload\":\"\u00c3\u00a4\"}\n")
+            .getBytes(ISO_8859_1));
+    assertThat(exact()).containsExactly("5 ff00 null [h=31, h=null]", "5 null c3a4 []");
+  }
+
+  @Test
+  void downloadsOfWholeRecordsAreProducedAgainWithIdenticalBytes() throws Exception {
+    produce(
+        "-icsv --key-column id --key-serializer long --schema "
+            + file(".avsc", ORDER.getBytes(UTF_8)),
+        "id,zip,total,day\n1,a,2,\n");
+    try (var producer = node.bytesProducer(Map.of())) {
+      for (String data :
+          Arrays.asList(
+              null, "", "=1", "'=1", "'", "a\r\nb\r", "\"", "\0\0\0*", "\u00ff\u00fe", "a\0")) {
+        byte[] bytes = data == null ? null : data.getBytes(ISO_8859_1);
+        producer.send(
+            new ProducerRecord<>(
+                topic, 0, bytes, bytes, new RecordHeaders().add("h", bytes).add(data + "", null)));
+      }
+    }
+    List<String> original = exact();
+    String download = stream("&decode=true&stored=true");
+    assertThat(download).startsWith("\ufefftopic,");
+    String plain = consume("--csv");
+    assertThat(plain)
+        .startsWith(
+            "topic,partition,offset,timestamp,key,value,headers,key_format,value_format\r\n");
+
+    for (String export : List.of(download, consume("--csv", "--stored"))) {
+      topic = newTopic();
+      produce("--input csv", export);
+      assertThat(exact()).isEqualTo(original);
+    }
+    String edited = download.replace("2.00", "3.00");
+    assertThat(run("produce", topic, "-icsv", file(".csv", edited.getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 2: the row was edited");
+    assertThat(run("produce", topic, "-icsv", file(".csv", plain.getBytes(UTF_8))))
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(err.toString()).contains("line 2: the value is decoded", "--stored");
+  }
+
+  @Test
+  void downloadHasTheChosenFieldsOrAll() throws Exception {
+    produce("-k k", "{\"a\":{\"b\":\"@x\"},\"c\":1.50}\nplain\n");
+    String origin = "_key,_topic,_partition,_offset,_timestamp,_transaction";
+    assertThat(stream("&columns=a.b,c").replaceAll(topic + ",0,\\d,[^,]+", "@"))
+        .isEqualTo("\ufeffa.b,c," + origin + "\r\n'@x,1.50,k,@,\r\n,,k,@,\r\n");
+    assertThat(stream("&columns=*").replaceAll(topic + ",0,\\d,[^,]+", "@"))
+        .isEqualTo(
+            "\ufeffa,c,"
+                + origin
+                + ",_other\r\n\"{\"\"b\"\":\"\"@x\"\"}\",1.50,k,@,,\r\n,,k,@,,plain\r\n");
+  }
+
+  @Test
+  void fileThatIsNoSchemaOfItsTypeIsNotRegistered() throws IOException {
+    Map<String, String> errors =
+        Map.of(
+            file(
+                ".json", "{\"subject\":\"s\",\"id\":1,\"schema\":\"\\\"int\\\"\"}".getBytes(UTF_8)),
+            "jq -r .schema",
+            file(".json", ORDER.getBytes(UTF_8)),
+            "rename it to .avsc",
+            file(".avsc", "{\"doc\":\"größe\"}".getBytes(ISO_8859_1)),
+            "is not UTF-8 text",
+            file(".avsc", "{\"type\":\n\"int\",}".getBytes(UTF_8)),
+            "is not JSON: unexpected } at line 2",
+            file(".proto", "syntax = 'proto3'; import 'a.proto'; message M {}".getBytes(UTF_8)),
+            "--reference");
+    errors.forEach((schema, error) -> {
+      assertThat(run("schemas", "register", topic, schema)).isNotEqualTo(ExitCode.OK);
+      assertThat(err.toString()).contains(error).doesNotContain("validateNewSchemas", "Exception");
+    });
+    String umlaut = "{\"type\":\"record\",\"name\":\"Straße\",\"fields\":[]}";
+    assertThat(
+            run(
+                "schemas",
+                "register",
+                topic,
+                file(".AVSC", ("\ufeff" + umlaut).getBytes(UTF_16LE))))
+        .as("%s", err)
+        .isEqualTo(ExitCode.OK);
+  }
+
+  private static String newTopic() {
+    return "files-" + NAMES.incrementAndGet();
+  }
+
+  private static String file(String extension, byte[] content) throws IOException {
+    return Files.write(directory.resolve(NAMES.incrementAndGet() + extension), content).toString();
+  }
+
+  private void produce(String options, String content) throws IOException {
+    produce(options, content.getBytes(UTF_8));
+  }
+
+  private void produce(String options, byte[] content) throws IOException {
+    String command = "produce %s %s %s".formatted(topic, file(".in", content), options);
+    assertThat(run(command.split(" "))).as("%s", err).isEqualTo(ExitCode.OK);
+  }
+
+  private int run(String... arguments) {
+    err.getBuffer().setLength(0);
+    return Main.run(new StringWriter(), err, withBootstrap(arguments));
+  }
+
+  private static String[] withBootstrap(String... arguments) {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    all.addAll(List.of("--bootstrap", node.bootstrap()));
+    return all.toArray(String[]::new);
+  }
+
+  private String consume(String... options) {
+    List<String> arguments = new ArrayList<>(List.of(options));
+    arguments.add(topic);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    int exitCode =
+        new CommandLine(new ConsumeCommand(out))
+            .setErr(new PrintWriter(err))
+            .execute(withBootstrap(arguments.toArray(String[]::new)));
+    assertThat(exitCode).as("%s", err).isEqualTo(ExitCode.OK);
+    return out.toString(UTF_8);
+  }
+
+  private String stream(String query) throws Exception {
+    URI uri =
+        URI.create(
+            "%s/stream?from=earliest&follow=false&as=csv&topics=%s%s"
+                .formatted(node.http(), topic, query));
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
+          .body();
+    }
+  }
+
+  private List<ConsumerRecord<byte[], byte[]>> records() {
+    try (var consumer = node.bytesConsumer(Map.of("fetch.max.wait.ms", "10"))) {
+      TopicPartition partition = new TopicPartition(topic, 0);
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, 0);
+      long count = consumer.endOffsets(List.of(partition)).get(partition);
+      List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+      while (records.size() < count) {
+        consumer.poll(Duration.ofSeconds(1)).forEach(records::add);
+      }
+      return records;
+    }
+  }
+
+  private List<String> texts() {
+    return records().stream()
+        .map(each ->
+            (each.key() == null ? null : new String(each.key(), UTF_8))
+                + "="
+                + new String(each.value(), UTF_8))
+        .toList();
+  }
+
+  private List<String> exact() {
+    return records().stream()
+        .map(each ->
+            "%d %s %s %s"
+                .formatted(
+                    each.timestamp(),
+                    hex(each.key()),
+                    hex(each.value()),
+                    Arrays.stream(each.headers().toArray())
+                        .map(header -> header.key() + "=" + hex(header.value()))
+                        .toList()))
+        .toList();
+  }
+
+  private static String hex(byte[] bytes) {
+    return bytes == null ? null : HexFormat.of().formatHex(bytes);
+  }
+}
