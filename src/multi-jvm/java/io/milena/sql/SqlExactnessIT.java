@@ -9,6 +9,7 @@ import io.milena.node.Await;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests on default settings that a value arrives exactly, or its record is rejected visibly. */
 @Tag("sql")
@@ -59,6 +61,9 @@ class SqlExactnessIT {
           .field(
               "at",
               SchemaBuilder.int64().name("io.debezium.time.MicroTimestamp").optional().build())
+          .field(
+              "paid",
+              SchemaBuilder.string().name("io.debezium.time.ZonedTimestamp").optional().build())
           .build();
 
   private final String n = "X" + System.nanoTime();
@@ -115,6 +120,7 @@ class SqlExactnessIT {
                 .put("id", id)
                 .put("amount", new BigDecimal(amount))
                 .put("at", 1_769_853_600_123_456L)
+                .put("paid", "2026-01-31T1%d:00:00.000001+01:00".formatted(id))
                 .put(
                     "fx",
                     new Struct(NUMERIC)
@@ -226,6 +232,31 @@ class SqlExactnessIT {
         .contains("{id:1}", "10:00:00.123456");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"AVRO", "PROTOBUF", "JSON_SR"})
+  void aTimestampWithATimeZoneKeepsItsType(String format) throws Exception {
+    captureChanges();
+    client.execute(
+        """
+        CREATE TABLE ${n}_R WITH (VALUE_FORMAT = '%s') AS
+        SELECT paid, MAX(TIMESTAMPADD(HOURS, 1, paid)) AS due, MAX(at) AS at, MIN(COALESCE(paid, at)) AS either
+        FROM ${n} WHERE paid < at AND UNIX_TIMESTAMP(paid) > 0 AND paid > '2026-01-31T09:00' GROUP BY paid\
+        """
+            .formatted(format));
+
+    assertThat(rows(client, "SELECT paid, due FROM ${n}_R"))
+        .containsExactly("[\"2026-01-31T10:00:00.000001\",\"2026-01-31T11:00:00.000001\"]");
+    assertThat(client.execute("DESCRIBE ${n}_R").findValuesAsText("sqlType"))
+        .containsExactly("TIMESTAMPTZ", "TIMESTAMPTZ", "TIMESTAMP", "TIMESTAMPTZ");
+    for (String part : List.of("key", "value")) {
+      URI schema =
+          URI.create("%s/subjects/%s_R-%s/versions/latest".formatted(server.nodeUrl(), n, part));
+      assertThat(schema.toURL().openStream())
+          .asString(UTF_8)
+          .contains("io.debezium.time.ZonedTimestamp");
+    }
+  }
+
   @Test
   void aFractionInAnIntegerColumnFailsAQueryUnlessItsUserSkipsIt() throws Exception {
     produce("{'v':1.9}", "{'v':2.9}", "{'v':4}");
@@ -313,11 +344,86 @@ class SqlExactnessIT {
     assertThat(rows(client, query)).containsExactlyInAnyOrder(expected);
     assertThat(rows(client, query + " EMIT CHANGES LIMIT 2")).containsExactly(expected);
     assertThat(rows(client, "SELECT * FROM ${n}_R")).containsExactly(expected[0]);
-    assertThat(server.consume(n + "_R-sql-dead-letters"))
+    assertThat(deadLetters("_R"))
         .singleElement()
-        .extracting(ConsumerRecord::value)
         .asString()
-        .contains("\"G\":null");
+        .startsWith("{'G':null} {'G':null,'TS':'1970-01-01T00:00:01.000'")
+        .contains("the column `G` of the table's primary key is NULL", "GROUP BY COALESCE");
+    awaitCounter("_R", "skippedRecords", 1);
+    client.execute(
+        "CREATE TABLE ${n}_ALL AS SELECT COALESCE(g, '') AS g, COUNT(*) FROM ${n}_D GROUP BY"
+            + " COALESCE(g, '')");
+    assertThat(rows(client, "SELECT * FROM ${n}_ALL")).containsExactly("[\"a\",1]", "[\"\",1]");
+  }
+
+  /** Returns the key, the value and the reason of each dead letter of a topic. */
+  private List<String> deadLetters(String suffix) {
+    return server.consume(n + suffix + "-sql-dead-letters").stream()
+        .map(letter ->
+            String.join(
+                    " ",
+                    letter.key(),
+                    letter.value(),
+                    new String(
+                        letter.headers().lastHeader("__streams.errors.message").value(), UTF_8))
+                .replace('"', '\''))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "GROUP BY g",
+        "GROUP BY g, v",
+        "WINDOW TUMBLING (SIZE 1 DAY) GROUP BY g",
+        "WINDOW SESSION (1 DAY) GROUP BY g"
+      })
+  void theGroupNullIsADeadLetterWithEveryKindOfKey(String grouping) throws Exception {
+    produce("{'v':1}");
+    declare("STREAM", "g STRING, v INT");
+    client.properties().put("cache.max.bytes.buffering", "1");
+    client.execute(
+        "CREATE TABLE ${n}_R WITH (VALUE_FORMAT = 'AVRO') AS SELECT g, COUNT(*) AS c FROM ${n}_D "
+            + grouping);
+
+    awaitCounter("_R", "skippedRecords", 1);
+    assertThat(deadLetters("_R"))
+        .singleElement()
+        .asString()
+        .startsWith("{'G':null")
+        .contains("'C':1", "COALESCE");
+  }
+
+  @Test
+  void theDeadLetterOfAGroupHasItsKeyAndNamesTheExpression() throws Exception {
+    produce("{'g':'a','v':6,'w':0}", "{'g':'b','v':0,'w':3}");
+    declare("STREAM", "g STRING, v INT, w INT");
+    client.execute(
+        """
+        CREATE TABLE ${n}_R AS SELECT g, SUM(v) / SUM(w) AS q FROM ${n}_D GROUP BY g HAVING 1 / MAX(v) >= 0\
+        """);
+
+    awaitCounter("_R", "skippedRecords", 2);
+    assertThat(deadLetters("_R"))
+        .containsExactly(
+            "{'G':'a'} {'SUM(V)':6,'SUM(W)':0} the expression SUM(V) / SUM(W) of the column `Q` has"
+                + " failed: / by zero",
+            "{'G':'b'} {'MAX(V)':0} the expression (1 / MAX(V)) >= 0 has failed: / by zero");
+  }
+
+  @Test
+  void theDeadLetterOfAJoinOfTablesHasItsKey() throws Exception {
+    capture(7, "0.00", "1");
+    client.execute(
+        "CREATE TABLE ${n}_R AS SELECT a.id, a.fx / b.amount AS q FROM ${n} a JOIN ${n} b ON a.id ="
+            + " b.id");
+
+    awaitCounter("_R", "skippedRecords", 1);
+    assertThat(deadLetters("_R"))
+        .singleElement()
+        .asString()
+        .contains(
+            "':7} {'A.FX':1,'B.AMOUNT':0.00} the expression A.FX / B.AMOUNT of the column `Q`");
   }
 
   @Test
@@ -349,6 +455,11 @@ class SqlExactnessIT {
     capture(1, "1.00", "1");
     awaitRows("SELECT c, s FROM ${n}_R", "[2,12]");
     awaitCounter("_R", "skippedRecords", 1);
+    assertThat(deadLetters("_R"))
+        .singleElement()
+        .asString()
+        .startsWith(
+            "{'id':1} {'amount':0.00} the expression CAST(10 / AMOUNT AS INTEGER) has failed");
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.milena.sql.flink;
 
 import static java.util.Objects.requireNonNull;
 
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.bridge.Rejections;
@@ -46,6 +47,7 @@ public final class JobContext implements Rejections {
   private static final Map<String, JobContext> RUNNING = new ConcurrentHashMap<>();
 
   private final String id = UUID.randomUUID().toString();
+  private final String name;
   private final Translation translation;
   private final Cluster cluster;
   private final TableCache tables;
@@ -63,14 +65,17 @@ public final class JobContext implements Rejections {
   /**
    * Creates the context of a job that has the permissions of {@code cluster}.
    *
+   * @param name the ID of a persistent query, or the kind of another one, for its client IDs
    * @param writers the queries that lookups wait for, or null if they do not wait
    */
   public JobContext(
+      String name,
       Translation translation,
       Cluster cluster,
       TableCache tables,
       Tolerance tolerance,
       @Nullable TableWriters writers) {
+    this.name = name;
     this.translation = translation;
     this.cluster = cluster;
     this.tables = tables;
@@ -101,6 +106,10 @@ public final class JobContext implements Rejections {
     return id;
   }
 
+  String name() {
+    return name;
+  }
+
   /** Returns the threads that have used this context, which include the sources and the sink. */
   public Set<Long> threadIds() {
     return threadIds;
@@ -125,7 +134,7 @@ public final class JobContext implements Rejections {
   }
 
   @Override
-  public void onError(Throwable error, SqlType.Struct type, List<?> values) {
+  public void onError(Throwable error, String expression, ComputedRow row) {
     counters.onError(error);
     if (makesErrorsNull()) {
       return;
@@ -133,21 +142,24 @@ public final class JobContext implements Rejections {
     if (translation.mode() == Mode.ONE_SHOT) {
       throw new StatementException(counters.failure().orElseThrow());
     }
-    reject("an expression has failed: " + StatementException.describe(error), type, values);
+    reject(expression + " has failed: " + StatementException.describe(error), row);
   }
 
-  /** Rejects the row that the calling task is processing. The values replace an unknown record. */
-  void reject(String reason, SqlType.Struct type, List<?> values) {
+  /**
+   * Rejects the row that the calling task is processing. It is reported as its record, if that is
+   * known.
+   */
+  void reject(String reason, ComputedRow computed) {
     CurrentRow row = CurrentRow.get();
     if (row.reject()) {
       ConsumerRecord<byte[], byte[]> record = row.record();
-      skipped.add(record == null ? asRecord(type, values) : record, reason);
+      skipped.add(record == null ? asRecord(computed) : record, reason);
     }
   }
 
   @Override
-  public void onExpired(SqlType.Struct type, List<?> values) {
-    late.add(asRecord(type, values), "its window was closed while its partition was idle");
+  public void onExpired(ComputedRow row) {
+    late.add(asRecord(row), "its window was closed while its partition was idle");
   }
 
   @Override
@@ -156,7 +168,7 @@ public final class JobContext implements Rejections {
   }
 
   /** Returns a computed row as a JSON record of the query's sink, or else of its first source. */
-  ConsumerRecord<byte[], byte[]> asRecord(SqlType.Struct type, List<?> values) {
+  ConsumerRecord<byte[], byte[]> asRecord(ComputedRow row) {
     Translation.Sink sink = translation.sink();
     Definition definition =
         sink == null ? translation.scans().getFirst().definition() : sink.definition();
@@ -164,8 +176,12 @@ public final class JobContext implements Rejections {
         definition.topic(),
         -1,
         -1,
-        null,
-        Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT))));
+        row.key().isEmpty() ? null : json(row.key(), row.keyType()),
+        json(row.values(), row.type()));
+  }
+
+  private static byte[] json(List<?> values, SqlType.Struct type) {
+    return Utils.utf8(JsonValues.toText(JsonValues.toJson(values, type, JsonStyle.RESULT)));
   }
 
   /** Notes that the sink has written a row. */

@@ -3,14 +3,15 @@ package io.milena.sql.flink;
 import static java.util.Objects.requireNonNull;
 
 import io.milena.schema.payload.InvalidPayloadException;
+import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.format.RowCodec;
-import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.TopicLimits;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.SqlType;
 import io.milena.sql.plan.ChangeTime;
 import io.milena.sql.plan.Scan;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -40,7 +41,7 @@ final class TopicSink {
 
   static Sink<RowData> of(
       Definition definition, ChangeTime changeTime, JobContext job, RunSettings runSettings) {
-    Properties producer = Cluster.producerProperties(job.cluster().settings());
+    Properties producer = job.cluster().producerProperties(job.name());
     producer.put("register.producer.metrics", "false");
     int sizeMax = TopicLimits.of(job.cluster(), definition.topic()).sizeMax();
     producer.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(Math.min(BATCH_SIZE, sizeMax)));
@@ -60,6 +61,7 @@ final class TopicSink {
     return new CheckedKafkaSink(
         job.id(),
         runSettings.run().path().toAbsolutePath().toString(),
+        transactions.idPrefix(),
         new QuietlyClosingSink(
             sink.setKafkaProducerConfig(producer)
                 .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
@@ -137,13 +139,19 @@ final class TopicSink {
     }
 
     private void skip(List<@Nullable Object> values, String reason) {
-      SqlType.Struct type =
-          new SqlType.Struct(
-              definition.writtenColumns().stream()
-                  .map(column -> new SqlType.Field(column.name(), column.type()))
-                  .toList());
+      List<SqlType.Field> fields =
+          definition.writtenColumns().stream()
+              .map(column -> new SqlType.Field(column.name(), column.type()))
+              .toList();
+      int[] key = RowCodec.identityIndexes(definition);
+      ComputedRow row =
+          new ComputedRow(
+              new SqlType.Struct(Arrays.stream(key).mapToObj(fields::get).toList()),
+              RowCodec.select(values, key),
+              new SqlType.Struct(fields),
+              values);
       JobContext context = requireNonNull(job);
-      context.skipped().add(context.asRecord(type, values), reason);
+      context.skipped().add(context.asRecord(row), reason);
     }
 
     private ProducerRecord<byte[], byte[]> checked(ProducerRecord<byte[], byte[]> record) {
