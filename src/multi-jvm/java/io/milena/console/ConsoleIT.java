@@ -224,9 +224,17 @@ class ConsoleIT {
     visitor.enter();
     visitor.sees("3 records shown, searched all 82");
     visitor.press("Download CSV");
-    assertThat(visitor.downloaded("orders.csv")).hasSize(4).first().asString().startsWith("\ufefftopic,");
+    assertThat(visitor.downloaded("orders.csv"))
+        .hasSize(4)
+        .first()
+        .asString()
+        .startsWith("\ufefftopic,");
     visitor.press("Download table");
-    assertThat(visitor.downloaded("orders-table.csv")).hasSize(4).first().asString().contains("customer,", ",_key,");
+    assertThat(visitor.downloaded("orders-table.csv"))
+        .hasSize(4)
+        .first()
+        .asString()
+        .contains("customer,", ",_key,");
     visitor.press("Download JSON");
     assertThat(visitor.downloaded("orders.ndjson"))
         .hasSize(3)
@@ -588,6 +596,9 @@ class ConsoleIT {
     producer.send(new ProducerRecord<>("events", 0, noonMs - 1, null, "early")).get();
     producer.send(new ProducerRecord<>("events", 0, noonMs, null, "noon")).get();
     visitor.open("/topics/events/records", "Europe/Berlin", "2026-07-01 14:00:00.000 +02:00");
+    visitor.type("From offset or time", "2026-07-02 9:30");
+    visitor.enter();
+    visitor.sees("No record");
     for (String typed : List.of("2026-07-01 14:00:00.000 +02:00", "2026-07-01 14:00")) {
       visitor.open("/topics/events/records", "2 records shown");
       visitor.type("From offset or time", typed);

@@ -1,8 +1,8 @@
 package io.milena.schema.type;
 
-import io.milena.common.notation.StrictJson;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.milena.common.notation.StrictJson;
 
 /** Thrown when a schema is malformed or has an unresolved reference. */
 public final class InvalidSchemaException extends Exception {

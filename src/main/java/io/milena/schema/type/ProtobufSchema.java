@@ -45,7 +45,9 @@ public record ProtobufSchema(
   static final int NUMBER_MAX = (1 << 29) - 1;
 
   /** The error that follows the name of an import without a reference. */
-  public static final String MISSING_IMPORT = " is imported, but not among the references: register it, and name it with --reference or in \"references\"";
+  public static final String MISSING_IMPORT =
+      " is imported, but not among the references: register it, and name it with --reference or in"
+          + " \"references\"";
 
   /** Limits memory use: a package name is written once, but stored once for each type. */
   private static final int FULL_NAME_MAX = 500;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
+import io.milena.common.notation.Utf8;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -56,7 +57,7 @@ final class EntityText {
         };
     return lines.stream()
         .flatMap(line -> Stream.of(line.split("\n", -1)))
-        .map(Table::printable)
+        .map(Utf8::printable)
         .toList();
   }
 

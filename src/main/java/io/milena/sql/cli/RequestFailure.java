@@ -2,6 +2,7 @@ package io.milena.sql.cli;
 
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
+import io.milena.common.notation.Utf8;
 import io.milena.sql.client.SqlClient;
 import java.io.IOException;
 
@@ -13,7 +14,7 @@ final class RequestFailure {
   /** Returns the failure of a command whose statement was rejected or whose connection failed. */
   static CliException of(Exception failure) {
     // The message can quote the content of a record.
-    String message = RowPrinter.printableLines(String.valueOf(failure.getMessage()));
+    String message = Utf8.printableLines(String.valueOf(failure.getMessage()));
     return failure instanceof IOException
         ? new CliException(
             ExitCode.UNREACHABLE,

@@ -1,11 +1,10 @@
 package io.milena.sql.cli;
 
-import static java.util.stream.Collectors.joining;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
+import io.milena.common.notation.Utf8;
 import io.milena.sql.format.JsonValues;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +30,7 @@ final class RowPrinter {
 
   RowPrinter(List<String> names, boolean isStreamed, Output output) {
     // The names of inferred columns come from records.
-    this.names = output.isJson() ? names : names.stream().map(Table::printable).toList();
+    this.names = output.isJson() ? names : names.stream().map(Utf8::printable).toList();
     this.isStreamed = isStreamed;
     this.output = output;
     this.widths =
@@ -69,12 +68,7 @@ final class RowPrinter {
   }
 
   private static String text(JsonNode value) {
-    return Table.printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
-  }
-
-  /** Escapes control characters other than line feeds. */
-  static String printableLines(String text) {
-    return Stream.of(text.split("\n", -1)).map(Table::printable).collect(joining("\n"));
+    return Utf8.printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
   }
 
   private void printStreamed(List<String> cells) {

@@ -1,23 +1,25 @@
 package io.milena.sql.cli;
 
+import static java.util.Objects.requireNonNull;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.cli.CliException;
-import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.cli.Table;
+import io.milena.common.files.TextFile;
+import io.milena.common.notation.Utf8;
 import io.milena.sql.client.SqlClient;
 import io.milena.sql.model.SqlException;
 import io.milena.sql.syntax.Parser;
 import io.milena.sql.syntax.Script;
 import io.milena.sql.syntax.Statement;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends statements to a server one at a time, keeps the session's state, and prints the results.
@@ -30,9 +32,14 @@ final class ScriptRunner {
   private static final int SCRIPT_DEPTH_MAX = 16;
 
   private final Output output;
+  private final @Nullable CsvPrinter csv;
   private SqlClient client;
 
-  ScriptRunner(SqlClient client, Output output) {
+  /**
+   * @param csv prints the rows of queries, or null for tables or JSON
+   */
+  ScriptRunner(SqlClient client, Output output, @Nullable CsvPrinter csv) {
+    this.csv = csv;
     this.client = client;
     this.output = output;
   }
@@ -56,9 +63,7 @@ final class ScriptRunner {
    */
   static String read(Path file) {
     try {
-      return Files.readString(file);
-    } catch (CharacterCodingException _) {
-      throw new CliException(ExitCode.FAILURE, "cannot read " + file + ": it is not UTF-8 text");
+      return TextFile.read(file);
     } catch (IOException failure) {
       throw Failures.failed("read " + file, failure);
     }
@@ -125,24 +130,31 @@ final class ScriptRunner {
   private void print(JsonNode results) {
     for (JsonNode result : results) {
       (output.isJson() ? List.of(result.toString()) : EntityText.lines(result))
-          .forEach(output::line);
+          .forEach(csv == null ? output::line : output::note);
     }
   }
 
   private void query(String text) throws IOException {
     try (SqlClient.Result result = client.query(text)) {
-      RowPrinter printer = new RowPrinter(result.columnNames(), result.isUnbounded(), output);
+      RowPrinter printer =
+          csv == null ? new RowPrinter(result.columnNames(), result.isUnbounded(), output) : null;
+      Consumer<JsonNode> rows =
+          printer == null
+              ? requireNonNull(csv).begin(result.columnNames(), result.isUnbounded())
+              : printer::add;
       try {
         for (JsonNode message;
             !isCanceled() && !output.isClosed() && (message = result.next()) != null; ) {
           if (message.has("row")) {
-            printer.add(message.path("row"));
+            rows.accept(message.path("row"));
           } else if (message.has("warning")) {
-            output.warning(Table.printable(message.path("warning").asText()));
+            output.warning(Utf8.printable(message.path("warning").asText()));
           }
         }
       } finally {
-        printer.finish();
+        if (printer != null) {
+          printer.finish();
+        }
       }
     } catch (IOException failure) {
       if (!isCanceled()) { // An interrupt closes the connection, which stops the query.

@@ -1,10 +1,9 @@
 package io.milena.sql.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.common.files.TextFile;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,6 +32,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "  bin/milena sql",
       "  bin/milena sql 'SELECT customer, SUM(amount) FROM orders GROUP BY customer'",
+      "  bin/milena sql --csv 'SELECT * FROM orders' > orders.csv",
       "  bin/milena sql --file report.sql --output json"
     })
 public final class SqlCommand implements Callable<Integer> {
@@ -55,6 +55,9 @@ public final class SqlCommand implements Callable<Integer> {
       description = "Run the statements in this file and exit.")
   private @Nullable Path file;
 
+  @Option(names = "--csv", description = "Print the rows of queries as CSV for a spreadsheet.")
+  private boolean isCsv;
+
   @Mixin private ClientOptions options = new ClientOptions();
   @Mixin private Output output = new Output();
 
@@ -64,6 +67,9 @@ public final class SqlCommand implements Callable<Integer> {
     if (Stream.of(argument, statements, file).filter(Objects::nonNull).count() > 1) {
       throw CliException.usage("specify only one of SQL, --execute and --file");
     }
+    if (isCsv && output.isJson()) {
+      throw CliException.usage("--csv cannot be combined with --output json");
+    }
     // No statement is a single word, so a mistyped subcommand does not start a server.
     if (argument != null && argument.matches("[\\w./-]*")) {
       throw CliException.usage(
@@ -72,12 +78,13 @@ public final class SqlCommand implements Callable<Integer> {
     }
     String inline = argument == null ? statements : argument;
     String script = file == null ? inline : ScriptRunner.read(file);
-    ScriptRunner runner = new ScriptRunner(options.connect(output), output);
+    ScriptRunner runner =
+        new ScriptRunner(options.connect(output), output, isCsv ? new CsvPrinter(output) : null);
     Console console = System.console();
     if (script == null && console != null && console.isTerminal()) {
       new Prompt(runner, options, output).run();
     } else {
-      runner.run(script == null ? new String(System.in.readAllBytes(), UTF_8) : script);
+      runner.run(script == null ? TextFile.read(System.in, "standard input") : script);
     }
     return ExitCode.OK;
   }

@@ -1,13 +1,16 @@
 package io.milena.sql.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.joining;
 
+import io.milena.common.notation.Csv;
+import io.milena.common.notation.InputException;
 import io.milena.schema.data.InvalidValue;
 import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.SqlType;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.header.Header;
@@ -16,14 +19,12 @@ import org.jspecify.annotations.Nullable;
 /** The format DELIMITED: one line of CSV, quoted as in RFC 4180. An empty field is null. */
 record DelimitedCodec(List<Column> columns, char delimiter) implements FieldsCodec {
 
-  private static final char QUOTE = '"';
-
   static DelimitedCodec of(List<Column> columns, String delimiter) {
     if (!columns.stream().allMatch(column -> column.type().components().isEmpty())) {
       throw new InvalidPayloadException("the format DELIMITED cannot hold arrays, maps or structs");
     }
     String character = Map.of("SPACE", " ", "TAB", "\t").getOrDefault(delimiter, delimiter);
-    if (character.length() != 1 || character.charAt(0) == QUOTE) {
+    if (character.length() != 1 || "\"\r\n".contains(character)) {
       throw new InvalidPayloadException("a delimiter must be one character, SPACE or TAB");
     }
     return new DelimitedCodec(columns, character.charAt(0));
@@ -31,7 +32,7 @@ record DelimitedCodec(List<Column> columns, char delimiter) implements FieldsCod
 
   @Override
   public List<?> decode(byte[] data, Header[] headers) {
-    List<@Nullable String> fields = split(withoutLineEnd(PrimitiveCodec.text(data)));
+    List<@Nullable String> fields = split(PrimitiveCodec.text(data));
     if (fields.size() != columns.size()) {
       throw new InvalidPayloadException(
           "it has %d fields instead of %d".formatted(fields.size(), columns.size()));
@@ -41,13 +42,6 @@ record DelimitedCodec(List<Column> columns, char delimiter) implements FieldsCod
       values.add(parse(fields.get(i), columns.get(i)));
     }
     return values;
-  }
-
-  private static String withoutLineEnd(String line) {
-    int end =
-        line.length()
-            - (line.endsWith("\r\n") ? 2 : line.endsWith("\r") || line.endsWith("\n") ? 1 : 0);
-    return line.substring(0, end);
   }
 
   /** White space is significant only in a STRING. */
@@ -63,45 +57,25 @@ record DelimitedCodec(List<Column> columns, char delimiter) implements FieldsCod
   }
 
   private List<@Nullable String> split(String line) {
-    List<@Nullable String> fields = new ArrayList<>();
-    int start = 0;
-    boolean isQuoted = false;
-    for (int i = 0; i < line.length(); i++) {
-      if (line.charAt(i) == QUOTE && line.charAt(start) == QUOTE) {
-        isQuoted = !isQuoted;
-      } else if (line.charAt(i) == delimiter && !isQuoted) {
-        fields.add(unquote(line.substring(start, i)));
-        start = i + 1;
+    try {
+      Csv.Rows rows = new Csv.Rows(line, delimiter);
+      List<@Nullable String> fields = rows.next();
+      if (fields != null && rows.next() != null) {
+        throw new InvalidPayloadException("it has a line break outside of quotes");
       }
+      return fields == null ? Collections.singletonList(null) : fields;
+    } catch (InputException | IOException malformed) {
+      throw new InvalidPayloadException(String.valueOf(malformed.getMessage()));
     }
-    if (isQuoted) {
-      throw new InvalidPayloadException("a quoted field has no closing quote");
-    }
-    fields.add(unquote(line.substring(start)));
-    return fields;
-  }
-
-  private static @Nullable String unquote(String field) {
-    if (field.isEmpty()) {
-      return null;
-    }
-    return field.charAt(0) == QUOTE && field.endsWith("\"")
-        ? field.substring(1, field.length() - 1).replace("\"\"", "\"")
-        : field;
   }
 
   @Override
   public byte[] encode(List<?> values) {
-    return values.stream()
-        .map(value -> value == null ? "" : quote(Scalars.toText(value, JsonStyle.RECORD)))
-        .collect(joining(String.valueOf(delimiter)))
-        .getBytes(UTF_8);
-  }
-
-  private String quote(String field) {
-    return field.isEmpty()
-            || field.chars().anyMatch(c -> c == delimiter || c == QUOTE || c == '\n' || c == '\r')
-        ? QUOTE + field.replace("\"", "\"\"") + QUOTE
-        : field;
+    List<@Nullable String> fields = new ArrayList<>(values.size());
+    for (Object value : values) {
+      fields.add(value == null ? null : Scalars.toText(value, JsonStyle.RECORD));
+    }
+    String row = Csv.row(fields, delimiter, "");
+    return row.substring(0, row.length() - "\r\n".length()).getBytes(UTF_8);
   }
 }
