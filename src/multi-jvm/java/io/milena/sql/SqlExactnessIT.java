@@ -496,7 +496,8 @@ class SqlExactnessIT {
         INSERT INTO ${n}_S (ROWTIME, id) VALUES (20, 'b'), (30, 'b')\
         """);
 
-    assertThat(rows(client, "SELECT s.ROWTIME, t.v FROM ${n}_S s LEFT JOIN ${n}_T t ON s.id = t.id"))
+    assertThat(
+            rows(client, "SELECT s.ROWTIME, t.v FROM ${n}_S s LEFT JOIN ${n}_T t ON s.id = t.id"))
         .containsExactly("[20,null]", "[30,2]");
   }
 

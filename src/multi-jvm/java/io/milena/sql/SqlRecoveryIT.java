@@ -286,6 +286,15 @@ class SqlRecoveryIT {
         .findAny();
   }
 
+  private static Optional<String> openTransactionalId(Admin admin, TopicPartition partition)
+      throws Exception {
+    long producerId = openTransaction(admin, partition).map(ProducerState::producerId).orElse(-1L);
+    return admin.listTransactions().all().get().stream()
+        .filter(each -> each.producerId() == producerId)
+        .map(TransactionListing::transactionalId)
+        .findAny();
+  }
+
   /**
    * A job that is killed during a checkpoint can leave a transaction open under an ID that the
    * previous checkpoint has committed. This test opens that transaction in the job's place.
@@ -296,22 +305,30 @@ class SqlRecoveryIT {
     client.execute(
         """
         CREATE STREAM in_reused (v INT) WITH (KAFKA_TOPIC = 'in_reused', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
-        SET 'commit.interval.ms' = '99999999';
+        SET 'commit.interval.ms' = '3000';
         CREATE STREAM reused AS SELECT * FROM in_reused\
         """);
     TopicPartition sink = new TopicPartition("REUSED", 0);
     String query = server.query("REUSED").path("id").asText();
-    server.produce("in_reused", null, "{\"v\":1}");
+    AtomicInteger sent = new AtomicInteger();
     try (Admin admin = server.admin()) {
-      Await.until(() -> openTransaction(admin, sink).isPresent(), "the row is written");
-      long producerId = openTransaction(admin, sink).orElseThrow().producerId();
-      client.execute("PAUSE " + query);
+      // An idle job uses only its first ID, and so would abort a transaction that has that one.
       String id =
-          admin.listTransactions().all().get().stream()
-              .filter(each -> each.producerId() == producerId)
-              .findAny()
-              .orElseThrow()
-              .transactionalId();
+          Await.await("the job writes with its second ID")
+              .atMost(RECOVERY_TIMEOUT)
+              .pollInterval(Duration.ofMillis(500))
+              .until(
+                  () -> {
+                    Optional<String> open =
+                        openTransactionalId(admin, sink).filter(each -> each.endsWith("-1"));
+                    if (open.isEmpty()) {
+                      server.produce("in_reused", null, "{\"v\":" + sent.incrementAndGet() + "}");
+                    }
+                    return open;
+                  },
+                  Optional::isPresent)
+              .orElseThrow();
+      client.execute("PAUSE " + query);
       KafkaProducer<String, String> killed =
           new KafkaProducer<>(
               Map.of(
@@ -326,7 +343,7 @@ class SqlRecoveryIT {
       try {
         killed.initTransactions();
         killed.beginTransaction();
-        killed.send(new ProducerRecord<>("REUSED", "{\"V\":99}")).get();
+        killed.send(new ProducerRecord<>("REUSED", "{\"V\":0}")).get();
       } finally {
         killed.close(Duration.ZERO);
       }
@@ -335,7 +352,8 @@ class SqlRecoveryIT {
 
       Await.until(() -> openTransaction(admin, sink).isEmpty(), "the transaction is aborted");
     }
-    assertThat(numbers("REUSED")).containsExactly(1);
+    awaitNumber(sent.get(), "REUSED");
+    assertThat(numbers("REUSED")).isEqualTo(numbers("in_reused"));
     assertThat(server.query("REUSED").path("queryErrors")).isEmpty();
   }
 

@@ -72,14 +72,14 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                 "Its result is not updated, and retention can delete the records that it has not"
                     + " read.",
                 "Run `RESUME %s` in `bin/milena sql`.".formatted(query.id())));
-      } else if (query.delayMs() instanceof Long delayMs && delayMs > DELAY_MAX.toMillis()) {
+      } else if (query.delayMs() != null && query.delayMs() > DELAY_MAX.toMillis()) {
         findings.add(
             finding(
                 Finding.Severity.WARNING,
                 query,
                 "is behind",
                 "Its result lacks the records of the last %s."
-                    .formatted(Finding.count(Duration.ofMillis(delayMs).toMinutes(), "minute")),
+                    .formatted(Finding.count(Duration.ofMillis(query.delayMs()).toMinutes(), "minute")),
                 "`SHOW QUERIES` in `bin/milena sql` shows whether it is catching up."));
       }
       if (query.hasOldRules()) {

@@ -66,7 +66,7 @@ final class Origins {
             : found.stream().map(this::describe).collect(joining(" or ")),
         struct(
             term.inputs(),
-            slot -> inputs.get(slot) instanceof Expression input ? text(input) : slot.name()),
+            slot -> inputs.containsKey(slot) ? text(inputs.get(slot)) : slot.name()),
         struct(key, Slot::name));
   }
 
