@@ -35,6 +35,7 @@
     <mima.version>2.4.48</mima.version>
     <commons.compress.version>1.28.0</commons.compress.version>
     <commons.io.version>2.22.0</commons.io.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <!-- Maven Resolver and the general-purpose libraries that it needs. They are kept off a worker's class path, where plugins would see them. -->
     <resolver.groups>eu.maveniverse.maven.mima,org.apache.maven.resolver,org.apache.httpcomponents,org.apache.commons,commons-codec,org.slf4j</resolver.groups>
     <!-- The SQL server runs with the libraries in src/main/resources/io/milena/sql/cli/libraries.txt, which must have these versions. -->
@@ -450,6 +451,11 @@
       <groupId>commons-io</groupId>
       <artifactId>commons-io</artifactId>
       <version>${commons.io.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>de.siegmar</groupId>
+      <artifactId>fastcsv</artifactId>
+      <version>${fastcsv.version}</version>
     </dependency>
     <!-- Matches regular expressions from clients in guaranteed linear time. -->
     <dependency>
@@ -876,6 +882,8 @@
         <configuration>
           <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Secured nodes would otherwise write their keys to the user's home directory. -->
+          <environmentVariables><XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME></environmentVariables>
           <!-- Akka's TCK brings in JUnit 4, whose engine would take any class with a method suite() for a test. -->
           <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
@@ -924,7 +932,10 @@
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <!-- The nodes that tests start with bin/milena share this machine. -->
-          <environmentVariables><MILENA_HEAP>512m</MILENA_HEAP></environmentVariables>
+          <environmentVariables>
+            <MILENA_HEAP>512m</MILENA_HEAP>
+            <XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME>
+          </environmentVariables>
           <properties>
             <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
             <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
@@ -1199,8 +1210,11 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn clean compile -Panalysis: runs Error Prone and NullAway, which take longer than the compiler itself. CI does this first. -->
+      <!-- .ci/lint uses this profile. Error Prone and NullAway take longer than the compiler itself. -->
       <id>analysis</id>
+      <properties>
+        <errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:ThreadPriorityCheck:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AssignmentExpression:OFF</errorprone>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -1216,17 +1230,8 @@
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:ThreadPriorityCheck:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AssignmentExpression:OFF</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                    <arg>${errorprone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                    <arg>-J-XX:VMOptionsFile=${project.basedir}/.ci/errorprone.options</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>
@@ -1238,6 +1243,33 @@
                       <groupId>com.uber.nullaway</groupId>
                       <artifactId>nullaway</artifactId>
                       <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Compiles the tests that .ci/lint has copied once more, against the classes of all tests. -->
+                <id>new-tests</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>testCompile</goal></goals>
+                <configuration>
+                  <compileSourceRoots><root>${project.build.directory}/lint/sources</root></compileSourceRoots>
+                  <outputDirectory>${project.build.directory}/lint/classes</outputDirectory>
+                  <compilerArgs>
+                    <arg>-Werror</arg>
+                    <arg>-J-XX:+UseParallelGC</arg>
+                    <arg>-J-XX:TieredStopAtLevel=1</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>${errorprone}</arg>
+                    <arg>-J-XX:VMOptionsFile=${project.basedir}/.ci/errorprone.options</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
                     </path>
                   </annotationProcessorPaths>
                 </configuration>

@@ -6,7 +6,7 @@ import io.milena.apply.plan.Declared;
 import io.milena.apply.plan.Kind;
 import io.milena.cli.CliException;
 import io.milena.cli.ConfigOperations;
-import io.milena.cli.schemas.SchemaOptions;
+import io.milena.cli.schemas.SchemaFile;
 import io.milena.metadata.config.ConfigDefinitions;
 import io.milena.metadata.image.security.Acl;
 import io.milena.schema.CompatibilityLevel;
@@ -186,7 +186,7 @@ final class DeclarationReader {
         listed == null
             ? List.of()
             : listed.entries().values().stream().map(each -> reference(subject, each)).toList();
-    SchemaContent content = name.checked(() -> SchemaOptions.read(file, references));
+    SchemaContent content = name.checked(() -> SchemaFile.read(file, references));
     if (content.text().isBlank()) {
       throw name.error(file + " is empty: add the schema");
     }

@@ -1,7 +1,7 @@
 package io.milena.apply;
 
 import io.milena.apply.plan.Declared;
-import io.milena.cli.schemas.SchemaOptions;
+import io.milena.cli.schemas.SchemaFile;
 import io.milena.common.notation.DurationText;
 import io.milena.metadata.image.security.Acl;
 import io.milena.schema.SchemaContent;
@@ -115,7 +115,7 @@ final class DeclarationWriter {
   private Object schema(String subject, Declared.Schema schema) {
     SchemaContent content = schema.content();
     String extension =
-        SchemaOptions.TYPES.entrySet().stream()
+        SchemaFile.TYPES.entrySet().stream()
             .filter(each -> each.getValue().equals(content.type()))
             .findFirst()
             .orElseThrow()

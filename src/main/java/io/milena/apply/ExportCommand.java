@@ -6,6 +6,7 @@ import io.milena.cli.CliException;
 import io.milena.cli.Connection;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.common.notation.Utf8;
 import io.milena.connect.cli.local.GroupOption;
 import io.milena.connect.pipeline.WorkerGroup;
 import java.io.IOException;
@@ -103,7 +104,7 @@ public final class ExportCommand implements Callable<Integer> {
 
   private void addPipelines(WorkerGroup found, Map<String, String> files) {
     String skipped =
-        Report.printable("the pipelines of group '%s' are not exported: ".formatted(found.name()));
+        Utf8.printable("the pipelines of group '%s' are not exported: ".formatted(found.name()));
     if (!found.equals(group.group())) {
       output.warning(skipped + "select it with --group");
       return;

@@ -7,6 +7,7 @@ import io.milena.apply.plan.Plan;
 import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Output;
+import io.milena.common.notation.Utf8;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,10 +24,6 @@ import java.util.stream.Stream;
 final class Report {
 
   private static final int ERRORS_MAX = 20;
-
-  /** The characters with which a name could control a terminal, or forge a line of the diff. */
-  private static final Pattern UNPRINTABLE =
-      Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\\t]]");
 
   private final Output output;
   private final Plan plan;
@@ -62,17 +58,11 @@ final class Report {
   private static String list(List<String> errors) {
     return errors.stream()
             .limit(ERRORS_MAX)
-            .map(each -> "\n  " + printable(each))
+            .map(each -> "\n  " + Utf8.printable(each))
             .collect(Collectors.joining())
         + (errors.size() > ERRORS_MAX
             ? "\n  and %d more".formatted(errors.size() - ERRORS_MAX)
             : "");
-  }
-
-  static String printable(String text) {
-    return UNPRINTABLE
-        .matcher(text)
-        .replaceAll(found -> "\\\\u%04x".formatted(found.group().codePointAt(0)));
   }
 
   private static String word(Change.Action action) {
@@ -81,7 +71,7 @@ final class Report {
 
   /** Prints the diff. With JSON, which follows the results, only the losses precede a prompt. */
   void preview() {
-    plan.notes().forEach(note -> output.warning(printable(note)));
+    plan.notes().forEach(note -> output.warning(Utf8.printable(note)));
     if (output.isJson()) {
       plan.changes()
           .forEach(
@@ -116,7 +106,7 @@ final class Report {
                     count(byResource.values(), Change.Action.CREATE),
                     count(byResource.values(), Change.Action.UPDATE),
                     count(byResource.values(), Change.Action.DELETE)));
-    lines.forEach(line -> output.line(printable(line)));
+    lines.forEach(line -> output.line(Utf8.printable(line)));
   }
 
   private static long count(Collection<List<Change>> resources, Change.Action action) {

@@ -217,7 +217,7 @@ class ApplyCommandTest {
         groups: {"late\\e[2J": {config: {share.order: key}}}
         """);
     assertThat(apply(DIFFERENT, "--dry-run"))
-        .contains("+ group late\\u001b[2J", "schema second can be checked only after");
+        .contains("+ group late\\x1b[2J", "schema second can be checked only after");
 
     List<JsonNode> documents =
         new ObjectMapper()

@@ -176,7 +176,10 @@ public record GroupDiagnosis(
     long sinceMs =
         Math.max(since.getOrDefault(position, 0L), stuck.getFirst().getValue().oldestMs());
     String title = "is stalled in " + position.partition() + andMore(stuck.size());
-    if (position.committed() >= led.lastStableOffset()) {
+    // Many clients commit the offset after their last record, which is that of a marker.
+    if (position.committed() >= led.lastStableOffset()
+        || (position.committed() + 1 == led.lastStableOffset()
+            && led.lastStableOffset() < led.highWatermark())) {
       return finding(
           Severity.WARNING,
           group,
@@ -189,11 +192,11 @@ public record GroupDiagnosis(
         Severity.WARNING,
         group,
         title,
-        "Member %s is alive, but has not committed beyond offset %d, with %s waiting."
+        "Member %s is alive, but has not committed beyond offset %d, and lags by %s."
             .formatted(
                 Objects.requireNonNull(readers.get(position.partition())).name(),
                 position.committed(),
-                Finding.count(led.lag(position.committed()), "record")),
+                Finding.count(led.lag(position.committed()), "offset")),
         "Check that member's log and the record at this offset. To skip the record, stop the"
             + " members and reset the offset.",
         sinceMs);

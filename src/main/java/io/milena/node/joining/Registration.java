@@ -15,7 +15,6 @@ import io.milena.metadata.image.ClusterFeatures;
 import io.milena.metadata.image.MetadataImage;
 import io.milena.metadata.image.NodeImage;
 import io.milena.metadata.raft.RaftStatus;
-import io.milena.node.certificates.RotationState;
 import io.milena.node.disks.DataDirectory;
 import io.milena.node.disks.StartingFile;
 import io.milena.node.settings.SecuredDefaults;
@@ -51,6 +50,10 @@ public final class Registration {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
   private static final long UNKNOWN_NODE_EPOCH = -1;
 
+  /** The other nodes only close the connections of a revoked node, so it cannot be certain. */
+  private static final String REVOKED_HINT =
+      ". If this node was removed, it must join again with an empty data directory and a token";
+
   private final MetadataMember member;
   private final MetadataService metadata;
   private final ClusterIdentity clusterIdentity;
@@ -60,6 +63,7 @@ public final class Registration {
   private final CompletableFuture<String> aborted;
   private final StartingFile starting;
   private volatile long nodeEpoch = UNKNOWN_NODE_EPOCH;
+  private volatile boolean mayBeRevoked;
 
   /**
    * @param staticConfig the node's static configuration, under Kafka's names
@@ -99,7 +103,7 @@ public final class Registration {
    * @param endpoints the advertised listeners
    * @param clusterAddress the address at which other nodes reach its actor system
    * @param data stores the history of registrations
-   * @param rotation its state in a rotation of the CA, if one is in progress
+   * @param ofKeys the settings that describe its keys and its state in a rotation of the CA
    * @throws NodeIdTakenException if another node has its ID
    * @throws StartupException if the quorum rejects it, or if the wait is aborted
    */
@@ -108,9 +112,12 @@ public final class Registration {
       NodeImage.ClusterAddress clusterAddress,
       DataDirectory data,
       LogDirectories directories,
-      Optional<RotationState> rotation) {
+      Map<String, String> ofKeys) {
     Map<String, String> settings = new HashMap<>(staticConfig);
-    settings.put(RegisteredSettings.CA_ROTATION, rotation.map(RotationState::text).orElse(""));
+    settings.putAll(ofKeys);
+    mayBeRevoked =
+        ofKeys.containsKey(RegisteredSettings.STORED_CA)
+            && clusterIdentity.lastAddress().isPresent();
     if (clusterIdentity.founder()) {
       settings.put(
           RegisteredSettings.BOOTSTRAP_NODES, Integer.toString(clusterIdentity.bootstrapNodes()));
@@ -179,7 +186,7 @@ public final class Registration {
    */
   public void revokeCredentials(String adminPassword) {
     setUsers(InitialUsers.user(SecuredDefaults.ADMINISTRATOR, adminPassword));
-    for (String id : metadata.image().security().delegationTokens().keySet()) {
+    for (String id : metadata.image().security().bearerTokenIds()) {
       MetadataReply.Done reply =
           submitUntilDecided(new MetadataCommand.ChangeDelegationToken(id, Optional.empty()));
       if (reply.error() != Errors.DELEGATION_TOKEN_NOT_FOUND) {
@@ -280,7 +287,8 @@ public final class Registration {
                     awaits(),
                     "waiting for other nodes: "
                         + MissingVoters.describe(
-                            voters, self.nodeId(), member::address, DuplicateNodeCheck::isInUse));
+                            voters, self.nodeId(), member::address, DuplicateNodeCheck::isInUse)
+                        + (mayBeRevoked ? REVOKED_HINT : ""));
               }
               return null;
             });

@@ -1,15 +1,13 @@
 package io.milena.sql.cli;
 
-import static java.util.stream.Collectors.joining;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.cli.Output;
 import io.milena.cli.Table;
+import io.milena.common.notation.Utf8;
 import io.milena.sql.format.JsonValues;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -21,7 +19,6 @@ final class RowPrinter {
 
   private static final int PAGE_ROWS = 1_000;
   private static final int STREAMED_WIDTH_MIN = 12;
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
   private static final String DELETED = "<deleted>";
 
   private final List<String> names;
@@ -33,7 +30,7 @@ final class RowPrinter {
 
   RowPrinter(List<String> names, boolean isStreamed, Output output) {
     // The names of inferred columns come from records.
-    this.names = output.isJson() ? names : names.stream().map(RowPrinter::printable).toList();
+    this.names = output.isJson() ? names : names.stream().map(Utf8::printable).toList();
     this.isStreamed = isStreamed;
     this.output = output;
     this.widths =
@@ -71,19 +68,7 @@ final class RowPrinter {
   }
 
   private static String text(JsonNode value) {
-    return printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
-  }
-
-  /** Escapes control characters, with which a record could otherwise manipulate the terminal. */
-  static String printable(String text) {
-    return CONTROL
-        .matcher(text)
-        .replaceAll(match -> "\\\\x%02x".formatted((int) match.group().charAt(0)));
-  }
-
-  /** Escapes control characters other than line feeds. */
-  static String printableLines(String text) {
-    return Stream.of(text.split("\n", -1)).map(RowPrinter::printable).collect(joining("\n"));
+    return Utf8.printable(value.isTextual() ? value.asText() : JsonValues.toText(value));
   }
 
   private void printStreamed(List<String> cells) {

@@ -1,7 +1,13 @@
 package io.milena.sql.kafka;
 
+import static java.util.Objects.requireNonNull;
+
 import io.milena.common.budget.RecordLimits;
+import io.milena.network.peer.BlockingPeerConnection;
+import io.milena.network.peer.PrivateClient;
 import io.milena.sql.format.SchemaLookup;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,14 +24,18 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -37,6 +47,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
@@ -56,8 +67,8 @@ public final class Cluster implements AutoCloseable {
   /** The size in bytes of a producer's buffer, and of the largest batch that it can send. */
   static final int BATCH_SIZE_MAX = 4 << 20;
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
+  static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   /** How long some nodes may not know a topic that another node has already described. */
   private static final Duration PROPAGATION_TIME = Duration.ofSeconds(5);
@@ -68,6 +79,7 @@ public final class Cluster implements AutoCloseable {
   private static final long SAMPLED_BYTES_MAX = RecordLimits.RECORD_BYTES_MAX / 2;
 
   private final Map<String, String> settings;
+  private final Supplier<PrivateClient> client;
   private final Admin admin;
   private final Producer<byte[], byte[]> producer;
   private final SchemaLookup schemas;
@@ -80,15 +92,19 @@ public final class Cluster implements AutoCloseable {
    * Creates the clients without waiting for the cluster.
    *
    * @param settings the bootstrap servers and the security settings
+   * @param client supplies a client with the user's current credentials
    */
-  public Cluster(Map<String, String> settings, SchemaLookup schemas) {
+  public Cluster(Map<String, String> settings, Supplier<PrivateClient> client) {
     this.settings = Map.copyOf(settings);
-    this.schemas = schemas;
-    Properties adminProperties = properties(settings);
+    this.client = client;
+    this.schemas =
+        new RegistrySchemas(
+            settings.getOrDefault(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, ""), client);
+    Properties adminProperties = properties("admin");
     adminProperties.put(
         CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
     this.admin = Admin.create(adminProperties);
-    Properties producerProperties = producerProperties(settings);
+    Properties producerProperties = producerProperties("writer");
     producerProperties.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, Long.toString(TIMEOUT.toMillis()));
     this.producer =
         new KafkaProducer<>(
@@ -96,21 +112,22 @@ public final class Cluster implements AutoCloseable {
     this.deadLetters = new DeadLetters(this);
   }
 
-  /** Returns the bootstrap servers and the security settings of this user's clients. */
-  public Map<String, String> settings() {
-    return settings;
+  /** Returns the client ID by which operators recognize a query, or another use of a client. */
+  public static String clientId(String use) {
+    return "milena-sql-" + use.replaceAll("[^\\w.-]", "_");
   }
 
-  private static Properties properties(Map<String, String> settings) {
+  private Properties properties(String use) {
     Properties properties = Utils.mkProperties(settings);
+    properties.put(CommonClientConfigs.CLIENT_ID_CONFIG, clientId(use));
     properties.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, "");
     properties.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, "false");
     return properties;
   }
 
   /** Returns the settings of a consumer that reads committed records and has no group. */
-  public static Properties consumerProperties(Map<String, String> settings) {
-    Properties consumer = properties(settings);
+  public Properties consumerProperties(String use) {
+    Properties consumer = properties(use);
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, "false");
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -123,8 +140,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Returns the settings of a producer that favors latency and uses little memory. */
-  public static Properties producerProperties(Map<String, String> settings) {
-    Properties producer = properties(settings);
+  public Properties producerProperties(String use) {
+    Properties producer = properties(use);
     producer.put(ProducerConfig.LINGER_MS_CONFIG, "0");
     producer.put(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.toString(BATCH_SIZE_MAX));
     producer.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.toString(BATCH_SIZE_MAX));
@@ -132,10 +149,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Creates a consumer that is assigned the given partitions. */
-  public KafkaConsumer<byte[], byte[]> consumer(Collection<TopicPartition> partitions) {
+  public KafkaConsumer<byte[], byte[]> consumer(String use, Collection<TopicPartition> partitions) {
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
-            consumerProperties(settings), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+            consumerProperties(use), new ByteArrayDeserializer(), new ByteArrayDeserializer());
     consumer.assign(partitions);
     return consumer;
   }
@@ -143,6 +160,26 @@ public final class Cluster implements AutoCloseable {
   /** Closes a consumer without waiting for its pending fetch. */
   public static void close(KafkaConsumer<?, ?> consumer) {
     consumer.close(CloseOptions.timeout(Duration.ZERO));
+  }
+
+  /** Connects to a node for a request that Kafka's clients cannot send. */
+  BlockingPeerConnection connect(Node node) throws IOException {
+    return client
+        .get()
+        .connect(
+            new InetSocketAddress(node.host(), node.port()),
+            (int) TIMEOUT.toMillis(),
+            Integer.MAX_VALUE);
+  }
+
+  Optional<Node> leader(TopicPartition partition) {
+    String name = partition.topic();
+    TopicDescription topic =
+        StatementException.await(
+            requireNonNull(admin.describeTopics(List.of(name)).topicNameValues().get(name)),
+            "describe topic '" + name + "'");
+    return Optional.ofNullable(topic.partitions().get(partition.partition()).leader())
+        .filter(node -> !node.isEmpty());
   }
 
   public Admin admin() {
@@ -165,6 +202,22 @@ public final class Cluster implements AutoCloseable {
           StatementException.await(
               results.get(i), "write to topic '" + records.get(i).topic() + "'");
     }
+  }
+
+  /**
+   * Aborts the open transactions whose IDs have a prefix. They would block the consumers of their
+   * topics until their timeout.
+   */
+  public void abortTransactions(String idPrefix) {
+    ListTransactionsOptions ongoing =
+        new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING));
+    List<String> open =
+        StatementException.await(admin.listTransactions(ongoing).all(), "list the transactions")
+            .stream()
+            .map(TransactionListing::transactionalId)
+            .filter(id -> id.startsWith(idPrefix))
+            .toList();
+    var _ = StatementException.await(admin.fenceProducers(open).all(), "abort the transactions");
   }
 
   /** Returns the names of the topics that the user can see, except Kafka's internal topics. */
@@ -352,7 +405,7 @@ public final class Cluster implements AutoCloseable {
             sample.add(record);
           }
         };
-    KafkaConsumer<byte[], byte[]> consumer = consumer(headEnds.keySet());
+    KafkaConsumer<byte[], byte[]> consumer = consumer("sample", headEnds.keySet());
     try {
       // In a compacted topic, the first offsets may have no records.
       Map<Integer, Integer> counts = new HashMap<>();
@@ -380,7 +433,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Returns the lowest timestamp of the next record in some partitions, if one of them has any. */
   public OptionalLong nextTimestamp(Map<TopicPartition, Long> positions) {
-    KafkaConsumer<byte[], byte[]> consumer = consumer(positions.keySet());
+    KafkaConsumer<byte[], byte[]> consumer = consumer("delay", positions.keySet());
     try {
       positions.forEach(consumer::seek);
       Map<TopicPartition, Long> ends = new HashMap<>(positions);
