@@ -23,8 +23,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored definitions of a SQL service. They are read from its topic, so no server must
- * run.
+ * The stored definitions of a SQL service. They are read from its topic, so no server must run.
  *
  * @param entries the JSON values by their keys, such as {@code source/ORDERS}
  */

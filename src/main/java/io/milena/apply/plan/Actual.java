@@ -16,8 +16,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 
 /**
- * A cluster, as far as it was read. The collections are mutable, and are filled by the
- * reader.
+ * A cluster, as far as it was read. The collections are mutable, and are filled by the reader.
  *
  * @param groups the groups that have settings, and the declared ones that exist without any
  * @param uses why a topic must not be pruned, such as "pipeline shop uses it", by its name

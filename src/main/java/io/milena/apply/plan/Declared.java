@@ -11,8 +11,8 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The declarations in the YAML files of a directory. The collections are mutable, and are filled as the
- * files are read. An origin is a file and a line, for error messages.
+ * The declarations in the YAML files of a directory. The collections are mutable, and are filled as
+ * the files are read. An origin is a file and a line, for error messages.
  *
  * @param kinds the kinds that have a section, even an empty one; no other is read or pruned
  * @param acls the ACLs with their origins
