@@ -30,6 +30,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateDelegationTokenOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.UnsupportedByAuthenticationException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.AfterAll;
@@ -203,6 +205,50 @@ class SingleSignOnTest {
     }
   }
 
+  @Test
+  void aDelegationTokenOfAnOwnerWithoutAPasswordEscapesNoDeny() throws Exception {
+    run(rootLogin, "acls add --user carl --operation Read --topic *");
+    Map<String, Object> login = new HashMap<>(rootLogin);
+    try (Admin root = admin(rootLogin)) {
+      var forCarl = new CreateDelegationTokenOptions().owner(new KafkaPrincipal("User", "carl"));
+      var token = root.createDelegationToken(forCarl).delegationToken().get();
+      login.put(
+          "sasl.jaas.config",
+          "%s required username=\"%s\" password=\"%s\" tokenauth=true;"
+              .formatted(
+                  ScramLoginModule.class.getName(),
+                  token.tokenInfo().tokenId(),
+                  token.hmacAsBase64String()));
+    }
+    TestNode.awaitSameMetadata(NODES);
+
+    try (Admin carl = admin(login)) {
+      assertThat(carl.listTopics().names().get()).containsExactly("orders");
+    }
+  }
+
+  @Test
+  void aUserOfTheProviderHasItsOwnQuota() throws Exception {
+    try (Admin root = admin(rootLogin)) {
+      root.alterClientQuotas(
+              Stream.of("oidc:dora", "emil")
+                  .map(name ->
+                      new ClientQuotaAlteration(
+                          new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, name)),
+                          List.of(new ClientQuotaAlteration.Op("consumer_byte_rate", 1.0))))
+                  .toList())
+          .all()
+          .get();
+    }
+    TestNode.awaitSameMetadata(NODES);
+
+    for (String name : List.of("dora", "emil")) {
+      assertThat(credentialsOf(user(name, "analysts")))
+          .map(authorization -> get(first, "/records?topic=orders", authorization).statusCode())
+          .containsExactly(200, name.equals("dora") ? 429 : 200);
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "iss, https://other.example, issuer",
@@ -318,7 +364,8 @@ class SingleSignOnTest {
     String idToken = url.replaceAll(".*id_token_hint=([^&]+).*", "$1");
     assertThat(get(second, "/session", "Bearer " + idToken).statusCode()).isEqualTo(401);
     try (Admin root = admin(rootLogin)) {
-      assertThat(root.describeDelegationToken().delegationTokens().get()).isEmpty();
+      assertThat(root.describeDelegationToken().delegationTokens().get())
+          .noneMatch(token -> token.tokenInfo().owner().getName().equals("oidc:ana"));
     }
   }
 

@@ -188,7 +188,8 @@ public final class OidcProvider {
           .validator
           .validate(JWTParser.parse(idToken), nonce)
           .getExpirationTime()
-          .getTime();
+          .toInstant()
+          .toEpochMilli();
     } catch (KeySourceException unreachable) {
       throw outage(unreachable);
     } catch (BadJOSEException | JOSEException | java.text.ParseException wrong) {
