@@ -1,6 +1,7 @@
 package io.milena.sql.server;
 
 import io.milena.network.peer.PrivateClient;
+import io.milena.security.oidc.OidcSettings;
 import io.milena.sql.engine.User;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.Credentials;
@@ -98,6 +99,7 @@ final class Users {
     boolean canDelegate =
         Credentials.protocol(settings.client()).startsWith("SASL")
             && principal.getPrincipalType().equals(KafkaPrincipal.USER_TYPE)
+            && !OidcSettings.isOfProvider(principal)
             && !principal.getName().equals(User.OPERATOR);
     return canDelegate
         ? Optional.of(named(principal.getName())).filter(user -> user.exists().getAsBoolean())
