@@ -573,12 +573,9 @@ class PlantedSecretsIT {
         String name = directory.relativize(file).toString();
         if (!CREDENTIAL_FILES.matcher(name).matches()) {
           String text = Files.readString(file, ISO_8859_1);
-          // The nodes must be able to present these two, so their private metadata stores them.
+          // The nodes must be able to present a link's password, so their private metadata has it.
           searched.put(
-              name,
-              name.startsWith("node/metadata/")
-                  ? text.replaceAll("PLANTED(link|dynamic)", "")
-                  : text);
+              name, name.startsWith("node/metadata/") ? text.replace("PLANTEDlink", "") : text);
         }
       }
     }

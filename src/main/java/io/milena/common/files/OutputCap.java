@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.milena.common.Clock;
 import io.milena.common.threads.Threads;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -15,6 +16,8 @@ import java.time.Duration;
  * Limits the file to which the output of a background process is appended. The JVM writes to it
  * through an inherited descriptor, so it cannot be renamed. Instead, its end is copied to {@code
  * FILE.1} and it is emptied. A line that is written between those steps is lost.
+ *
+ * <p>It must use no library, because the supervisor of a service has none.
  */
 public final class OutputCap {
 
@@ -27,14 +30,9 @@ public final class OutputCap {
   public static void keep(Path file) {
     Threads.platform("output-cap")
         .start(() -> {
-          try {
-            while (true) {
-              apply(file, BYTES_MAX);
-              Thread.sleep(INTERVAL);
-            }
-          } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-          }
+          do {
+            apply(file, BYTES_MAX);
+          } while (Clock.system().sleep(INTERVAL));
         });
   }
 
@@ -44,7 +42,7 @@ public final class OutputCap {
     }
     try (FileChannel output = FileChannel.open(file, READ, WRITE)) {
       try (FileChannel copy =
-          FileChannel.open(RollingLog.rotated(file, 1), CREATE, WRITE, TRUNCATE_EXISTING)) {
+          FileChannel.open(Path.of(file + ".1"), CREATE, WRITE, TRUNCATE_EXISTING)) {
         output.transferTo(Math.max(0, output.size() - bytesMax), Long.MAX_VALUE, copy);
       } finally {
         output.truncate(0);
