@@ -12,8 +12,6 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  */
 public final class SignOuts {
 
-  private static final String OWNER_TYPE = "SignedOut";
-
   private SignOuts() {}
 
   /**
@@ -22,18 +20,13 @@ public final class SignOuts {
    * @param endsMs when the session would have ended at the latest, in milliseconds since the epoch
    */
   public static DelegationToken of(String sessionId, String user, long nowMs, long endsMs) {
-    KafkaPrincipal owner = new KafkaPrincipal(OWNER_TYPE, user);
+    KafkaPrincipal owner = new KafkaPrincipal(DelegationToken.SIGN_OUT_OWNER_TYPE, user);
     return new DelegationToken(id(sessionId), owner, owner, List.of(), nowMs, endsMs, endsMs);
   }
 
   /** Returns whether a session has been ended. */
   public static boolean contains(MetadataImage image, String sessionId) {
     return image.security().delegationTokens().containsKey(id(sessionId));
-  }
-
-  /** Returns whether a token is such a record. */
-  public static boolean isRecord(DelegationToken token) {
-    return token.owner().getPrincipalType().equals(OWNER_TYPE);
   }
 
   private static String id(String sessionId) {

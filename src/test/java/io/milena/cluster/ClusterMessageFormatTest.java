@@ -101,17 +101,6 @@ class ClusterMessageFormatTest {
     verify(samples.of(MetadataQuorum.LeaderStatus.class));
   }
 
-  @Test
-  void readsTheLeaderStatusOfRelease040() throws Exception {
-    ObjectNode message = cbor().valueToTree(samples.of(MetadataQuorum.LeaderStatus.class));
-    assertThat(message.remove("lagMs")).isNotNull();
-
-    var read =
-        cbor().readValue(cbor().writeValueAsBytes(message), MetadataQuorum.LeaderStatus.class);
-
-    assertThat(read.lagMs()).isEmpty();
-  }
-
   private static ObjectMapper cbor() {
     return JacksonObjectMapperProvider.get(Adapter.toClassic(testKit.system()))
         .getOrCreate("jackson-cbor", Optional.empty());

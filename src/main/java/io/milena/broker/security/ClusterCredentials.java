@@ -41,7 +41,7 @@ public final class ClusterCredentials implements Credentials {
     DelegationToken known = metadata.image().security().delegationTokens().get(id);
     return known == null
             || known.owner().equals(JoinToken.OWNER) // Join tokens cannot authenticate clients.
-            || SignOuts.isRecord(known)
+            || known.isSignOut()
             || !tokenSecret.isEnabled()
             || known.expiresMs() <= clock.wallClockMs()
         ? null

@@ -272,7 +272,7 @@ public final class TokenHandlers {
         error != Errors.NONE
             ? List.of()
             : metadata.image().security().delegationTokens().values().stream()
-                .filter(it -> it.expiresMs() >= clock.wallClockMs() && !SignOuts.isRecord(it))
+                .filter(it -> it.expiresMs() >= clock.wallClockMs() && !it.isSignOut())
                 .filter(it ->
                     owners == null || owners.stream().anyMatch(each -> isParticipant(it, each)))
                 .filter(it -> mayDescribe(context, it))
