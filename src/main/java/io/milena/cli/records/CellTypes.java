@@ -126,7 +126,7 @@ record CellTypes(
     }
     StringBuilder json = new StringBuilder(parts.group(1) == null ? "" : "-");
     json.append(parts.group(2).isEmpty() ? "0" : parts.group(2));
-    if (parts.group(3) != null && !parts.group(3).isEmpty()) {
+    if (parts.group(3) != null && !parts.group(3).matches(isInteger ? "0*" : "")) {
       json.append('.').append(parts.group(3));
     }
     return raw(json.append(parts.group(4) == null ? "" : parts.group(4)).toString());

@@ -68,7 +68,7 @@ final class CsvInput implements RecordInput {
   public boolean advance() throws IOException {
     if (rows == null) {
       delimiter = skipToHeadings();
-      rows = new Csv.Rows(text, delimiter);
+      rows = new Csv.Rows(text, delimiter + (isSpaced() ? " " : ""));
       if (options.headings.isEmpty() && !nextRow(rows)) {
         return false;
       }
@@ -104,6 +104,15 @@ final class CsvInput implements RecordInput {
       skippedLines++;
     }
     return ',';
+  }
+
+  /** Returns whether the headings are typed as in {@code id, name}. Then so are the rows. */
+  private boolean isSpaced() throws IOException {
+    String line = Objects.requireNonNullElse(peekLine(), "");
+    return options.headings.isEmpty()
+        && line.indexOf(delimiter) >= 0
+        && delimiter != ' '
+        && line.replace(delimiter + " ", "").indexOf(delimiter) < 0;
   }
 
   private @Nullable String peekLine() throws IOException {
@@ -153,8 +162,7 @@ final class CsvInput implements RecordInput {
     if (!headings.containsAll(CsvRecord.COLUMNS)) {
       onTable.run();
       CellTypes types = new CellTypes(delimiter, options.decimalSeparator, nullMarker);
-      records =
-          new TableRecords(headings, options.keyColumns, types, encoder, destination, key)::read;
+      records = new TableRecords(headings, options, types, encoder, destination, key)::read;
     } else if (key != null || !options.keyColumns.isEmpty()) {
       throw new InputException("an export of records has its keys: omit --key and --key-column");
     }

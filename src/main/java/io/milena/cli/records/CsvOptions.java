@@ -33,6 +33,13 @@ final class CsvOptions {
   List<String> headings = List.of();
 
   @Option(
+      names = "--ignore-column",
+      paramLabel = "NAME",
+      split = ",",
+      description = "A column of CSV that is no field of the value. Repeatable.")
+  List<String> ignoredColumns = List.of();
+
+  @Option(
       names = "--skip-lines",
       paramLabel = "N",
       description = "Ignore this many lines before the headings of CSV, such as a title.")
@@ -50,6 +57,7 @@ final class CsvOptions {
   boolean isUsed() {
     return delimiter != null
         || !headings.isEmpty()
+        || !ignoredColumns.isEmpty()
         || skippedLines != 0
         || decimalSeparator != null;
   }

@@ -235,7 +235,8 @@ public final class ProduceCommand implements Callable<Integer> {
     }
     if (input != InputForm.CSV && csv.isUsed()) {
       throw CliException.usage(
-          "--delimiter, --columns, --skip-lines and --decimal-separator require --input csv");
+          "--delimiter, --columns, --ignore-column, --skip-lines and --decimal-separator require"
+              + " --input csv");
     }
     int keyColumnsMax =
         input == InputForm.CSV ? Integer.MAX_VALUE : input == InputForm.DOCUMENTS ? 1 : 0;
@@ -278,6 +279,13 @@ public final class ProduceCommand implements Callable<Integer> {
     return all.stream().allMatch(File::isFile) ? all.stream().mapToLong(File::length).sum() : 0;
   }
 
+  /** Returns whether a blank line could only be an error. */
+  private boolean skipsBlankLines() {
+    return keySeparator != null
+        ? !RecordFormat.unescape(keySeparator).isBlank()
+        : schemas.hasValueSchema() && !"".equals(nullMarker);
+  }
+
   private RecordInput open(InputStream in, SchemaOptions.Encoder encoder) throws IOException {
     Destination destination = new Destination(topic, partition, isByKey);
     byte[] fixedKey = key == null || key.equals(nullMarker) ? null : Utils.utf8(key);
@@ -292,7 +300,7 @@ public final class ProduceCommand implements Callable<Integer> {
                   nullMarker,
                   partition,
                   key),
-              schemas.hasValueSchema() && !"".equals(nullMarker),
+              skipsBlankLines(),
               chosenInput != null);
       case JSON -> new JsonInput(TextFile.utf8(in), new JsonRecords(destination));
       case DOCUMENTS ->

@@ -51,7 +51,7 @@ final class TableRecords {
    */
   TableRecords(
       List<String> headings,
-      List<String> keyHeadings,
+      CsvOptions options,
       CellTypes types,
       SchemaOptions.Encoder encoder,
       Destination destination,
@@ -64,31 +64,57 @@ final class TableRecords {
     this.fixedKey = fixedKey;
     DataType keyType = encoder.keyType();
     this.isKeyJson = keyType != null;
-    this.isKeyAnObject = keyHeadings.size() > 1 || (keyType != null && isRow(keyType));
-    for (String heading : keyHeadings) {
-      int index = this.headings.indexOf(heading);
-      if (index < 0) {
-        throw new InputException(
-            "--key-column %s is not one of the headings %s"
-                .formatted(Excerpts.quote(heading), Excerpts.list(headings)));
-      }
-      DataType type = Objects.requireNonNullElse(keyType, DataType.ANY);
-      keyColumns.add(
-          isKeyAnObject
-              ? require(column(index, List.of(), heading, type), heading, type)
-              : new Column(index, List.of(), new Field(heading, type)));
-    }
+    this.isKeyAnObject = options.keyColumns.size() > 1 || (keyType != null && isRow(keyType));
+    List<Integer> keys = options.keyColumns.stream().map(this::indexOf).toList();
+    List<Integer> ignored = options.ignoredColumns.stream().map(this::indexOf).toList();
     DataType valueType = Objects.requireNonNullElse(encoder.valueType(), DataType.ANY);
     for (int index = 0; index < headings.size(); index++) {
       String heading = this.headings.get(index);
-      if (!heading.isEmpty() && !(isExport && FieldExport.isReserved(heading))) {
+      if (!heading.isEmpty()
+          && !ignored.contains(index)
+          && !(isExport && FieldExport.isReserved(heading))) {
         Column column = column(index, List.of(), heading, valueType);
         // A schema need not repeat the key in the value.
-        if (column != null || !keyHeadings.contains(heading)) {
+        if (column != null || !keys.contains(index)) {
           addValueColumn(require(column, heading, valueType));
         }
       }
     }
+    keys.forEach(index -> keyColumns.add(keyColumn(index, keyType)));
+  }
+
+  private int indexOf(String name) {
+    List<String> found =
+        headings.contains(name)
+            ? List.of(name)
+            : headings.stream().filter(name::equalsIgnoreCase).toList();
+    if (found.size() != 1) {
+      throw new InputException(
+          "the column %s is not one of the headings %s. If these are not the headings, see --skip-lines and --columns"
+              .formatted(Excerpts.quote(name), Excerpts.list(headings)));
+    }
+    return headings.indexOf(found.getFirst());
+  }
+
+  private Column keyColumn(int index, @Nullable DataType keyType) {
+    String heading = headings.get(index);
+    if (keyType != null) {
+      return isKeyAnObject
+          ? require(column(index, List.of(), heading, keyType), heading, keyType)
+          : new Column(index, List.of(), new Field(heading, keyType));
+    }
+    // If 7 and 007 are the same in the value, they must be the same key.
+    DataType type =
+        valueColumns.stream()
+            .filter(column -> column.index() == index)
+            .map(column -> column.field().type())
+            .filter(each ->
+                each.logical() == null
+                    && each.shape() instanceof Shape.Primitive shape
+                    && shape.isInteger())
+            .findFirst()
+            .orElse(DataType.ANY);
+    return new Column(index, List.of(), new Field(heading, type));
   }
 
   private void addValueColumn(Column column) {
@@ -159,7 +185,7 @@ final class TableRecords {
     }
     throw new InputException(
         type.shape() instanceof Shape.Struct struct
-            ? "the schema has no field for the column %s, but only %s: rename or remove the column. If these are not the headings, see --skip-lines and --columns"
+            ? "the schema has no field for the column %s, but only %s: rename it, or add --ignore-column. If these are not the headings, see --skip-lines and --columns"
                 .formatted(
                     Excerpts.quote(heading),
                     Excerpts.list(struct.fields().stream().map(Field::name).toList()))
@@ -205,7 +231,9 @@ final class TableRecords {
       return json(object(keyColumns, row));
     }
     JsonNode key = value(keyColumns.getFirst(), row);
-    return key == null || key.isNull() ? null : isKeyJson ? json(key) : Utils.utf8(key.asText());
+    return key == null || key.isNull()
+        ? null
+        : isKeyJson || !key.isTextual() ? json(key) : Utils.utf8(key.asText());
   }
 
   private ObjectNode object(List<Column> columns, List<@Nullable String> row) {

@@ -32,16 +32,16 @@ public final class Csv {
     private final Iterator<List<@Nullable String>> rows;
 
     /** Reads one row at a time. The caller closes the reader. */
-    public Rows(Reader text, char delimiter) {
+    public Rows(Reader text, String delimiter) {
       rows = reader(delimiter).build(cells, text).iterator();
     }
 
     /** Reads the rows of a string. */
     public Rows(String text, char delimiter) {
-      rows = reader(delimiter).build(cells, text).iterator();
+      rows = reader(String.valueOf(delimiter)).build(cells, text).iterator();
     }
 
-    private static CsvReader.CsvReaderBuilder reader(char delimiter) {
+    private static CsvReader.CsvReaderBuilder reader(String delimiter) {
       return CsvReader.builder()
           .fieldSeparator(delimiter)
           .allowUnclosedQuote(false)

@@ -132,6 +132,16 @@ class FilesTest {
   }
 
   @Test
+  void keyIsTypedLikeItsFieldAndSpacesAfterDelimitersAreNoData() throws IOException {
+    produce(
+        "-icsv --key-column id --ignore-column note --schema "
+            + file(".avsc", ORDER.getBytes(UTF_8)),
+        "ID, zip, total, day, Note\n007.0, \"a, b\", 1, , x\n");
+    assertThat(consume("--format", "%k=%s\\n"))
+        .isEqualTo("7={\"id\":7,\"zip\":\"a, b\",\"total\":1.00,\"day\":null,\"paid\":false}\n");
+  }
+
+  @Test
   void protobufAndJsonSchemaTypeNestedColumns() throws IOException {
     String table = "unit_price,to.city,to.zip,tags\n1.5,Oslo,150,\"[\"\"a\"\"]\"\n,,,[]\n";
     String proto =

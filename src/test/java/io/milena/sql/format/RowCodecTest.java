@@ -274,6 +274,16 @@ class RowCodecTest {
   }
 
   @Test
+  void delimitedFieldHasALineBreakOnlyInQuotes() {
+    Definition definition = define("STREAM", "a STRING, b STRING", "VALUE_FORMAT = 'DELIMITED'");
+
+    assertThat(schemas.decode(definition, record(null, "\"#\n\",\"\"")))
+        .isEqualTo("{'A':'#\\n','B':''}");
+    assertThatThrownBy(() -> schemas.decode(definition, record(null, "a,b\nc,d")))
+        .hasMessageContaining("line break outside of quotes");
+  }
+
+  @Test
   void trimsDelimitedFieldsOtherThanStrings() {
     Definition definition =
         define(
