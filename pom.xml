@@ -46,6 +46,8 @@
     <flink.guava.version>33.5.0-jre-21.0</flink.guava.version>
     <jline.version>4.7.1</jline.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <nimbus.version>11.39.1</nimbus.version>
+    <nimbus.jose.version>10.11.2</nimbus.jose.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <kafka.streams.version>4.4.0</kafka.streams.version>
@@ -249,6 +251,17 @@
       <groupId>org.bitbucket.b_c</groupId>
       <artifactId>jose4j</artifactId>
       <version>${jose4j.version}</version>
+    </dependency>
+    <!-- The console's OpenID Connect login. -->
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>oauth2-oidc-sdk</artifactId>
+      <version>${nimbus.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.nimbusds</groupId>
+      <artifactId>nimbus-jose-jwt</artifactId>
+      <version>${nimbus.jose.version}</version>
     </dependency>
     <dependency>
       <!-- BoringSSL, for listeners with ssl.provider=Conscrypt. -->
@@ -869,6 +882,8 @@
         <configuration>
           <argLine>${milena.jvm.args} ${formatter.jvm.args} ${keystore.jvm.args} -Xms1500m -Xmx1500m -XX:MaxDirectMemorySize=4g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <excludedGroups>${excludedTags}</excludedGroups>
+          <!-- Secured nodes would otherwise write their keys to the user's home directory. -->
+          <environmentVariables><XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME></environmentVariables>
           <!-- Akka's TCK brings in JUnit 4, whose engine would take any class with a method suite() for a test. -->
           <includeJUnit5Engines><engine>junit-jupiter</engine></includeJUnit5Engines>
           <!-- Prints only the totals and the failures, instead of two lines per class. -->
@@ -917,7 +932,10 @@
         <configuration>
           <argLine>${milena.jvm.args} -Xmx1g ${test.jvm.args} @{coverage.jvm.args}</argLine>
           <!-- The nodes that tests start with bin/milena share this machine. -->
-          <environmentVariables><MILENA_HEAP>512m</MILENA_HEAP></environmentVariables>
+          <environmentVariables>
+            <MILENA_HEAP>512m</MILENA_HEAP>
+            <XDG_STATE_HOME>${project.build.directory}/test-state</XDG_STATE_HOME>
+          </environmentVariables>
           <properties>
             <!-- Classes that measure the timing of a cluster, or that need both cores, are @Isolated. -->
             <configurationParameters>junit.jupiter.execution.parallel.config.fixed.parallelism = 2</configurationParameters>
@@ -1192,8 +1210,11 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn clean compile -Panalysis: runs Error Prone and NullAway, which take longer than the compiler itself. CI does this first. -->
+      <!-- .ci/lint uses this profile. Error Prone and NullAway take longer than the compiler itself. -->
       <id>analysis</id>
+      <properties>
+        <errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:ThreadPriorityCheck:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AssignmentExpression:OFF</errorprone>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -1209,17 +1230,8 @@
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:ThreadPriorityCheck:OFF -Xep:PatternMatchingInstanceof:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AssignmentExpression:OFF</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                    <arg>${errorprone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                    <arg>-J-XX:VMOptionsFile=${project.basedir}/.ci/errorprone.options</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>
@@ -1231,6 +1243,33 @@
                       <groupId>com.uber.nullaway</groupId>
                       <artifactId>nullaway</artifactId>
                       <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Compiles the tests that .ci/lint has copied once more, against the classes of all tests. -->
+                <id>new-tests</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>testCompile</goal></goals>
+                <configuration>
+                  <compileSourceRoots><root>${project.build.directory}/lint/sources</root></compileSourceRoots>
+                  <outputDirectory>${project.build.directory}/lint/classes</outputDirectory>
+                  <compilerArgs>
+                    <arg>-Werror</arg>
+                    <arg>-J-XX:+UseParallelGC</arg>
+                    <arg>-J-XX:TieredStopAtLevel=1</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>${errorprone}</arg>
+                    <arg>-J-XX:VMOptionsFile=${project.basedir}/.ci/errorprone.options</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
                     </path>
                   </annotationProcessorPaths>
                 </configuration>
@@ -1496,13 +1535,31 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pconsole: runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
+      <!-- mvn verify -Pconsole: installs Keycloak, and runs only the console tests in Chromium, including the one with 10,000 topics and groups. -->
       <id>console</id>
       <properties>
         <skipUnitTests>true</skipUnitTests>
         <excludedTags/>
         <integrationTests>**/*ConsoleIT.java</integrationTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>console</id>
+                <phase>pre-integration-test</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${project.basedir}/src/multi-jvm/console/install</executable>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- mvn verify -Pfaults: runs only the fault tests, all of them. Add -Dmilena.faults.secure=true for secured clusters. -->

@@ -107,6 +107,7 @@ function SearchResults({ topic, criteria, query, view, onRestart }) {
       topics: topic,
       ...search.downloadQuery,
       follow: false,
+      incomparable: search.incomparable.length ? 'skip' : 'fail', // The page has shown that such records are left out.
       ...form,
       as,
     });

@@ -51,6 +51,7 @@ import io.milena.broker.records.ProduceHandler;
 import io.milena.broker.scrub.LogSummariesApi;
 import io.milena.broker.scrub.ReplicaBatchesApi;
 import io.milena.broker.security.AclHandlers;
+import io.milena.broker.security.IdentityApi;
 import io.milena.broker.security.QuotaHandlers;
 import io.milena.broker.security.SaslHandlers;
 import io.milena.broker.security.TokenHandlers;
@@ -79,6 +80,7 @@ import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.PrivateApi;
 import io.milena.network.settings.ListenerSecurity;
 import io.milena.node.certificates.CertificateCheck;
+import io.milena.node.certificates.KeySetup;
 import io.milena.node.certificates.SecuritySetup;
 import io.milena.node.joining.PeerDiscovery;
 import io.milena.node.joining.Registration;
@@ -134,6 +136,7 @@ final class Handlers {
             services.metadata()::image));
     apis.add(services.transactions().report());
     apis.add(new HttpAddressApi(http::address));
+    apis.add(new IdentityApi());
     apis.add(new FindingsApi(http::findings));
     apis.add(new NodeEnvironmentApi(this::environment));
     apis.add(new BacklogApi(services.replicas()));
@@ -186,7 +189,8 @@ final class Handlers {
             .change()
             .or(config.security()::rejection)
             .or(() -> SecuritySetup.authorityProblem(config))
-            .orElse(""));
+            .orElse(""),
+        KeySetup.isExposed(config));
   }
 
   /** Returns the handlers of the Kafka APIs. */
