@@ -95,8 +95,8 @@ public final class AclAuthorizer implements Authorizer, MetadataListener {
   }
 
   /**
-   * A delegation token does not contain the groups of its owner, who may be in any group unless it is
-   * a user with a password.
+   * A delegation token does not contain the groups of its owner, who may be in any group unless it
+   * is a user with a password.
    */
   private KafkaPrincipal withGroups(KafkaPrincipal principal) {
     return principal.tokenAuthenticated() && !passwords.containsKey(principal.getName())

@@ -40,6 +40,9 @@ public final class Pipeline {
   /** The characters that would be lost when a line is parsed. */
   private static final Pattern UNPRINTABLE = Pattern.compile("\\p{Cc}|^\\p{Z}|\\p{Z}$");
 
+  /** A backslash that is neither an escape of the format nor needed before its punctuation. */
+  private static final Pattern DROPPED_BACKSLASH = Pattern.compile("\\\\[^tnrfu\\s=:#!\"']");
+
   private final PipelineFile file;
   private final Map<String, String> settings = new LinkedHashMap<>();
   private final Map<String, Integer> lines = new HashMap<>();
@@ -204,6 +207,14 @@ public final class Pipeline {
         fault(line, "invalid escape sequence: write a literal backslash as two backslashes");
       }
       one.forEach((setting, value) -> put(setting.toString(), value.toString(), line));
+      if (DROPPED_BACKSLASH.matcher(entry.replace("\\\\", "")).find()) {
+        findings.add(
+            new Finding(
+                Finding.Step.SETTINGS,
+                Finding.Severity.WARNING,
+                line,
+                "a properties file drops a single backslash: write it twice, as in \\\\w"));
+      }
     }
   }
 
@@ -215,6 +226,11 @@ public final class Pipeline {
     try (JsonParser json = new JsonFactory().createParser(file.text())) {
       if (json.nextToken() == JsonToken.START_OBJECT) {
         readObject(json);
+        if (json.nextToken() != null) {
+          fault(
+              json.currentTokenLocation().getLineNr(),
+              "more JSON follows the settings: put each pipeline in a file of its own");
+        }
       } else {
         fault(1, "expected a JSON object of settings");
       }
@@ -229,12 +245,19 @@ public final class Pipeline {
 
   /** Reads settings at the top level, or inside {@code config} as in Connect's REST API. */
   private void readObject(JsonParser json) throws IOException {
+    boolean isResponse = false;
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String setting = json.currentName();
       int line = json.currentTokenLocation().getLineNr();
       JsonToken value = json.nextToken();
       if (value == JsonToken.START_OBJECT && setting.equals("config")) {
+        isResponse = true;
         readObject(json);
+      } else if ((setting.equals("tasks") && value == JsonToken.START_ARRAY)
+          || (setting.equals("type")
+              && isResponse
+              && json.getText().matches("source|sink|unknown"))) {
+        json.skipChildren(); // Connect's responses describe the connector with these.
       } else if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
         put(setting, json.getText(), line);
       } else {

@@ -1,7 +1,6 @@
 package io.milena.connect.pipeline;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.milena.common.files.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +25,8 @@ public record PipelineFile(String directory, String fileName, String text) {
    * The file names to read. Unsupported formats that users may try are included, so that they are
    * rejected with an error instead of being ignored.
    */
-  private static final Pattern NAMES = Pattern.compile("[^.#].*\\.(properties|json|conf|ya?ml)");
+  private static final Pattern NAMES =
+      Pattern.compile("(?i)[^.#].*\\.(properties|json|conf|ya?ml)");
 
   /** Returns the name of the pipeline, which is also the name of its connector. */
   public String name() {
@@ -71,9 +71,6 @@ public record PipelineFile(String directory, String fileName, String text) {
           "%s is too large for a pipeline file: the limit is %d bytes".formatted(file, BYTES_MAX));
     }
     return new PipelineFile(
-        nameOf(file.resolve("..")),
-        file.getFileName().toString(),
-        // Editors on Windows may write a byte order mark.
-        new String(Files.readAllBytes(file), UTF_8).replaceFirst("^\\uFEFF", ""));
+        nameOf(file.resolve("..")), file.getFileName().toString(), TextFile.read(file));
   }
 }

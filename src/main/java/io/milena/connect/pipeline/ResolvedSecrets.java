@@ -1,5 +1,10 @@
 package io.milena.connect.pipeline;
 
+import io.milena.common.files.TextFile;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
@@ -41,6 +46,11 @@ public final class ResolvedSecrets {
     @Override
     public ConfigData get(String path, Set<String> keys) {
       return remembered("file:" + path, super.get(path, keys));
+    }
+
+    @Override
+    protected Reader reader(Path path) throws IOException {
+      return new StringReader(TextFile.read(path));
     }
   }
 

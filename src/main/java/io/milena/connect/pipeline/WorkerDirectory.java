@@ -7,7 +7,6 @@ import java.util.Map;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.provider.EnvVarConfigProvider;
-import org.apache.kafka.common.config.provider.FileConfigProvider;
 
 /** The files of one worker, which it shares with the commands that run on its machine. */
 public record WorkerDirectory(Path path) implements ServiceDirectory {
@@ -51,7 +50,7 @@ public record WorkerDirectory(Path path) implements ServiceDirectory {
     Map<String, String> all = new HashMap<>(settings);
     all.put("config.providers", "env,file");
     all.putIfAbsent("config.providers.env.class", EnvVarConfigProvider.class.getName());
-    all.putIfAbsent("config.providers.file.class", FileConfigProvider.class.getName());
+    all.putIfAbsent("config.providers.file.class", ResolvedSecrets.SecretsFile.class.getName());
     return new AbstractConfig(new ConfigDef(), all, false).originalsStrings();
   }
 }

@@ -16,8 +16,8 @@ import org.apache.kafka.common.security.scram.internals.ScramMechanism;
  * Builds the principal of an OAuth token, with its groups.
  *
  * <p>With Kafka's settings, a token and a password can have the same name. Such a token is rejected
- * if it would inherit the permissions of a super user, or if it has groups: as a user with a password,
- * it could obtain a delegation token or run SQL without the DENY rules of those groups.
+ * if it would inherit the permissions of a super user, or if it has groups: as a user with a
+ * password, it could obtain a delegation token or run SQL without the DENY rules of those groups.
  *
  * @param local the users whose names are protected
  * @param superUsers the entries of {@code super.users}

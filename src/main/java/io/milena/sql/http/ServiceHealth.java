@@ -79,7 +79,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                 query,
                 "is behind",
                 "Its result lacks the records of the last %s."
-                    .formatted(Finding.count(Duration.ofMillis(query.delayMs()).toMinutes(), "minute")),
+                    .formatted(
+                        Finding.count(Duration.ofMillis(query.delayMs()).toMinutes(), "minute")),
                 "`SHOW QUERIES` in `bin/milena sql` shows whether it is catching up."));
       }
       if (query.hasOldRules()) {

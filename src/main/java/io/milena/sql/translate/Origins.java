@@ -65,8 +65,7 @@ final class Origins {
             ? "an expression"
             : found.stream().map(this::describe).collect(joining(" or ")),
         struct(
-            term.inputs(),
-            slot -> inputs.containsKey(slot) ? text(inputs.get(slot)) : slot.name()),
+            term.inputs(), slot -> inputs.containsKey(slot) ? text(inputs.get(slot)) : slot.name()),
         struct(key, Slot::name));
   }
 

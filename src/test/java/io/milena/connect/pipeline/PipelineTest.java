@@ -1,8 +1,10 @@
 package io.milena.connect.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -56,6 +58,39 @@ class PipelineTest {
   }
 
   @Test
+  void acceptsAResponseOfConnect() {
+    Pipeline pipeline =
+        of("a.json", "{\"config\": {\"x\": 1}, \"tasks\": [{}], \"type\": \"sink\"}");
+    assertThat(pipeline.findings()).isEmpty();
+    assertThat(pipeline.settings()).isEqualTo(Map.of("x", "1"));
+  }
+
+  @Test
+  void warnsAboutABackslashThatIsDropped() {
+    assertThat(of("a.properties", "a = \\\\w\\t\\:\nregex = (\\w+)").findings())
+        .map(finding -> finding.in("a"))
+        .singleElement()
+        .asString()
+        .contains(":2: ", "drops a single backslash");
+  }
+
+  @Test
+  void filesAreDecodedAsTextAndNoneIsSkippedForItsCase(@TempDir Path directory) throws IOException {
+    Path file = directory.resolve("UP.PROPERTIES");
+    Files.writeString(file, "\ufeffx=größe", StandardCharsets.UTF_16LE);
+    PipelineFile read = PipelineFile.read(directory).getFirst();
+    assertThat(read.text()).isEqualTo("x=größe");
+    assertThat(new Pipeline(read).errors().getFirst().text()).contains("rename the file");
+    try (var secrets = new ResolvedSecrets.SecretsFile()) {
+      secrets.configure(Map.of());
+      assertThat(secrets.get(file.toString(), Set.of("x")).data()).containsEntry("x", "größe");
+    }
+
+    Files.writeString(file, "x=größe", StandardCharsets.ISO_8859_1);
+    assertThatThrownBy(() -> PipelineFile.read(file)).hasMessageContaining("is not UTF-8 text");
+  }
+
+  @Test
   void parsesJsonLikeConnectRestApi() {
     Pipeline pipeline = of("a.json", "{\"name\": \"a\", \"config\": {\n\"tasks.max\": 2}}");
     assertThat(pipeline.errors()).isEmpty();
@@ -71,6 +106,7 @@ class PipelineTest {
           a.properties    | x=1~x=2     | :2: x is already set in line 1
           a.json          | {~"x": [1]} | :2: x must be a string
           a.json          | {~"x": 1,,  | :2: invalid JSON
+          a.json          | {}~{}       | :2: more JSON follows
           a.conf          | x=1         | rename the file
           ../a.properties | x=1         | is not a valid pipeline name
           """)
