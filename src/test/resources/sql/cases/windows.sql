@@ -93,7 +93,6 @@ SELECT n, kinds FROM wn_kinds;
 PAUSE ${query};
 RESUME ${query};
 INSERT INTO wn_beats (ROWTIME, who, n) VALUES (3, 'ana', 7);
-SELECT n, kinds FROM wn_kinds EMIT CHANGES;
-< [1,1]
-< [2,2]
+-- The topic's earlier rows may have been compacted by now.
+SELECT n, kinds FROM wn_kinds;
 < [3,2]

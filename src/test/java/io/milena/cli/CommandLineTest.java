@@ -221,7 +221,7 @@ class CommandLineTest {
           groups describe --group=g            | use 'bin/milena groups describe GROUP'
           consume t --from-beginning           | use --offset earliest
           topics list --bootstrap-server b:1   | use --bootstrap.
-          acls add --principal a --topic t     | Unknown option: '--principal'. Missing
+          acls add --member a --topic t        | Unknown option: '--member'. Missing
           consume t -o json                    | use -O json
           groups list -o json                  | use -O json
           topics list -b http://localhost:9092 | remove http://

@@ -32,7 +32,7 @@ class SqlCommandTest {
   void unreadableScriptIsNamed() throws IOException {
     Path script = Files.write(directory.resolve("latin.sql"), new byte[] {(byte) 0xE9, ';'});
 
-    assertThat(run(1, "sql", "--file", script.toString())).contains(script + ": it is not UTF-8");
+    assertThat(run(1, "sql", "--file", script.toString())).contains(script + " is not UTF-8 text");
     assertThat(run(3, "sql", "--file", script + ".old")).contains("no such file");
   }
 
