@@ -6,7 +6,6 @@ import io.milena.metadata.image.security.DelegationToken;
 import io.milena.metadata.image.security.ScramCredentialImage;
 import io.milena.network.sasl.Credentials;
 import io.milena.security.JoinToken;
-import io.milena.security.SignOuts;
 import io.milena.security.TokenSecret;
 import java.util.Base64;
 import org.apache.kafka.clients.admin.ScramMechanism;

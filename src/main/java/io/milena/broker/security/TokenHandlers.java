@@ -10,7 +10,6 @@ import io.milena.metadata.image.security.DelegationToken;
 import io.milena.network.handler.ApiHandler;
 import io.milena.network.handler.RequestContext;
 import io.milena.security.JoinToken;
-import io.milena.security.SignOuts;
 import io.milena.security.TokenSecret;
 import io.milena.security.oidc.OidcSettings;
 import java.nio.ByteBuffer;

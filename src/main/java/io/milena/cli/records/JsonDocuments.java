@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the key of all records, if there is no key field
  * @param hasKeySchema whether the key stays JSON, because a schema encodes it
  */
+@SuppressWarnings("ArrayRecordComponent") // It is never compared.
 record JsonDocuments(
     Destination destination,
     byte @Nullable [] key,

@@ -209,11 +209,12 @@ public final class TableCapture implements AutoCloseable {
       beginSnapshot();
     }
     watch.passed(record, event != null);
+    BinlogStatement statement = BinlogStatement.of(record.value());
     if (isInSnapshot()) {
       processInSnapshot(record, event, batch);
     } else if (heartbeatTopic.equals(record.topic())) {
       batch.add(carrying(record));
-    } else if (BinlogStatement.of(record.value()) instanceof BinlogStatement statement) {
+    } else if (statement != null) {
       watch.executed(statement);
       steps.addAll(watch.store());
       // A failure of the next change must not discard this offset. Debezium would then add the
@@ -330,15 +331,17 @@ public final class TableCapture implements AutoCloseable {
   }
 
   private boolean hasOtherColumns(ChangeEvent event) {
-    return event.row() instanceof Struct row && !row.schema().equals(schemas.get(event.table()));
+    Struct row = event.row();
+    return row != null && !row.schema().equals(schemas.get(event.table()));
   }
 
   /** A query would read such a column as NULL, and a sink would keep its old values. */
   private void rejectDroppedColumns(SourceRecord record, ChangeEvent event) {
     Schema row = requireNonNull(event.row()).schema();
     Set<String> before = knownColumns(event.table());
+    SourceRecord transformed = before.isEmpty() ? output.preview(record) : null;
     List<String> lost =
-        before.isEmpty() && output.preview(record) instanceof SourceRecord transformed
+        transformed != null
             ? written.missingFrom(transformed, event.table())
             : before.stream().filter(name -> row.field(name) == null).toList();
     List<String> accepted = Pipeline.items(settings, ExactCopy.DROPPED_COLUMNS);

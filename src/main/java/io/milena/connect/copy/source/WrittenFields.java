@@ -99,7 +99,8 @@ final class WrittenFields implements AutoCloseable {
           from,
           tail.start,
           record -> {
-            if (record.value() != null && topics.tableOf(record) instanceof String origin) {
+            String origin = record.value() == null ? null : topics.tableOf(record);
+            if (origin != null) {
               rows.put(origin, record);
             }
           });
