@@ -158,7 +158,7 @@ final class DeclarationWriter {
       scope.put("principal", acl.principal());
       DeclarationReader.RESOURCES.forEach((key, type) -> {
         if (type == acl.type()) {
-          scope.put(key, type == ResourceType.CLUSTER ? Boolean.TRUE : acl.name());
+          scope.put(key, type == ResourceType.CLUSTER ? true : acl.name());
         }
       });
       if (acl.pattern() == PatternType.PREFIXED) {
@@ -191,8 +191,7 @@ final class DeclarationWriter {
     new TreeMap<>(entity.entries())
         .reversed()
         .forEach((type, name) ->
-            fields.put(
-                name == null ? "default-" + type : type, name == null ? Boolean.TRUE : name));
+            fields.put(name == null ? "default-" + type : type, name == null ? true : name));
     Map<String, Object> limits = new TreeMap<>();
     quota
         .values()

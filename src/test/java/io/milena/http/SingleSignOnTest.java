@@ -400,8 +400,9 @@ class SingleSignOnTest {
   }
 
   private static boolean explain(String user, String topic) {
-    String path = "/acls/explain?operation=Read&resource=topic&name=%s&user=%s";
-    return get(first, path.formatted(topic, user), ROOT).body().contains("\"allowed\":true");
+    String path =
+        "/acls/explain?operation=Read&resource=topic&name=%s&user=%s".formatted(topic, user);
+    return get(first, path, ROOT).body().contains("\"allowed\":true");
   }
 
   private static String message(JsonNode failure) {

@@ -79,7 +79,7 @@ class RevocationTest {
     void awaitEnd() throws Exception;
   }
 
-  private enum Change {
+  enum Change {
     NEW_PASSWORD,
     DELETED_BY_COMMAND,
     DELETED_OVER_HTTP,
@@ -87,7 +87,7 @@ class RevocationTest {
   }
 
   /** The ways in which a credential from the identity provider ends. */
-  private enum Ending {
+  enum Ending {
     SIGN_OUT,
     EXPIRY
   }

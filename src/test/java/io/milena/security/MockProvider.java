@@ -21,6 +21,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.milena.http.Responses;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Instant;
@@ -57,7 +58,9 @@ public final class MockProvider implements AutoCloseable {
   private volatile UnaryOperator<String> idTokens = token -> token;
 
   public MockProvider() throws IOException {
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::serve);
+    server =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::serve);
     server.start();
   }
 

@@ -183,7 +183,7 @@ public final class Planner {
   private static boolean isSame(
       ConfigResource.Type type, String key, @Nullable String old, @Nullable String wanted) {
     ConfigDef.ConfigKey definition = ConfigDefinitions.definition(type, key);
-    return old == null || wanted == null || definition == null
+    return (old == null || wanted == null || definition == null)
         ? Objects.equals(old, wanted)
         : ConfigDef.parseType(key, old, definition.type)
             .equals(ConfigDef.parseType(key, wanted, definition.type));

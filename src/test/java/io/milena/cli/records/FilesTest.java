@@ -108,9 +108,11 @@ class FilesTest {
     String schema = " --schema " + file(".avsc", ("\ufeff" + ORDER).getBytes(UTF_8));
     produce(
         "--input csv --key-column ref --decimal-separator ," + schema,
-        "ref;ID;zip;total;day;paid\n"
-            + "a;007;01234;1.234,50;2026-01-31;TRUE\n"
-            + "b;9007199254740993;=1+1;-3;;\n");
+        """
+        ref;ID;zip;total;day;paid
+        a;007;01234;1.234,50;2026-01-31;TRUE
+        b;9007199254740993;=1+1;-3;;
+        """);
     String values = consume();
     assertThat(values)
         .isEqualTo(
@@ -121,9 +123,11 @@ class FilesTest {
     String export = consume("--csv-fields");
     assertThat(export.replaceAll(topic + ",0,(\\d),[^,]+", "@$1"))
         .isEqualTo(
-            "\ufeffid,zip,total,day,paid,_key,_topic,_partition,_offset,_timestamp,_other\r\n"
-                + "7,'01234,1234.50,2026-01-31,true,a,@0,\r\n"
-                + "'9007199254740993,'=1+1,-3.00,,false,b,@1,\r\n");
+            """
+            \ufeffid,zip,total,day,paid,_key,_topic,_partition,_offset,_timestamp,_other\r
+            7,'01234,1234.50,2026-01-31,true,a,@0,\r
+            '9007199254740993,'=1+1,-3.00,,false,b,@1,\r
+            """);
 
     topic = newTopic();
     produce("--input csv" + schema, export);
@@ -161,8 +165,10 @@ class FilesTest {
     produce("--input csv --schema " + file(".json", json.getBytes(UTF_8)), table);
     assertThat(consume())
         .isEqualTo(
-            "{\"unit_price\":1.5,\"to\":{\"city\":\"Oslo\",\"zip\":150},\"tags\":[\"a\"]}\n"
-                + "{\"tags\":[]}\n");
+            """
+            {"unit_price":1.5,"to":{"city":"Oslo","zip":150},"tags":["a"]}
+            {"tags":[]}
+            """);
   }
 
   @Test

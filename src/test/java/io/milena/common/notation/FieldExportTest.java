@@ -21,9 +21,11 @@ class FieldExportTest {
     export.add(record("{\"b\":null,\"_key\":1}"));
     assertThat(export.take())
         .isEqualTo(
-            "\ufeff'=a,b,_key,_topic,_partition,_offset,_timestamp,_other\r\n"
-                + "\"\",,,t,0,1,,\r\n"
-                + ",,,t,0,1,,\"{\"\"_key\"\":1}\"\r\n");
+            """
+            \ufeff'=a,b,_key,_topic,_partition,_offset,_timestamp,_other\r
+            "",,,t,0,1,,\r
+            ,,,t,0,1,,"{""_key"":1}"\r
+            """);
     export.add(record("{\"c\":1.50,\"b\":2}"));
     export.add(record(null));
     export.add(record("[1]"));

@@ -104,7 +104,10 @@ class EveryInterfaceTest {
       to =
           from
               + (int)
-                  originals.stream().skip(from).takeWhile(each -> each.schema() == schema).count();
+                  originals.stream()
+                      .skip(from)
+                      .takeWhile(each -> each.schema().equals(schema))
+                      .count();
       List<Stored> values = originals.subList(from, to);
       List<Stored> twice = Stream.of(values, values).flatMap(List::stream).toList();
       List<String> texts =

@@ -41,6 +41,7 @@ class EveryRouteTest {
           + " null|JSON cannot express the number|Time values must use).*";
 
   /** A key or value with its schema. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Stored(LoadedSchema schema, byte[] bytes) {
     Envelope.Payload payload(Codec codec) {
       return Envelope.of(ByteBuffer.wrap(bytes), new Header[0], false).orElseThrow().open(codec);

@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.milena.common.Clock;
 import io.milena.security.TokenProvider;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +37,9 @@ class SignedTokensTest {
   @BeforeEach
   void startProvider() throws Exception {
     provider = new TokenProvider();
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::serveKeys);
+    server =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::serveKeys);
     server.start();
     url = "http://127.0.0.1:%d/keys".formatted(server.getAddress().getPort());
     SaslConfig.allow(url);

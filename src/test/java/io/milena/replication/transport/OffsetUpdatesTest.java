@@ -40,7 +40,8 @@ class OffsetUpdatesTest implements LeaderSession.Connection {
   @TempDir Path directory;
 
   private final ManualClock clock = new ManualClock();
-  private final PriorityQueue<Task> tasks = new PriorityQueue<>(Comparator.comparing(Task::dueMs));
+  private final PriorityQueue<Task> tasks =
+      new PriorityQueue<>(Comparator.comparingLong(Task::dueMs));
   private final List<ReplicaFetchResponse> responses = new ArrayList<>();
   private FetchingNode leader;
   private LeaderSession session;

@@ -10,9 +10,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LogicalChangesTest {
-  private static final String DECIMAL =
-      "{'type':'bytes','logicalType':'decimal','precision':%s,'scale':%s}";
-
   private static List<String> changes(String format, String reader, String writer)
       throws InvalidSchemaException {
     return LogicalChanges.between(
@@ -24,7 +21,8 @@ class LogicalChangesTest {
   private static String avro(String type) {
     String[] parts = type.split("[ /]");
     return type.contains("/")
-        ? DECIMAL.formatted(parts[0], parts[1])
+        ? "{'type':'bytes','logicalType':'decimal','precision':%s,'scale':%s}"
+            .formatted(parts[0], parts[1])
         : parts.length == 1
             ? "'" + type + "'"
             : "{'type':'%s','%s':'%s'}"

@@ -31,10 +31,13 @@ class CsvPrinterTest {
 
     assertThat(out.toString())
         .isEqualTo(
-            "\ufeff'=A,B,C,D,E\r\n"
-                + "\"Zoë\n"
-                + "\",-12.50,,\"\",\"[1,2]\"\r\n\r\n"
-                + "K,$deleted\r\n"
-                + "'@k,true\r\n");
+            """
+            \ufeff'=A,B,C,D,E\r
+            "Zoë
+            ",-12.50,,"","[1,2]"\r
+            \r
+            K,$deleted\r
+            '@k,true\r
+            """);
   }
 }
