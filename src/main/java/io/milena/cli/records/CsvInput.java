@@ -124,7 +124,7 @@ final class CsvInput implements RecordInput {
       if (!isQuoted && (each == '\n' || each == '\r')) {
         break;
       }
-      // What is in quotes has no delimiter.
+      // Quoted text has no delimiter.
       isQuoted ^= each == '"';
       if (!isQuoted || each == '"') {
         line.append((char) each);

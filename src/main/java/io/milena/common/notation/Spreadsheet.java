@@ -21,7 +21,7 @@ public enum Spreadsheet {
   private final Pattern guarded;
 
   Spreadsheet(String digits) {
-    // A cell that only looks guarded gets another apostrophe, which makes the guard reversible.
+    // A cell that only appears guarded gets another apostrophe, which makes the guard reversible.
     guarded =
         Pattern.compile(
             "'*+(?:(?!-(\\d+(\\.\\d+)?([eE][-+]?\\d+)?|Infinity)\\z)[=+\\-@\t\r]" + digits + ")");

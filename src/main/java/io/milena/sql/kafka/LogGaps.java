@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Tells whether the offsets that a consumer has skipped were removed from the log, or belong to
+ * Reports whether the offsets that a consumer has skipped were removed from the log, or belong to
  * transaction markers and aborted records. A consumer hides that, so this class fetches the batches
  * itself. It encodes the request too, because the classes for records differ between Flink's
  * kafka-clients and the node's. This class is not thread-safe.

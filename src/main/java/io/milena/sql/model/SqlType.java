@@ -41,7 +41,7 @@ public sealed interface SqlType extends Serializable {
     TIME,
     /** A {@link java.time.Instant} whose milliseconds fit in a long. */
     TIMESTAMP,
-    /** Like {@link #TIMESTAMP}, but its schema tells a sink that it has a time zone. */
+    /** Like {@link #TIMESTAMP}, but its schema shows a sink that it has a time zone. */
     TIMESTAMPTZ
   }
 

@@ -17,7 +17,7 @@ import java.util.List;
 public sealed interface Routine extends Serializable {
 
   /**
-   * What the dead letter says about a row for which a function has failed.
+   * The text of the dead letter of a row for which a function has failed.
    *
    * @param expression the subject of a sentence, such as "the expression 10 / V"
    * @param inputs a field for each input of the function

@@ -4,8 +4,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown if a store is throttling, overloaded, unreachable or too slow. This says nothing about the
- * requested object.
+ * Thrown if a store is throttling, overloaded, unreachable or too slow. This indicates nothing
+ * about the requested object.
  */
 public final class StoreUnavailableException extends IOException {
 

@@ -72,7 +72,7 @@ class S3ContractIT {
   }
 
   private static String error(String code) {
-    return "<Error><Code>%s</Code><Message>refused</Message></Error>".formatted(code);
+    return "<Error><Code>%s</Code><Message>rejected</Message></Error>".formatted(code);
   }
 
   private static String read(String endpoint) throws IOException {
