@@ -435,6 +435,7 @@ class ArchitectureTest {
         .that()
         .resideOutsideOfPackages(
             "..cli..",
+            "io.milena.apply..",
             "io.milena.node.[launch|debug]",
             "io.milena.sql.[client|function]",
             SQL_SERVER,

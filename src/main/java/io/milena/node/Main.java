@@ -66,7 +66,7 @@ public final class Main {
     }
     NodeLogging.startBackgroundWriter();
     if (!NodeLogging.file().isEmpty()) {
-      OutputCap.keep(Path.of(NodeLogging.file()).resolveSibling("milena.out"));
+      OutputCap.keep(Path.of(NodeLogging.file()).resolveSibling("milena.out"), Clock.system());
     }
     Runtime.getRuntime()
         .addShutdownHook(

@@ -3,6 +3,7 @@ package io.milena.cli.service;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Installation;
 import io.milena.common.Backoff;
+import io.milena.common.Clock;
 import io.milena.common.ServiceDirectory;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.OutputCap;
@@ -80,7 +81,7 @@ public final class Supervisor {
       System.err.println("milena: another supervisor is already running in " + directory);
       System.exit(ExitCode.CONFLICT);
     }
-    OutputCap.keep(Path.of(arguments[2]));
+    OutputCap.keep(Path.of(arguments[2]), Clock.system());
     List<String> commandLine = List.of(Files.readString(commandFile(directory)).split("\0", -1));
     Supervisor supervisor = new Supervisor(pidFile(directory), Path.of(arguments[1]), commandLine);
     Runtime.getRuntime().addShutdownHook(new Thread(supervisor::stop, "supervisor-shutdown"));

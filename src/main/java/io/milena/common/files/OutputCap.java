@@ -27,12 +27,12 @@ public final class OutputCap {
   private OutputCap() {}
 
   /** Checks the file now and then, for as long as this process runs. The file need not exist. */
-  public static void keep(Path file) {
+  public static void keep(Path file, Clock clock) {
     Threads.platform("output-cap")
         .start(() -> {
           do {
             apply(file, BYTES_MAX);
-          } while (Clock.system().sleep(INTERVAL));
+          } while (clock.sleep(INTERVAL));
         });
   }
 

@@ -1,5 +1,6 @@
 package io.milena.connect.worker;
 
+import io.milena.common.Clock;
 import io.milena.common.ProcessLocale;
 import io.milena.common.files.AtomicFileWriter;
 import io.milena.common.files.OsError;
@@ -67,7 +68,7 @@ public final class WorkerMain {
     WorkerLogs.open(directory, taskErrors, Boolean.getBoolean("milena.debug"));
     try {
       lockDirectory(directory);
-      OutputCap.keep(directory.output());
+      OutputCap.keep(directory.output(), Clock.system());
       run(directory, taskErrors);
     } catch (IOException | ExecutionException | InterruptedException | RuntimeException failure) {
       LOG.error("The worker cannot start", failure);
