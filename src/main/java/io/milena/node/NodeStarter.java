@@ -128,7 +128,9 @@ final class NodeStarter {
 
   private Node.Parts start(List<Feature> features) {
     try {
-      return startComponents(features);
+      Node.Parts parts = startComponents(features);
+      AccessControlMarker.update(config);
+      return parts;
     } catch (RuntimeException | Error failure) {
       boolean haveDisksFailed = incarnation.disksFailed().isDone();
       // Everything must stop writing to the directory before another node may use it.

@@ -142,8 +142,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       names = "--share",
       paramLabel = "GROUP",
       description =
-          "Take jobs as a member of this share group. A new group starts at the end of the topic,"
-              + " unless you declare it as a queue with 'groups config'.")
+          "Take jobs as a member of this share group. A new group starts with the existing jobs.")
   private @Nullable String shareGroup;
 
   @Option(

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
     name = "password",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Change a user's password. Authenticated connections stay open.",
+    description = "Change a user's password. This ends the user's connections.",
     footerHeading = "%nExamples:%n",
     footer = {"  bin/milena users password ana"})
 final class PasswordCommand implements Callable<Integer> {

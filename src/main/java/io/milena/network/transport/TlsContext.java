@@ -364,7 +364,7 @@ public final class TlsContext {
     if (settings.get(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG) == null
         && settings.get(SslConfigs.SSL_KEYSTORE_KEY_CONFIG) == null) {
       throw new ConfigException(
-          "listener %s uses TLS (see listeners or milena.http), but there is no certificate for it: set ssl.keystore.location and ssl.keystore.password, or ssl.keystore.type=PEM with ssl.keystore.key and ssl.keystore.certificate.chain"
+          "listener %s uses TLS (see listeners or milena.http), but there is no certificate for it: repeat the --secure or --config FILE of the last start, or set ssl.keystore.location and ssl.keystore.password, or ssl.keystore.type=PEM with ssl.keystore.key and ssl.keystore.certificate.chain"
               .formatted(listenerName));
     }
   }

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.OptionSpec;
       "Start one or more nodes on this machine, in the foreground or with --daemon.",
       "The first start saves the node's identity and addresses (--kafka, --http, --cluster, --join,"
           + " and -o for node.id, broker.rack, listeners, advertised.listeners and milena.tier) in"
-          + " DIR/milena.conf. Later starts need only --data.",
+          + " DIR/milena.conf. Later starts need --data, and any --config and other -o options.",
       "--nodes N starts a cluster of N nodes in DIR/node-1 to DIR/node-N, on consecutive ports. You"
           + " can kill and restart them individually: start --data DIR/node-2. Each node's cluster"
           + " settings are in DIR/node-N/milena.conf."
