@@ -112,11 +112,15 @@ class SqlExactnessIT {
    * row.
    */
   private void capture(int id, String amount, String fx) throws Exception {
+    capture(ROW, id, amount, fx);
+  }
+
+  private void capture(Schema schema, int id, String amount, String fx) throws Exception {
     BigDecimal rate = new BigDecimal(fx);
     Struct row =
         amount == null
             ? null
-            : new Struct(ROW)
+            : new Struct(schema)
                 .put("id", id)
                 .put("amount", new BigDecimal(amount))
                 .put("at", 1_769_853_600_123_456L)
@@ -132,7 +136,7 @@ class SqlExactnessIT {
           new ProducerRecord<>(
               n,
               new String(converter.fromConnectData(n, KEY, new Struct(KEY).put("id", id)), UTF_8),
-              new String(converter.fromConnectData(n, ROW, row), UTF_8));
+              new String(converter.fromConnectData(n, schema, row), UTF_8));
       record.headers().add("__debezium.context.connectorName", "postgresql".getBytes(UTF_8));
       producer.send(record).get();
     }
@@ -217,6 +221,26 @@ class SqlExactnessIT {
     capture(1, "5.00", "2");
 
     assertThat(rows(client, "SELECT amount FROM ${n}_D WHERE fx = 2")).containsExactly("[5.00]");
+  }
+
+  @Test
+  void aWidenedColumnStopsTheQueryInsteadOfDeletingRows() throws Exception {
+    capture(1, "11.00", "1");
+    client.execute("CREATE TABLE ${n}_OLD AS SELECT id, amount FROM ${n}");
+    awaitRows("SELECT amount FROM ${n}_OLD", "[11.00]");
+    SchemaBuilder wider = SchemaBuilder.struct().name(ROW.name()).optional();
+    Schema amount = Decimal.builder(4).parameter("connect.decimal.precision", "14").build();
+    ROW.fields()
+        .forEach(each ->
+            wider.field(each.name(), each.name().equals("amount") ? amount : each.schema()));
+
+    capture(wider.build(), 1, "3.6667", "1");
+
+    server.awaitFailure(n + "_OLD", "has a wider type than the query");
+    client.execute("CREATE TABLE ${n}_NEW AS SELECT id, amount FROM ${n}");
+    awaitRows("SELECT amount FROM ${n}_NEW", "[3.6667]");
+    client.properties().put("errors.tolerance", "all");
+    assertThat(rows(client, "SELECT amount FROM ${n}_OLD")).containsExactly("[11.00]");
   }
 
   @Test

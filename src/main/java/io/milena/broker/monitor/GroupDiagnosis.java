@@ -197,8 +197,11 @@ public record GroupDiagnosis(
                 Objects.requireNonNull(readers.get(position.partition())).name(),
                 position.committed(),
                 Finding.count(led.lag(position.committed()), "offset")),
-        "Check that member's log and the record at this offset. To skip the record, stop the"
-            + " members and reset the offset.",
+        led.lastStableOffset() < led.highWatermark()
+            ? "The member may be waiting for the transaction that began at offset %d: run `bin/milena cluster` to find its producer. Otherwise, check that member's log."
+                .formatted(led.lastStableOffset())
+            : "Check that member's log and the record at this offset. To skip the record, stop the"
+                + " members and reset the offset.",
         sinceMs);
   }
 

@@ -7,9 +7,11 @@ import io.milena.sql.bridge.ComputedRow;
 import io.milena.sql.bridge.CurrentRow;
 import io.milena.sql.bridge.FlinkValues;
 import io.milena.sql.expression.Slot;
+import io.milena.sql.format.Defect;
 import io.milena.sql.format.RowCodec;
 import io.milena.sql.kafka.Cluster;
 import io.milena.sql.kafka.SkippedRecords;
+import io.milena.sql.kafka.StatementException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.plan.Scan;
@@ -244,9 +246,17 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
         skipped.add(record, String.valueOf(invalid.getMessage()));
         return null;
       }
-      String reason = decoded.defect() == null ? null : decoded.defect().reasonFor(scan.used());
-      if (reason == null) {
+      Defect defect = decoded.defect();
+      String reason = defect == null ? null : defect.reasonFor(scan.used());
+      if (defect == null || reason == null) {
         return decoded;
+      }
+      String outgrown = defect.outgrownFor(scan.used());
+      if (isChangelog && outgrown != null && !requireNonNull(job).makesErrorsNull()) {
+        // The record is valid and the query is outdated, so going on would delete valid rows.
+        throw new StatementException(
+            "The schema of topic '%s' has a wider type than the query (%s). Create the query again under a new name, and let its sinks write to empty targets. If the table is declared, declare it with the wider type first."
+                .formatted(record.topic(), outgrown));
       }
       skipped.add(record, reason);
       return isChangelog ? new RowCodec.Decoded(decoded.row(), true, true, null) : null;

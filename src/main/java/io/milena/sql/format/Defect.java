@@ -13,11 +13,23 @@ import org.jspecify.annotations.Nullable;
  *     invalid
  * @param ofColumns the reasons by the position of the scanned column, or by {@link
  *     Scan#OTHER_FIELDS}
+ * @param outgrown the invalid columns to which the record's schema gives a wider type
  */
 public record Defect(
     ConsumerRecord<byte[], byte[]> record,
     @Nullable String ofRecord,
-    Map<Integer, String> ofColumns) {
+    Map<Integer, String> ofColumns,
+    Set<Integer> outgrown) {
+  /** Returns the reason for a used column that is narrower than the record's schema, or null. */
+  public @Nullable String outgrownFor(Set<Integer> used) {
+    return outgrown.stream()
+        .filter(used::contains)
+        .sorted()
+        .findFirst()
+        .map(ofColumns::get)
+        .orElse(null);
+  }
+
   /**
    * Returns why a query that uses the columns at these positions must reject the record, or null.
    */

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 interface FieldsCodec {
 
   /**
-   * Returns one value for each column, which can be an {@link io.milena.schema.data.InvalidValue},
-   * or null if the data represents the absence of a row.
+   * Returns one value for each column, which can be an {@link io.milena.schema.data.InvalidValue}
+   * or an {@link OutgrownValue}, or null if the data represents the absence of a row.
    */
   @Nullable List<?> decode(byte[] data, Header[] headers);
 

@@ -8,6 +8,7 @@ import io.milena.schema.payload.InvalidPayloadException;
 import io.milena.sql.model.Column;
 import io.milena.sql.model.Definition;
 import io.milena.sql.model.Names;
+import io.milena.sql.model.SqlType;
 import io.milena.sql.model.TimestampColumn;
 import io.milena.sql.model.Window;
 import io.milena.sql.plan.Scan;
@@ -15,8 +16,10 @@ import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -58,6 +61,8 @@ public final class RowCodec {
 
   /** The invalid columns of the record that is being decoded. */
   private final Map<Integer, String> invalidColumns = new TreeMap<>();
+
+  private final Set<Integer> outgrownColumns = new HashSet<>();
 
   /**
    * Creates a codec without contacting the schema registry.
@@ -146,6 +151,7 @@ public final class RowCodec {
     Header[] headers = record.headers().toArray();
     @Nullable Object[] row = new Object[rowtimeIndex + 3];
     invalidColumns.clear();
+    outgrownColumns.clear();
     boolean hasKey = record.key() != null && decodeKey(record.key(), headers, row);
     if (definition.kind() == Definition.Kind.TABLE || definition.window() != null) {
       if (!hasKey || !invalidColumns.isEmpty()) {
@@ -173,7 +179,8 @@ public final class RowCodec {
         !hasValue,
         reason == null && invalidColumns.isEmpty()
             ? null
-            : new Defect(record, reason, new TreeMap<>(invalidColumns)));
+            : new Defect(
+                record, reason, new TreeMap<>(invalidColumns), Set.copyOf(outgrownColumns)));
   }
 
   private boolean decodeValue(byte[] value, Header[] headers, @Nullable Object[] row) {
@@ -256,6 +263,12 @@ public final class RowCodec {
     for (int i = 0; fields != null && i < indexes.length; i++) {
       if (fields.get(i) instanceof InvalidValue(String reason)) {
         invalidColumns.put(indexes[i], "invalid " + part + ": " + reason);
+      } else if (fields.get(i) instanceof OutgrownValue(String reason, SqlType written)) {
+        invalidColumns.put(indexes[i], "invalid " + part + ": " + reason);
+        // A user who declares a limit for numbers that have none has chosen to reject the others.
+        if (written != SqlType.Primitive.DECIMAL || Layout.of(definition, false).isInferred()) {
+          outgrownColumns.add(indexes[i]);
+        }
       } else {
         row[indexes[i]] = fields.get(i);
       }

@@ -64,10 +64,23 @@ final class StructReader implements TypedReader {
         if (columnDepth != 0) {
           throw new InvalidPayloadException(reason);
         }
-        values[i] = new InvalidValue(reason);
+        values[i] = rejected(type.fields().get(i), (List<?>) value, reason);
       }
     }
     return Arrays.asList(values);
+  }
+
+  private Object rejected(SqlType.Field column, List<?> row, String reason) {
+    Field source = find(column.name()).orElse(null);
+    if (source != null
+        && column.type().isNumeric()
+        && row.get(written.indexOf(source.name())) instanceof Number) {
+      SqlType wider = SchemaTypes.of(source.type());
+      if (wider.isNumeric() && !wider.equals(column.type())) {
+        return new OutgrownValue(reason, wider);
+      }
+    }
+    return new InvalidValue(reason);
   }
 
   private Function<List<?>, @Nullable Object> reader(SqlType.Field field) {

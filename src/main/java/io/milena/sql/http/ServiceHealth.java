@@ -110,7 +110,8 @@ public record ServiceHealth(String service, int servers, List<QueryHealth> queri
                         Instant.ofEpochMilli(query.lastLossMs())),
                 "The topics whose names end with `-sql-dead-letters` have the records, with the"
                     + " reasons in their headers. Correct them and produce them again. If a column"
-                    + " of the source has a new type, create the query again."));
+                    + " of the source has a new type, create the query under a new name, with empty"
+                    + " targets."));
       }
     }
     return findings;
