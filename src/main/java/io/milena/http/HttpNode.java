@@ -70,6 +70,18 @@ public record HttpNode(
     Clock clock,
     ClusterSecret secret) {
 
+  /** Lists a client as a reader of a topic, with the stored size of the records that it got. */
+  public void countRead(Client client, String topic, int bytes) {
+    reporter
+        .traffic()
+        .readByClient(
+            topic,
+            HttpQuotas.CLIENT_ID,
+            client.principal().getName(),
+            client.clientAddress().getAddress(),
+            bytes);
+  }
+
   /**
    * The startup progress.
    *

@@ -3,9 +3,11 @@ package io.milena.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.milena.Seeded;
 import io.milena.Seeds;
+import io.milena.cli.Commands;
 import io.milena.node.Await;
 import io.milena.node.TestNode;
 import java.net.http.HttpResponse;
@@ -224,6 +226,36 @@ class BrowsingTest {
     assertThat(http.get(stream + "&until=timestamp:70").body().lines()).hasSize(2);
     assertThat(http.get(stream + "&until=timestamp:20").body()).contains("until must be later");
     assertThat(http.get(stream + "&until=70").body()).contains("until must be a time");
+    String range = "/stream?topics=unordered&follow=false&until=timestamp:70";
+    assertThat(http.get(range).body().lines()).hasSize(5);
+    assertThat(http.get(range + "&since=timestamp:20").body().lines()).hasSize(2);
+    assertThat(http.get(range + "&from=timestamp:20").body().lines()).hasSize(2);
+  }
+
+  @Test
+  void readersOfStreamsAndPagesAreClientsOfTheTopic() throws Exception {
+    TestNode.createTopics(
+        admin, List.of(node, other), List.of(new NewTopic("watched", 1, (short) 2)));
+    send("watched", 0, 0, Utils.utf8("one"));
+    assertThat(http.get("/stream?topics=watched&from=earliest&follow=false").body())
+        .contains("one");
+    long streamed = bytesReadOverHttp("watched");
+    assertThat(streamed).isPositive();
+    assertThat(values("watched")).containsExactly("one");
+    assertThat(bytesReadOverHttp("watched")).isEqualTo(2 * streamed);
+  }
+
+  private static long bytesReadOverHttp(String topic) throws Exception {
+    String report =
+        Commands.run(0, "topics", "describe", topic, "--output", "json", "-b", node.bootstrap());
+    return new ObjectMapper()
+        .readTree(report)
+        .findPath("clients")
+        .valueStream()
+        .filter(row -> row.get("clientId").asText().equals("milena-http"))
+        .filter(row -> !row.get("writes").asBoolean())
+        .mapToLong(row -> row.get("bytes").asLong())
+        .sum();
   }
 
   @Test

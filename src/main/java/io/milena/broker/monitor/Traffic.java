@@ -129,6 +129,12 @@ public final class Traffic {
   /** Counts records that were sent to a client. */
   public void read(String topic, String clientId, String principal, InetAddress host, int bytes) {
     topics.of(topic).add(Measure.BYTES_OUT, bytes);
+    readByClient(topic, clientId, principal, host, bytes);
+  }
+
+  /** Counts records for their reader, but not toward the topic's total of fetched bytes. */
+  public void readByClient(
+      String topic, String clientId, String principal, InetAddress host, int bytes) {
     var _ = count(new User(topic, false, truncate(clientId), principal, host), bytes);
   }
 

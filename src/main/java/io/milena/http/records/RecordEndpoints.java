@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -159,6 +160,7 @@ public final class RecordEndpoints {
             Columns.parse(exchange.query("columns").orElse("")),
             RecordJson.of(exchange, false).truncatingOversized(),
             new RecordsBody(exchange, node.memory()),
+            bytes -> node.countRead(exchange.client(), topic.name(), bytes),
             node.clock());
     List<TopicPartition> partitions =
         requested.stream().filter(each -> exchange.apis().leader(each).isPresent()).toList();
@@ -226,6 +228,7 @@ public final class RecordEndpoints {
       Columns columns,
       RecordJson json,
       RecordsBody body,
+      IntConsumer counter,
       Clock clock) {
 
     /**
@@ -310,6 +313,7 @@ public final class RecordEndpoints {
     }
 
     private byte[] write(FeedLog log, Record record, Decoding decoding) {
+      counter.accept(record.sizeInBytes());
       try (var _ = Rendering.reserve(record.sizeInBytes(), decoding.usesSchemas())) {
         return write(log.feed().partition(), decoding.show(record), log.transaction().get());
       }

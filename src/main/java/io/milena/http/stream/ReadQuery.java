@@ -62,6 +62,11 @@ public record ReadQuery(
     return new ReadQuery(partitions, other, committedOnly, filter, times);
   }
 
+  /** Returns a copy that selects no record before a time, in epoch milliseconds. */
+  ReadQuery since(long timestampMs) {
+    return new ReadQuery(partitions, position, committedOnly, filter, times.from(timestampMs));
+  }
+
   /** Returns whether the query includes this partition number. */
   public boolean reads(int partition) {
     return partitions.isEmpty() || partitions.contains(partition);

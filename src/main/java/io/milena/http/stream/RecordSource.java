@@ -165,6 +165,8 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
     private final ResponseMemory encoded = newShare();
 
     private long rejectedBytes;
+
+    private int uncountedBytes;
     private boolean sentSinceTick;
     private boolean hasStarted;
     private boolean introduced;
@@ -448,6 +450,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
       try {
         encode();
+        countRead();
       } catch (HttpFailure failure) {
         putBack();
         // The records before the failure are sent first, and the next call meets it again.
@@ -549,6 +552,17 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
       }
       left--;
       context.records().increment();
+      uncountedBytes += record.sizeInBytes();
+    }
+
+    /** Reports the records of the current partition together, which is cheaper than singly. */
+    private void countRead() {
+      if (current != null && uncountedBytes > 0) {
+        context
+            .node()
+            .countRead(plan.apis().client(), current.cursor.partition().topic(), uncountedBytes);
+      }
+      uncountedBytes = 0;
     }
 
     /** Selects the next partition with data. Returns false if there is none. */
@@ -592,6 +606,7 @@ final class RecordSource<T> extends GraphStage<SourceShape<T>> {
 
     /** Requeues the current partition after the others, since it may have more data. */
     private void putBack() {
+      countRead();
       PartitionReader reading = current;
       current = null;
       if (reading != null) {

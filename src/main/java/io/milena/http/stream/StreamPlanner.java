@@ -114,7 +114,11 @@ final class StreamPlanner {
                 text.equals(COMMITTED)
                     ? new StartOffset.Earliest()
                     : StartOffset.parse(text, context.node().clock().wallClockMs()))
-            .orElse(new StartOffset.Latest());
+            .orElse(query.times().start());
+    ReadQuery selection =
+        query.times().untilMs().isPresent() && from instanceof StartOffset.AtTime(long startMs)
+            ? query.since(startMs)
+            : query;
     // A partition created while the reader was disconnected is read from its first record.
     StartOffset otherwise = resumes ? new StartOffset.Earliest() : from;
     Map<TopicPartition, Long> begin = new HashMap<>();
@@ -134,7 +138,8 @@ final class StreamPlanner {
         }
         TopicPartition partition = new TopicPartition(topic.name(), i);
         Feed feed = context.feeds().find(topic, i);
-        if (!follow && feed instanceof RemoteFeed) {
+        // A follower learns of a commit after the producer, so its end could omit that record.
+        if (!follow && (feed instanceof RemoteFeed || isLedElsewhere(exchange, partition))) {
           elsewhere.add(partition);
         } else if (!follow) {
           ends.put(partition, feed.end(committedOnly));
@@ -177,7 +182,7 @@ final class StreamPlanner {
                   Map.copyOf(first),
                   Set.copyOf(resumed.keySet()),
                   Map.copyOf(ends),
-                  query,
+                  selection,
                   decoding,
                   exchange.query("limit").isPresent()
                       ? OptionalLong.of(exchange.queryLong("limit", 0, 1, Long.MAX_VALUE))
@@ -221,6 +226,11 @@ final class StreamPlanner {
                 .filter(each ->
                     positions.getOrDefault(each, 0L) > ends.getOrDefault(each, Long.MAX_VALUE))
                 .toList());
+  }
+
+  private static boolean isLedElsewhere(Exchange exchange, TopicPartition partition) {
+    int self = exchange.apis().nodeId();
+    return exchange.apis().leader(partition).orElse(self) != self;
   }
 
   /** Returns whether the offset is beyond the local end, or may require a download to find. */

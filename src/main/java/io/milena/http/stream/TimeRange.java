@@ -47,6 +47,14 @@ public record TimeRange(OptionalLong sinceMs, OptionalLong untilMs) {
         OptionalLong.of(Math.max(timestampMs, sinceMs.orElse(timestampMs))), untilMs);
   }
 
+  /** Returns where a stream of this range starts by default. */
+  StartOffset start() {
+    if (sinceMs.isPresent()) {
+      return new StartOffset.AtTime(sinceMs.getAsLong());
+    }
+    return untilMs.isPresent() ? new StartOffset.Earliest() : new StartOffset.Latest();
+  }
+
   public boolean contains(long timestampMs) {
     return timestampMs >= sinceMs.orElse(Long.MIN_VALUE)
         && (untilMs.isEmpty() || timestampMs < untilMs.getAsLong());

@@ -7,6 +7,7 @@ import io.milena.broker.monitor.ChangeTimes;
 import io.milena.broker.monitor.Hold;
 import io.milena.broker.monitor.NodeReport;
 import io.milena.broker.monitor.Sample;
+import io.milena.broker.monitor.Traffic;
 import io.milena.broker.nodes.LogDirectories;
 import io.milena.common.BuildInfo;
 import io.milena.common.Clock;
@@ -172,6 +173,11 @@ public final class NodeReporter extends RpcHandler<Empty, NodeReport> {
         groups.statuses(),
         groups.isLoading(),
         holds);
+  }
+
+  /** Returns the counters of this node's clients. */
+  public Traffic traffic() {
+    return lookup.traffic();
   }
 
   /** Returns the groups that this node coordinates. */
