@@ -156,7 +156,7 @@ final class SignedTokens implements JwtValidator {
 
   private void fetch() {
     try {
-      validator = fetch.get();
+      install(fetch.get());
     } catch (ConfigException wrong) {
       throw wrong;
     } catch (KafkaException unreachable) {
@@ -166,6 +166,13 @@ final class SignedTokens implements JwtValidator {
     } finally {
       isFetching.set(false);
     }
+  }
+
+  /** Ends the period, whose fetch is used up, so that the next new key has one of its own. */
+  private synchronized void install(JwtValidator fetched) {
+    validator = fetched;
+    periodStartNanos = clock.monotonicNanos() - PERIOD.toNanos();
+    isFetchDue = false;
   }
 
   private static boolean isKeyMissing(Throwable rejection) {
