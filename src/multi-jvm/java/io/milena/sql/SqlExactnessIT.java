@@ -240,7 +240,10 @@ class SqlExactnessIT {
     client.execute("CREATE TABLE ${n}_NEW AS SELECT id, amount FROM ${n}");
     awaitRows("SELECT amount FROM ${n}_NEW", "[3.6667]");
     client.properties().put("errors.tolerance", "all");
-    assertThat(rows(client, "SELECT amount FROM ${n}_OLD")).containsExactly("[11.00]");
+    assertThat(rows(client, "SELECT amount FROM ${n}_OLD"))
+        .satisfiesExactly(
+            row -> assertThat(row).isEqualTo("[11.00]"),
+            warning -> assertThat(warning).contains("had not caught up"));
   }
 
   @Test

@@ -253,7 +253,7 @@ record TopicSource(Scan scan, JobContext job, Offsets offsets, boolean isBounded
       }
       String outgrown = defect.outgrownFor(scan.used());
       if (isChangelog && outgrown != null && !requireNonNull(job).makesErrorsNull()) {
-        // The record is valid and the query is outdated, so going on would delete valid rows.
+        // The record is valid and the query is outdated, so continuing would delete valid rows.
         throw new StatementException(
             "The schema of topic '%s' has a wider type than the query (%s). Create the query again under a new name, and let its sinks write to empty targets. If the table is declared, declare it with the wider type first."
                 .formatted(record.topic(), outgrown));
