@@ -509,6 +509,9 @@ class ConsoleIT {
     visitor.type("Schema", schema);
     visitor.press("Register");
     visitor.sees("Version 1", "\"name\": \"cents\"", "Compatibility Backward");
+    visitor.press("New version");
+    visitor.press("Register");
+    visitor.sees("Nothing was added");
     visitor.press("Compatibility");
     visitor.choose("Required compatibility of a new version", 'n');
     visitor.press("Save");
