@@ -8,7 +8,7 @@ import { Action, Field } from './form.js';
 
 export const TYPES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' };
 
-/** Looks for the subject first, because the browser logs a 404 as an error. Returns 0 after a failure, which registering explains. */
+/** Checks for the subject first, because the browser logs a 404 as an error. Returns 0 after a failure, which registering explains. */
 async function countVersions(subject) {
   try {
     const subjects = await get('/subjects', { subjectPrefix: subject });
