@@ -79,6 +79,15 @@ class BuiltInRetentionTest {
     }
   }
 
+  /**
+   * Ages files after the checks that are in progress have ended. Real files never become older
+   * during a check, which may therefore combine their ages with the positions that it read before.
+   */
+  private static void ageAfterReaders(Predicate<String> files) throws Exception {
+    awaitChecks();
+    age("", files);
+  }
+
   private static void age(String directory, Predicate<String> files) throws Exception {
     FileTime old = FileTime.from(Instant.now().minus(Duration.ofDays(8)));
     for (Path file : files(directory, files)) {
@@ -113,9 +122,10 @@ class BuiltInRetentionTest {
     return admin.listOffsets(Map.of(partition, spec)).partitionResult(partition).get().offset();
   }
 
-  private static void awaitStart(String topic, long offset) {
+  private static void awaitStart(String topic, long offset) throws Exception {
     Await.until(
-        () -> offset(topic, OffsetSpec.earliest()) == offset, topic + " starts at " + offset);
+        () -> offset(topic, OffsetSpec.earliest()) >= offset, topic + " starts at " + offset);
+    assertThat(offset(topic, OffsetSpec.earliest())).as("the start of " + topic).isEqualTo(offset);
   }
 
   /** Waits until each node has emptied a topic of its own, which shows that it runs checks. */
@@ -172,7 +182,7 @@ class BuiltInRetentionTest {
   void waitsForAGroupAndNamesIt() throws Exception {
     fill("orders", Map.of());
     commit("billing", "orders", 150);
-    age("", segmentsOf("orders"));
+    ageAfterReaders(segmentsOf("orders"));
     awaitStart("orders", SEGMENT_RECORDS);
     awaitFinding("Group billing holds back retention");
     awaitFinding("150 expired offsets in orders-0");
@@ -187,7 +197,7 @@ class BuiltInRetentionTest {
     fill("failed", Map.of("errors.deadletterqueue.group.enable", "true"));
     TopicPartition jobs = new TopicPartition("jobs", 0);
     admin.alterShareGroupOffsets("workers", Map.of(jobs, 210L)).all().get();
-    age("", segmentsOf("jobs").or(segmentsOf("failed")));
+    ageAfterReaders(segmentsOf("jobs").or(segmentsOf("failed")));
     awaitStart("jobs", 2 * SEGMENT_RECORDS);
     awaitFinding("Group workers holds back retention");
     awaitFinding("Topic failed keeps old dead letters");
@@ -211,7 +221,7 @@ class BuiltInRetentionTest {
         """
             .formatted(nodes.getFirst().image().topic("clicks").id());
     producer.send(new ProducerRecord<>(service, "query/TOTALS", query)).get();
-    age("", segmentsOf("clicks"));
+    ageAfterReaders(segmentsOf("clicks"));
     awaitStart("clicks", SEGMENT_RECORDS);
     awaitFinding("Query TOTALS holds back retention");
 
@@ -224,11 +234,12 @@ class BuiltInRetentionTest {
 
   @Test
   void keepsTheDeadLettersOfQueriesAndPipelines() throws Exception {
-    for (String topic : List.of("a-sql-dead-letters", "copy-errors", "app-errors")) {
+    List<String> topics = List.of("a-sql-dead-letters", "copy-errors", "app-errors");
+    for (String topic : topics) {
       fill(topic, Map.of());
       commit("connect-copy", topic, RECORDS);
-      age("", segmentsOf(topic));
     }
+    ageAfterReaders(file -> topics.stream().anyMatch(topic -> segmentsOf(topic).test(file)));
     awaitStart("app-errors", RECORDS);
     awaitFinding("Topic a-sql-dead-letters keeps old dead letters");
     awaitFinding("Topic copy-errors keeps old dead letters");
@@ -243,7 +254,7 @@ class BuiltInRetentionTest {
     assertThat(offset("tiered", OffsetSpec.earliest())).isZero();
 
     commit("archive", "tiered", 150);
-    age("bucket", file -> file.contains("/objects/"));
+    ageAfterReaders(file -> file.contains("/objects/"));
     awaitStart("tiered", SEGMENT_RECORDS);
     awaitFinding("Group archive holds back retention");
     commit("archive", "tiered", RECORDS);
