@@ -18,8 +18,9 @@ public record Client(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
           Authorizer.NONE);
 
+  @Override
   @SuppressWarnings("ReferenceEquality")
-  boolean isNode() {
+  public boolean isNode() {
     return this == NODE;
   }
 }

@@ -32,6 +32,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
   private final KafkaPrincipal principal;
 
   private final Authorizer authorizer;
+  private final boolean isNode;
 
   /** The size of the frame, excluding its size field. */
   final int sizeBytes;
@@ -63,6 +64,7 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
     }
     this.principal = connection.identity.principal();
     this.authorizer = connection.identity.authorizer().forRequest(header);
+    this.isNode = connection.identity.isNode();
     this.readNanos = connection.loop.nowNanos();
     this.round = connection.loop.round();
   }
@@ -100,6 +102,11 @@ final class Request extends InFlightRequest<ApiMessage> implements RequestContex
     if (views != null) {
       memory.setPlain(views.retain());
     }
+  }
+
+  @Override
+  public boolean isNode() {
+    return isNode;
   }
 
   @Override

@@ -127,6 +127,11 @@ public final class LocalCall implements RequestContext {
   }
 
   @Override
+  public boolean isNode() {
+    return client.isNode();
+  }
+
+  @Override
   public Authorizer authorizer() {
     return client.authorizer().forRequest(header);
   }

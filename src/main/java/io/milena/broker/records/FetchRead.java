@@ -160,6 +160,9 @@ final class FetchRead implements Runnable {
     if (view.role() == ReplicaRole.LEADER) {
       replica.served().read(bytes);
     }
+    if (fetch.context.isNode()) {
+      return; // The node that serves the records over HTTP counts them for each of its readers.
+    }
     fetch
         .lookup
         .traffic()

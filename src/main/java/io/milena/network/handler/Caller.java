@@ -25,6 +25,11 @@ public interface Caller {
   /** Returns the caller's address. */
   InetSocketAddress clientAddress();
 
+  /** Returns whether the caller is a node of this cluster that acts for itself. */
+  default boolean isNode() {
+    return false;
+  }
+
   /** Returns the name under which the caller uses shared budgets; see {@link Principals#tenant}. */
   default String tenant() {
     return Principals.tenant(principal().getName(), clientAddress().getAddress());
