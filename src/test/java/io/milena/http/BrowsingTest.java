@@ -226,6 +226,7 @@ class BrowsingTest {
     assertThat(http.get(stream + "&until=timestamp:70").body().lines()).hasSize(2);
     assertThat(http.get(stream + "&until=timestamp:20").body()).contains("until must be later");
     assertThat(http.get(stream + "&until=70").body()).contains("until must be a time");
+    assertThat(http.get(stream + "&until=01/02/2027").body()).contains("until must be a time");
     String range = "/stream?topics=unordered&follow=false&until=timestamp:70";
     assertThat(http.get(range).body().lines()).hasSize(5);
     assertThat(http.get(range + "&since=timestamp:20").body().lines()).hasSize(2);
@@ -235,7 +236,9 @@ class BrowsingTest {
   @Test
   void readersOfStreamsAndPagesAreClientsOfTheTopic() throws Exception {
     TestNode.createTopics(
-        admin, List.of(node, other), List.of(new NewTopic("watched", 1, (short) 2)));
+        admin,
+        List.of(node, other),
+        List.of(new NewTopic("watched", Map.of(0, List.of(other.node().nodeId())))));
     send("watched", 0, 0, Utils.utf8("one"));
     assertThat(http.get("/stream?topics=watched&from=earliest&follow=false").body())
         .contains("one");

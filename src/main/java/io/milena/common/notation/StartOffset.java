@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -62,24 +63,33 @@ public sealed interface StartOffset {
    * @throws InputException if the text does not match {@link #SYNTAX}, or is an ambiguous time
    */
   static StartOffset parse(String text, long nowMs) {
+    return find(text, nowMs)
+        .orElseThrow(() ->
+            new InputException(
+                "'%s' is not a valid start position: specify %s"
+                    .formatted(Excerpts.of(text), SYNTAX)));
+  }
+
+  /** Like {@link #parse}, but returns empty if the text does not match {@link #SYNTAX}. */
+  static Optional<StartOffset> find(String text, long nowMs) {
     String typed = text.strip();
     String word = typed.toLowerCase(Locale.ROOT);
     try {
-      return switch (word) {
-        case "earliest", "beginning", "start" -> new Earliest();
-        case "latest", "end" -> new Latest();
-        default ->
-            word.startsWith(TIMESTAMP)
-                ? new AtTime(TimeText.parse(typed.substring(TIMESTAMP.length()), nowMs, true))
-                : word.matches("-\\d+")
-                    ? new BeforeEnd(Long.parseLong(word.substring(1)))
-                    : word.matches("\\d+")
-                        ? new At(Long.parseLong(word))
-                        : new AtTime(TimeText.parse(typed, nowMs, false));
-      };
+      return Optional.of(
+          switch (word) {
+            case "earliest", "beginning", "start" -> new Earliest();
+            case "latest", "end" -> new Latest();
+            default ->
+                word.startsWith(TIMESTAMP)
+                    ? new AtTime(TimeText.parse(typed.substring(TIMESTAMP.length()), nowMs, true))
+                    : word.matches("-\\d+")
+                        ? new BeforeEnd(Long.parseLong(word.substring(1)))
+                        : word.matches("\\d+")
+                            ? new At(Long.parseLong(word))
+                            : new AtTime(TimeText.parse(typed, nowMs, false));
+          });
     } catch (IllegalArgumentException _) {
-      throw new InputException(
-          "'%s' is not a valid start position: specify %s".formatted(Excerpts.of(text), SYNTAX));
+      return Optional.empty();
     }
   }
 
@@ -95,14 +105,15 @@ public sealed interface StartOffset {
         && offset >= least
         && !reached.isEmpty()
         && reached.stream().allMatch(each -> each < offset)) {
+      long ms = TimeText.probableMs(offset);
       throw new InputException(
-          "offset %d is beyond the end of every partition (the highest is %d): for a time, specify %s%d or %s"
+          "offset %d is beyond the end of every partition (the highest is %d): for a time, specify %s"
               .formatted(
                   offset,
                   Collections.max(reached),
-                  TIMESTAMP,
-                  TimeText.probableMs(offset),
-                  Instant.ofEpochMilli(TimeText.probableMs(offset))));
+                  offset < TIMESTAMP_MIN_MS
+                      ? "it as in 2026-01-31 or 2026-01-31T12:00:00Z"
+                      : TIMESTAMP + ms + " or " + Instant.ofEpochMilli(ms)));
     }
   }
 

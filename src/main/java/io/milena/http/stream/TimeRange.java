@@ -34,7 +34,8 @@ public record TimeRange(OptionalLong sinceMs, OptionalLong untilMs) {
     if (text.isEmpty()) {
       return OptionalLong.empty();
     }
-    if (StartOffset.parse(text, nowMs) instanceof StartOffset.AtTime(long timestampMs)) {
+    if (StartOffset.find(text, nowMs).orElse(null)
+        instanceof StartOffset.AtTime(long timestampMs)) {
       return OptionalLong.of(timestampMs);
     }
     throw HttpFailure.badRequest(
