@@ -1,30 +1,71 @@
 package io.milena.node;
 
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.metadata.image.MetadataImage;
+import io.milena.node.disks.DataDirectory;
 import io.milena.node.settings.NodeConfig;
+import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
- * Records that a node enforces permissions, so that a forgotten configuration file or variable
- * cannot open its data to everybody.
+ * Records whether a node enforces permissions, so that a forgotten configuration file or variable
+ * cannot open its data to everybody. Releases before 0.6.0 kept no record, so their certificates of
+ * secure mode and their ACLs count as one.
  */
 final class AccessControlMarker {
 
   private static final String FILE = "access-control";
   private static final String AUTHORIZER = "authorizer.class.name";
+  private static final String ENFORCED = "enforced\n";
+  private static final String OPEN = "open\n";
 
-  private AccessControlMarker() {}
+  private final NodeConfig config;
+  private final Path file;
+  private final Optional<String> recorded;
+  private final boolean isOfEarlierRelease;
+
+  /**
+   * Reads the record of the previous start.
+   *
+   * @throws StartupException if it is unreadable
+   */
+  AccessControlMarker(NodeConfig config) {
+    this.config = config;
+    this.file = config.dataDirectory().resolve(FILE);
+    try {
+      recorded = Files.exists(file) ? Optional.of(Files.readString(file)) : Optional.empty();
+    } catch (IOException failure) {
+      throw new StartupException(
+          "cannot read %s: check its disk, or delete the file (%s)".formatted(file, failure),
+          failure);
+    }
+    isOfEarlierRelease = recorded.isEmpty() && DataDirectory.hasServed(config.dataDirectory());
+  }
 
   /**
    * Checks the settings against those of the previous start.
    *
    * @throws StartupException if that start had an authorizer, and this one omits the setting
    */
-  static void check(NodeConfig config) {
-    if (!config.kafka().containsKey(AUTHORIZER) && Files.exists(file(config))) {
+  void check() {
+    Path trusted =
+        SecuredDefaults.directory(config.dataDirectory()).resolve(SecuredDefaults.TRUSTED);
+    requireSettingIf(
+        isOfEarlierRelease ? Files.exists(trusted) : !recorded.orElse(OPEN).equals(OPEN));
+  }
+
+  /** Like {@link #check()}, but with the metadata, before the node serves any client. */
+  void check(MetadataImage image) {
+    requireSettingIf(
+        isOfEarlierRelease && !config.isControllerOnly() && !image.security().acls().isEmpty());
+  }
+
+  private void requireSettingIf(boolean hasEnforced) {
+    if (hasEnforced && !config.kafka().containsKey(AUTHORIZER)) {
       throw StartupException.wrongConfiguration(
           "the node of %s has enforced permissions so far, but these settings would open its data to everybody: add the --secure, --config FILE or -o options of its last start. To stop enforcing permissions, start once with -o %s="
               .formatted(config.dataDirectory(), AUTHORIZER));
@@ -36,13 +77,11 @@ final class AccessControlMarker {
    *
    * @throws StartupException if the data directory is not writable
    */
-  static void update(NodeConfig config) {
-    Path file = file(config);
+  void update() {
+    String current = config.kafka(AUTHORIZER, "").isBlank() ? OPEN : ENFORCED;
     try {
-      if (config.kafka(AUTHORIZER, "").isBlank()) {
-        Files.deleteIfExists(file);
-      } else if (!Files.exists(file)) {
-        AtomicFileWriter.write(file, "");
+      if (!recorded.equals(Optional.of(current))) {
+        AtomicFileWriter.write(file, current);
       }
     } catch (IOException failure) {
       throw new StartupException(
@@ -50,9 +89,5 @@ final class AccessControlMarker {
               .formatted(file, failure),
           failure);
     }
-  }
-
-  private static Path file(NodeConfig config) {
-    return config.dataDirectory().resolve(FILE);
   }
 }

@@ -114,7 +114,7 @@ public final class Node {
   static Node start(NodeConfig config, List<Feature> features) {
     AbsentDisks.await(config.dataDirectory(), config.logDirs(), Clock.system());
     DataLocation.checkOwnership(config.dataDirectory(), config.kafka());
-    AccessControlMarker.check(config);
+    new AccessControlMarker(config).check();
     SettingsCheck.check(config);
     HttpListener.checkDefaultTls(config);
     PortCheck.run(config);

@@ -128,8 +128,9 @@ final class NodeStarter {
 
   private Node.Parts start(List<Feature> features) {
     try {
-      Node.Parts parts = startComponents(features);
-      AccessControlMarker.update(config);
+      AccessControlMarker marker = new AccessControlMarker(config);
+      Node.Parts parts = startComponents(features, marker);
+      marker.update();
       return parts;
     } catch (RuntimeException | Error failure) {
       boolean haveDisksFailed = incarnation.disksFailed().isDone();
@@ -147,7 +148,7 @@ final class NodeStarter {
     }
   }
 
-  private Node.Parts startComponents(List<Feature> features) {
+  private Node.Parts startComponents(List<Feature> features, AccessControlMarker marker) {
     stack.push("the metadata files", _ -> discardMetadataIfRequested());
     stack.push("the disk threads", threads::stop);
     stack.add("the plugins", incarnation.plugins());
@@ -215,6 +216,7 @@ final class NodeStarter {
     access.startAuthorizer(clusterId, nodeId, kafka.settings());
     server.accept();
     membership.register(cluster, services.registration(), discovery, kafka);
+    marker.check(services.metadata().image());
     revocations.onRegistered();
     membership.completeRotationStep(services);
     registered.set(true);

@@ -1,24 +1,65 @@
 package io.milena.node;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AccessControlMarkerTest {
 
   @Test
-  void aSecuredNodeOpensOnlyOnRequest(@TempDir Path data) {
+  void aSecuredNodeOpensOnlyOnRequest(@TempDir Path data) throws IOException {
     TestNode.start(data, Map.of("milena.secure", "true", "listeners", "SASL_SSL://127.0.0.1:0"))
         .close();
 
-    assertThatThrownBy(() -> TestNode.start(data, Map.of()).close())
-        .hasMessageContainingAll("open its data to everybody", "-o authorizer.class.name=");
+    assertRefusesToOpen(data);
+    removeMarkerAsInEarlierReleases(data);
+    assertRefusesToOpen(data);
 
     TestNode.start(data, Map.of("authorizer.class.name", "")).close();
-    assertThat(data.resolve("access-control")).doesNotExist();
+    TestNode.start(data, Map.of()).close();
+  }
+
+  @Test
+  void theAclsOfAnEarlierReleaseKeepItsNodeClosed(@TempDir Path data) throws Exception {
+    Map<String, String> enforcing =
+        Map.of(
+            "authorizer.class.name",
+            "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "super.users",
+            "User:ANONYMOUS");
+    try (TestNode node = TestNode.start(data, enforcing);
+        Admin admin = node.admin()) {
+      var topic = new ResourcePattern(ResourceType.TOPIC, "salaries", PatternType.LITERAL);
+      var entry =
+          new AccessControlEntry("User:ana", "*", AclOperation.READ, AclPermissionType.ALLOW);
+      admin.createAcls(List.of(new AclBinding(topic, entry))).all().get();
+    }
+    removeMarkerAsInEarlierReleases(data);
+
+    assertRefusesToOpen(data);
+    TestNode.start(data, enforcing).close();
+  }
+
+  private static void removeMarkerAsInEarlierReleases(Path data) throws IOException {
+    Files.delete(data.resolve("access-control"));
+  }
+
+  private static void assertRefusesToOpen(Path data) {
+    assertThatThrownBy(() -> TestNode.start(data, Map.of()).close())
+        .hasMessageContainingAll("open its data to everybody", "-o authorizer.class.name=");
   }
 }
