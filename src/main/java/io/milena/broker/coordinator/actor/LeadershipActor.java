@@ -78,6 +78,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
   private final Map<Integer, Leadership> leaderships = new HashMap<>();
   private final Map<Integer, Watch> watches = new HashMap<>();
   private final Map<Integer, EarlyRequests> early = new HashMap<>();
+  private final RecentGrowth recentGrowth = new RecentGrowth();
   private MetadataImage image;
 
   static Behavior<Command> create(
@@ -166,6 +167,7 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
     }
     if (!grown.isEmpty()) {
       deliver(new CoordinatorEvent.PartitionsAdded(grown));
+      recentGrowth.add(grown, clock.monotonicNanos());
     }
     return reconcile();
   }
@@ -271,6 +273,9 @@ final class LeadershipActor extends AbstractOnMessageBehavior<LeadershipActor.Co
                     failures));
     getContext().watchWith(actor, new PartitionEnded(partition, actor));
     leaderships.put(partition, new Leadership(log, actor));
+    recentGrowth
+        .event(clock.monotonicNanos())
+        .ifPresent(missed -> actor.tell(new PartitionActor.DeliverEvent(missed)));
     routes.putPartition(partition, actor);
     EarlyRequests waiting = early.remove(partition);
     if (waiting != null) {

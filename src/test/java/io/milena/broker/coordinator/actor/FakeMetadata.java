@@ -75,11 +75,19 @@ public final class FakeMetadata implements MetadataService {
   }
 
   public TopicImage createTopic(String name, int partitionCount) {
+    return put(name, Uuid.randomUuid(), partitionCount);
+  }
+
+  public void addPartitions(String name, int partitionCount) {
+    var _ = put(name, image.topic(name).id(), partitionCount);
+  }
+
+  private TopicImage put(String name, Uuid id, int partitionCount) {
     List<PartitionImage> partitions = new ArrayList<>();
     for (int i = 0; i < partitionCount; i++) {
       partitions.add(new PartitionImage(i, 0));
     }
-    TopicImage topic = new TopicImage(name, Uuid.randomUuid(), TreePVector.from(partitions), false);
+    TopicImage topic = new TopicImage(name, id, TreePVector.from(partitions), false);
     MetadataImage it = image;
     publish(
         topic.id(),

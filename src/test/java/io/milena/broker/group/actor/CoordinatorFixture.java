@@ -201,6 +201,11 @@ public final class CoordinatorFixture implements AutoCloseable {
 
   java.util.concurrent.CompletionStage<OffsetFetchResponseGroup> fetch(
       String groupId, String topic) {
+    return fetch(groupId, topic, 0);
+  }
+
+  java.util.concurrent.CompletionStage<OffsetFetchResponseGroup> fetch(
+      String groupId, String topic, int partition) {
     return coordinator.submit(
         "ana",
         new GroupRequest.FetchOffsets(
@@ -210,7 +215,7 @@ public final class CoordinatorFixture implements AutoCloseable {
                     List.of(
                         new OffsetFetchRequestTopics()
                             .setName(topic)
-                            .setPartitionIndexes(List.of(0)))),
+                            .setPartitionIndexes(List.of(partition)))),
             false));
   }
 

@@ -138,6 +138,25 @@ class GroupCoordinatorTest {
     assertThat(it.commit("g", "topic", 44)).isEqualTo(Errors.NONE);
   }
 
+  @Test
+  void partitionsThatAreAddedDuringAFailoverStartAtOffsetZero() {
+    it.metadata.createTopic("grown", 2);
+    assertThat(it.commit("g", "grown", 42)).isEqualTo(Errors.NONE);
+
+    it.duringFailover(
+        "g",
+        () -> {
+          it.metadata.addPartitions("grown", 3);
+          it.metadata.addPartitions("grown", 4);
+        });
+
+    assertThat(List.of(0, 1, 2, 3))
+        .map(
+            index -> get(it.fetch("g", "grown", index)).topics().getFirst().partitions().getFirst())
+        .map(partition -> partition.committedOffset())
+        .containsExactly(42L, -1L, 0L, 0L);
+  }
+
   /** A reassignment can remove the leader's replica, which then never becomes a follower. */
   @Test
   void stopsServingAPartitionWhoseReplicaIsRemoved() {
