@@ -9,6 +9,7 @@ import io.milena.network.sasl.AuthenticationSession;
 import io.milena.network.sasl.ClientEndpoint;
 import io.milena.network.sasl.ListenerAuthenticator;
 import io.milena.network.settings.ListenerSecurity;
+import io.milena.network.transport.ClientCertificate;
 import io.milena.network.transport.TlsContext;
 import io.milena.network.transport.TlsFailure;
 import io.milena.network.transport.TlsHandshake;
@@ -84,6 +85,9 @@ final class ConnectionIdentity {
 
   /** Closes the connection if it does not authenticate in time. Null once it has. */
   private @Nullable TimerTask authenticationTimeout;
+
+  /** The certificate that the peer has presented, unless it has since proved to be a node. */
+  private @Nullable ClientCertificate certificate;
 
   /** Whether the TLS handshake is in progress. */
   private boolean handshaking;
@@ -165,6 +169,14 @@ final class ConnectionIdentity {
             handshaking = false;
             if (sasl == null && security.principals() == null) {
               principal = tls.principal(peer.getAddress());
+            }
+            certificate = tls.clientCertificate();
+            if (certificate != null) {
+              if (certificate.isWithdrawn(loop.clock.wallClockMs())) {
+                connection.abort(ClientCertificate.WITHDRAWN);
+                return;
+              }
+              loop.watchRevocations();
             }
             connection.updateInterest();
           } else if (failure instanceof EOFException && failure.getMessage() == null) {
@@ -266,6 +278,7 @@ final class ConnectionIdentity {
     NodeAuthentication proof = NodeAuthentication.read(version, body, loop.guard.secret());
     NodeAuthentication.Client forwardedClient = proof.client();
     isNode = forwardedClient == null;
+    certificate = null; // Replication must not stop because a renewal is overdue.
     connection.throttle.exempt();
     try {
       principal =
@@ -372,12 +385,21 @@ final class ConnectionIdentity {
    * lets a client that has changed its own password receive the response.
    */
   void closeIfRevoked() {
-    String reason =
-        isRemovedNode() ? NodeTrust.REVOKED : sasl == null ? null : sasl.revocationReason();
+    String reason = revocationReason();
     if (reason != null && wasRevoked) {
       connection.abort(reason);
     }
     wasRevoked = reason != null;
+  }
+
+  private @Nullable String revocationReason() {
+    if (isRemovedNode()) {
+      return NodeTrust.REVOKED;
+    }
+    if (certificate != null && certificate.isWithdrawn(loop.clock.wallClockMs())) {
+      return ClientCertificate.WITHDRAWN;
+    }
+    return sasl == null ? null : sasl.revocationReason();
   }
 
   private boolean isRemovedNode() {

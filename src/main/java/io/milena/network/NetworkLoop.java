@@ -125,7 +125,7 @@ public final class NetworkLoop implements Executor {
   /** Memory for TLS. It belongs to a thread, because disk tasks also encrypt. */
   private static final ThreadScratch<TlsBuffers> TLS_BUFFERS = new ThreadScratch<>(TlsBuffers::new);
 
-  private final Clock clock;
+  final Clock clock;
   private final String name;
   private final LoopThreads threads;
   private final StallDetector stalls;

@@ -48,20 +48,25 @@ public record NodeTrust(Optional<String> nodeName, Supplier<NodeRevocations> rev
   public boolean admits(SSLSession session) {
     try {
       return admits((X509Certificate) session.getPeerCertificates()[0]);
-    } catch (SSLPeerUnverifiedException | CertificateParsingException unknown) {
+    } catch (SSLPeerUnverifiedException unknown) {
       return false;
     }
   }
 
-  private boolean admits(X509Certificate certificate) throws CertificateParsingException {
+  private boolean admits(X509Certificate certificate) {
     NodeRevocations current = revocations.get();
     return current.equals(NodeRevocations.NONE)
         || current.admits(keyId(certificate), names(certificate));
   }
 
-  private static List<String> names(X509Certificate certificate)
-      throws CertificateParsingException {
-    Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+  /** Returns the DNS names and URIs of a certificate, or none if they are malformed. */
+  public static List<String> names(X509Certificate certificate) {
+    Collection<List<?>> names;
+    try {
+      names = certificate.getSubjectAlternativeNames();
+    } catch (CertificateParsingException _) {
+      return List.of();
+    }
     return names == null
         ? List.of()
         : names.stream()

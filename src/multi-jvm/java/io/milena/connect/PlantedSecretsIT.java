@@ -120,6 +120,14 @@ class PlantedSecretsIT {
             "a bearer token",
             "401$",
             () -> curl("/topics", "-H", "Authorization: Bearer PLANTEDbearer")),
+        new Place(
+            "a login while the provider fails",
+            "5\\d\\d$",
+            () ->
+                curl(
+                    "/login/begin",
+                    "--json",
+                    "{\"redirect_uri\": \"https://localhost/console/\"}")),
         new Place("a join token", "^", this::createTokens),
         new Place(
             "a SQL login",
@@ -339,6 +347,9 @@ class PlantedSecretsIT {
             "milena.tier.url=file:" + directory.resolve("bucket"),
             "milena.tier.interval=5s",
             "milena.tier.secret=PLANTEDtier-0123456789-0123456789-0123456789",
+            "milena.oidc.issuer=http://127.0.0.1:" + store.getAddress().getPort(),
+            "milena.oidc.client-id=console",
+            "milena.oidc.client-secret=PLANTEDprovider",
             "delegation.token.secret.key=PLANTEDdelegation",
             "milena.users.file=" + input("bob=PLANTEDinitial"))
         .forEach(chain.node::setting);

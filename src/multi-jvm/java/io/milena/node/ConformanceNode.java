@@ -78,6 +78,7 @@ public final class ConformanceNode implements NodeHandle {
     withKafkasDefaults.putIfAbsent(
         "sasl.server.callback.handler.class",
         OAuthBearerUnsecuredValidatorCallbackHandler.class.getName());
+    withKafkasDefaults.putIfAbsent("connections.max.reauth.ms", "0");
     withKafkasDefaults.putIfAbsent("group.share.auto.offset.reset", "latest");
     withKafkasDefaults.putIfAbsent("group.share.isolation.level", "read_uncommitted");
     withKafkasDefaults.putIfAbsent("group.share.retry.backoff.ms", "0");

@@ -4,11 +4,13 @@ import akka.http.javadsl.model.HttpHeader;
 import akka.http.javadsl.model.HttpRequest;
 import io.milena.http.HttpFailure;
 import io.milena.http.HttpSettings;
+import io.milena.network.transport.TlsContext;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the {@code Host} header to prevent DNS rebinding. Any website can resolve its own name
@@ -29,24 +31,24 @@ public final class HostNames {
 
   private final Set<String> names = new HashSet<>();
   private final boolean allowsPrivateNames;
+  private final @Nullable TlsContext tls;
 
-  private HostNames(boolean allowsPrivateNames) {
+  private HostNames(boolean allowsPrivateNames, @Nullable TlsContext tls) {
+    this.tls = tls;
     this.allowsPrivateNames = allowsPrivateNames;
   }
 
   /**
-   * Returns the allowed names. If none are configured, a port with TLS allows any, because the
-   * browser checks the name against the certificate, and a port for other machines also allows the
-   * names of private networks.
+   * Returns the allowed names. They include those of the port's certificate. If none are
+   * configured, a port for other machines also allows the names of private networks.
    */
   public static HostNames of(HttpSettings settings, InetSocketAddress address) {
     HostNames known =
-        new HostNames(settings.hosts().isEmpty() && !address.getAddress().isLoopbackAddress());
+        new HostNames(
+            settings.hosts().isEmpty() && !address.getAddress().isLoopbackAddress(),
+            settings.tls());
     known.names.addAll(settings.ownHosts());
     known.names.addAll(settings.hosts());
-    if (settings.hosts().isEmpty() && settings.tls() != null) {
-      known.names.add(ANY);
-    }
     return known;
   }
 
@@ -61,12 +63,21 @@ public final class HostNames {
         (colon > host.lastIndexOf(']') ? host.substring(0, colon) : host).toLowerCase(Locale.ROOT);
     if (!names.contains(name)
         && !FIXED.matcher(name).matches()
-        && !(allowsPrivateNames && PRIVATE.matcher(name).matches())) {
+        && !(allowsPrivateNames && PRIVATE.matcher(name).matches())
+        && !isCertified(name)) {
       throw new HttpFailure(
           403,
           403,
           "the host name %1$s is not allowed on this port, to prevent DNS rebinding: use localhost or an IP address or, if the name is yours, start the node with -o milena.http-port.allowed-hosts=%1$s"
               .formatted(name));
     }
+  }
+
+  /** A wildcard stands for the first label (RFC 9525, section 6.3). */
+  private boolean isCertified(String name) {
+    String wildcard = name.replaceFirst("^[^.]+", ANY);
+    return tls != null
+        && tls.names().stream()
+            .anyMatch(each -> each.equalsIgnoreCase(name) || each.equalsIgnoreCase(wildcard));
   }
 }

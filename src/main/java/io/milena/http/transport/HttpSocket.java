@@ -7,6 +7,7 @@ import io.milena.common.threads.ThreadScratch;
 import io.milena.network.PeerLog;
 import io.milena.network.sasl.Revocation;
 import io.milena.network.transport.BufferPool;
+import io.milena.network.transport.ClientCertificate;
 import io.milena.network.transport.NoTlsException;
 import io.milena.network.transport.PlainTransport;
 import io.milena.network.transport.TlsBuffers;
@@ -120,6 +121,7 @@ public final class HttpSocket {
   private KafkaPrincipal principal = KafkaPrincipal.ANONYMOUS;
 
   private volatile @Nullable SSLSession session;
+  private volatile @Nullable ClientCertificate certificate;
 
   /** The time at which the connection was accepted, until it is {@link #admitted}. */
   private volatile long unauthenticatedSince;
@@ -242,6 +244,11 @@ public final class HttpSocket {
         return false;
       }
       headComplete();
+      ClientCertificate presented = tls.clientCertificate();
+      if (presented != null && presented.isWithdrawn(clock.wallClockMs())) {
+        throw new IOException(ClientCertificate.WITHDRAWN);
+      }
+      certificate = presented;
       principal = tls.principal(peer.getAddress());
       session = tls.session();
       return true;
@@ -704,6 +711,10 @@ public final class HttpSocket {
     }
     if (streamEndsAt != NEVER && now - streamEndsAt >= 0) {
       return "its authentication has expired";
+    }
+    ClientCertificate presented = certificate;
+    if (presented != null && presented.isWithdrawn(clock.wallClockMs())) {
+      return ClientCertificate.WITHDRAWN;
     }
     if (!revocation.isRevoked()) {
       revokedAt = NEVER;

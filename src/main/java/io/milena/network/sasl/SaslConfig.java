@@ -48,6 +48,10 @@ public final class SaslConfig {
   private static final Logger LOG = LoggerFactory.getLogger(SaslConfig.class);
 
   private static final String FAILURE_DELAY = "connection.failed.authentication.delay.ms";
+
+  /** How long a session lasts by default if the cluster cannot watch its credential. */
+  private static final long EXTERNAL_SESSION_MS = 3_600_000;
+
   private static final long FAILURE_DELAY_MS_DEFAULT = 100;
   private static final String SERVER_HANDLER =
       BrokerSecurityConfigs.SASL_SERVER_CALLBACK_HANDLER_CLASS_CONFIG;
@@ -148,7 +152,10 @@ public final class SaslConfig {
     for (String mechanism : mechanisms) {
       sessionMaxMs.put(
           mechanism,
-          number(config.of(mechanism), BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG, 0));
+          number(
+              config.of(mechanism),
+              BrokerSecurityConfigs.CONNECTIONS_MAX_REAUTH_MS_CONFIG,
+              config.isExternal(mechanism) ? EXTERNAL_SESSION_MS : 0));
     }
     AuthenticationSettings rules =
         new AuthenticationSettings(
@@ -332,6 +339,12 @@ public final class SaslConfig {
   }
 
   /** Returns the custom callback handler of a mechanism, which Kafka requires to be prefixed. */
+  /** Returns whether a mechanism's credentials can end without any sign to this node. */
+  private boolean isExternal(String mechanism) {
+    return mechanism.equals(GSSAPI)
+        || (isByPassword(mechanism) && handlerClass(mechanism).isPresent());
+  }
+
   private Optional<String> handlerClass(String mechanism) {
     return Optional.ofNullable(
             settings.get(ListenerName.saslMechanismPrefix(mechanism) + SERVER_HANDLER))

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -33,6 +34,8 @@ import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigException;
@@ -50,7 +53,8 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /**
  * The TLS certificates and options from Kafka's {@code ssl.*} settings. They can be reloaded at any
- * time, which affects only new connections. This class is thread-safe.
+ * time, which affects new connections and each {@link ClientCertificate}. This class is
+ * thread-safe.
  */
 public final class TlsContext {
   /** The settings that restrict what a handshake may negotiate. */
@@ -99,7 +103,8 @@ public final class TlsContext {
       DefaultSslEngineFactory engines,
       SSLContext context,
       Optional<NativeEngines> nativeEngines,
-      KafkaPrincipalBuilder principals) {
+      KafkaPrincipalBuilder principals,
+      Optional<X509TrustManager> clientIssuers) {
 
     /** Returns an engine of {@link #context} with the parameters that Kafka's factory has set. */
     SSLEngine like(SSLEngine model) {
@@ -324,10 +329,24 @@ public final class TlsContext {
           engines,
           trust.equals(NodeTrust.ANY) ? engines.sslContext() : contextOfNodes(engines),
           isNativeWanted ? NativeEngines.of(engines, settings) : Optional.empty(),
-          new DefaultKafkaPrincipalBuilder(null, mapper));
+          new DefaultKafkaPrincipalBuilder(null, mapper),
+          clientIssuers(engines, settings));
     } catch (KafkaException | GeneralSecurityException e) {
       throw explained(e, settings);
     }
+  }
+
+  private Optional<X509TrustManager> clientIssuers(
+      DefaultSslEngineFactory read, Map<String, Object> settings) throws GeneralSecurityException {
+    SSLEngine model = read.createServerSslEngine("", 0);
+    if (isOfNodes() || !(model.getNeedClientAuth() || model.getWantClientAuth())) {
+      return Optional.empty();
+    }
+    TrustManagerFactory factory =
+        TrustManagerFactory.getInstance(
+            String.valueOf(settings.get(SslConfigs.SSL_TRUSTMANAGER_ALGORITHM_CONFIG)));
+    factory.init(read.truststore());
+    return Optional.of((X509TrustManager) factory.getTrustManagers()[0]);
   }
 
   /** Kafka's factory cannot be given a trust manager. */
@@ -527,22 +546,36 @@ public final class TlsContext {
    * has none.
    */
   public Optional<Instant> expiry() {
+    return chains().stream()
+        .flatMap(List::stream)
+        .map(certificate -> certificate.getNotAfter().toInstant())
+        .min(Comparator.naturalOrder());
+  }
+
+  /** Returns the subject alternative names of the own certificates, which may be wildcards. */
+  public List<String> names() {
+    return chains().stream().flatMap(chain -> NodeTrust.names(chain.getFirst()).stream()).toList();
+  }
+
+  private List<List<X509Certificate>> chains() {
     KeyStore keys = loaded.engines().keystore();
-    if (keys == null) {
-      return Optional.empty();
-    }
-    List<Certificate> certificates = new ArrayList<>();
     try {
-      for (String alias : Collections.list(keys.aliases())) {
+      List<List<X509Certificate>> chains = new ArrayList<>();
+      for (String alias : keys == null ? List.<String>of() : Collections.list(keys.aliases())) {
         Certificate[] chain = keys.getCertificateChain(alias);
-        certificates.addAll(chain == null ? List.of() : List.of(chain));
+        if (chain != null) {
+          chains.add(Stream.of(chain).map(X509Certificate.class::cast).toList());
+        }
       }
+      return chains;
     } catch (KeyStoreException impossible) {
       throw new IllegalStateException("The key store has been loaded", impossible);
     }
-    return certificates.stream()
-        .map(certificate -> ((X509Certificate) certificate).getNotAfter().toInstant())
-        .min(Comparator.naturalOrder());
+  }
+
+  /** Returns what verifies client certificates, if any are requested. A reload replaces it. */
+  Optional<X509TrustManager> clientIssuers() {
+    return loaded.clientIssuers();
   }
 
   /** Returns the principal of the peer's certificate, or {@code User:ANONYMOUS} if it has none. */

@@ -241,6 +241,11 @@ public final class TlsTransport implements Transport {
     return context.principal(engine.getSession(), peer);
   }
 
+  /** Returns the client's certificate, or null if it has none. The handshake must be complete. */
+  public @Nullable ClientCertificate clientCertificate() {
+    return ClientCertificate.of(context, engine.getSession());
+  }
+
   /** Returns the TLS session, once the handshake is complete. */
   public SSLSession session() {
     return engine.getSession();

@@ -7,6 +7,10 @@ import io.milena.network.TestCertificates;
 import io.milena.security.BoringSsl;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.common.config.ConfigException;
@@ -87,6 +91,32 @@ class TlsContextTest {
         TlsContext.ofListener("OUT", settings, false).acceptedNatively().orElse(null)) {
       assertThat(engine != null).isEqualTo(isNative);
     }
+  }
+
+  @Test
+  void aClientCertificateEndsWhenItExpires() throws Exception {
+    Map<String, String> settings = new HashMap<>(authority.of("node"));
+    settings.put("ssl.client.auth", "required");
+    TlsContext context = TlsContext.ofListener("OUT", settings, false);
+    Instant now = Instant.now();
+
+    ClientCertificate valid = certificate(context, now.plusSeconds(3600));
+    assertThat(valid.isWithdrawn(now.toEpochMilli())).isFalse();
+    assertThat(valid.isWithdrawn(now.plusSeconds(3590).toEpochMilli())).isFalse();
+    assertThat(valid.isWithdrawn(now.plusSeconds(3601).toEpochMilli())).isTrue();
+    assertThat(certificate(context, now.minusSeconds(5)).isWithdrawn(now.toEpochMilli()))
+        .as("the certificate of a resumed session")
+        .isTrue();
+  }
+
+  private ClientCertificate certificate(TlsContext context, Instant expires) throws Exception {
+    var chain =
+        KeyStore.getInstance(
+                authority.keyStore("ana", expires).toFile(),
+                TestCertificates.PASSWORD.toCharArray())
+            .getCertificateChain("key");
+    return new ClientCertificate(
+        context, Arrays.copyOf(chain, chain.length, X509Certificate[].class));
   }
 
   private static String rejection(Map<String, String> good, String name, String value) {
