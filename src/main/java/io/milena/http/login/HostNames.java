@@ -73,7 +73,7 @@ public final class HostNames {
     }
   }
 
-  /** A wildcard stands for the first label (RFC 9525, section 6.3). */
+  /** A wildcard matches only the first label (RFC 9525, section 6.3). */
   private boolean isCertified(String name) {
     String wildcard = name.replaceFirst("^[^.]+", ANY);
     return tls != null
