@@ -140,13 +140,13 @@ public final class Registration {
     return next;
   }
 
-  private static int after(int last) {
-    if (last == Integer.MAX_VALUE) {
+  private static int after(long last) {
+    if (last >= Integer.MAX_VALUE) {
       throw new RegistryException(
           RegistryException.NOT_PERMITTED,
           "Cannot assign an ID or version after the imported maximum of " + last);
     }
-    return last + 1;
+    return (int) last + 1;
   }
 
   private boolean normalizes(String subject, Submission sent) {
@@ -168,7 +168,7 @@ public final class Registration {
           .filter(each -> each.content().equals(content))
           .findFirst()
           .map(Registry.RegisteredSchema::id)
-          .orElseGet(() -> after(ids.highest()));
+          .orElseGet(() -> after(registry.highestPossibleId(Subjects.context(subject))));
     }
     Registry.RegisteredSchema other = ids.byId().get(sent.id());
     if (other != null && !other.content().hasSameText(content)) {

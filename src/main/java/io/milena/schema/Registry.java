@@ -33,6 +33,7 @@ import org.pcollections.TreePSet;
  * @param spellings for each key in the form that Milena writes, the other forms in which it occurs
  *     in the log; compaction retains a record for each form
  * @param referrers for each referenced version, the versions that reference it
+ * @param missing the number of offsets so far whose records are no longer in the log
  */
 public record Registry(
     TreePMap<String, TreePMap<Integer, SchemaVersion>> subjects,
@@ -40,7 +41,8 @@ public record Registry(
     PMap<String, ObjectNode> configs,
     PMap<String, ObjectNode> modes,
     PMap<String, PSet<String>> spellings,
-    PMap<SubjectVersion, PSet<SubjectVersion>> referrers) {
+    PMap<SubjectVersion, PSet<SubjectVersion>> referrers,
+    long missing) {
 
   /** The state of an empty log. */
   public static final Registry EMPTY =
@@ -50,7 +52,8 @@ public record Registry(
           TreePMap.empty(),
           TreePMap.empty(),
           TreePMap.empty(),
-          TreePMap.empty());
+          TreePMap.empty(),
+          0);
 
   /** Identifies a version of a subject. */
   public record SubjectVersion(String subject, int version) implements Comparable<SubjectVersion> {
@@ -83,6 +86,7 @@ public record Registry(
    * The schema IDs of a context.
    *
    * @param highest the highest ID ever assigned, according to the log
+   * @param missingBefore the number of missing offsets before the record of that ID
    * @param textLength the total size of the context's schemas in characters, plus an overhead for
    *     each version
    */
@@ -90,8 +94,9 @@ public record Registry(
       PMap<Integer, RegisteredSchema> byId,
       PMap<UUID, PSet<Integer>> byGuid,
       int highest,
+      long missingBefore,
       long textLength) {
-    static final Ids NONE = new Ids(HashTreePMap.empty(), HashTreePMap.empty(), 0, 0);
+    static final Ids NONE = new Ids(HashTreePMap.empty(), HashTreePMap.empty(), 0, 0, 0);
 
     /**
      * Returns the schemas with a GUID, ordered by ID. An import may have registered one schema
@@ -101,7 +106,7 @@ public record Registry(
       return byGuid.getOrDefault(guid, HashTreePSet.empty()).stream().sorted().map(byId::get);
     }
 
-    Ids plus(SchemaVersion version) {
+    Ids plus(SchemaVersion version, long missing) {
       RegisteredSchema known = byId.get(version.id());
       SchemaContent content = known == null ? version.content() : known.content();
       UUID guid = known == null ? SchemaGuid.of(content) : known.guid();
@@ -113,6 +118,7 @@ public record Registry(
               new RegisteredSchema(version.id(), content, guid, usages.plus(subjectVersion))),
           byGuid.plus(guid, byGuid.getOrDefault(guid, HashTreePSet.empty()).plus(version.id())),
           Math.max(highest, version.id()),
+          version.id() > highest ? missing : missingBefore,
           textLength + subjectVersion.length() + (known == null ? content.length() : 0));
     }
 
@@ -130,6 +136,7 @@ public record Registry(
               byId.minus(version.id()),
               twins.isEmpty() ? byGuid.minus(known.guid()) : byGuid.plus(known.guid(), twins),
               highest,
+              missingBefore,
               textLength - subjectVersion.length() - known.content().length())
           : new Ids(
               byId.plus(
@@ -137,6 +144,7 @@ public record Registry(
                   new RegisteredSchema(known.id(), known.content(), known.guid(), left)),
               byGuid,
               highest,
+              missingBefore,
               textLength - subjectVersion.length());
     }
   }
@@ -198,17 +206,34 @@ public record Registry(
     };
   }
 
+  /** Returns the state after offsets whose records were lost, deleted or compacted. */
+  public Registry skip(long offsets) {
+    return offsets <= 0
+        ? this
+        : new Registry(subjects, contexts, configs, modes, spellings, referrers, missing + offsets);
+  }
+
+  /**
+   * Returns the highest ID that records may refer to. Each record that is missing after that of the
+   * highest known ID may have assigned another one, whose reuse would decode records wrongly.
+   */
+  long highestPossibleId(String context) {
+    return ids(context).highest() + missing - ids(context).missingBefore();
+  }
+
   private Registry withHighest(String context, int id) {
     Ids ids = ids(context);
     return id <= ids.highest()
         ? this
         : new Registry(
             subjects,
-            contexts.plus(context, new Ids(ids.byId(), ids.byGuid(), id, ids.textLength())),
+            contexts.plus(
+                context, new Ids(ids.byId(), ids.byGuid(), id, missing, ids.textLength())),
             configs,
             modes,
             spellings,
-            referrers);
+            referrers,
+            missing);
   }
 
   private Registry withContext(String context, boolean isThere) {
@@ -219,7 +244,8 @@ public record Registry(
         configs,
         modes,
         spellings,
-        referrers);
+        referrers,
+        missing);
   }
 
   private Registry deleted(String subject, int last) {
@@ -250,12 +276,13 @@ public record Registry(
         configs,
         modes,
         next.isEmpty() ? spellings.minus(key) : spellings.plus(key, next),
-        referrers);
+        referrers,
+        missing);
   }
 
   private Registry withSettings(
       PMap<String, ObjectNode> newConfigs, PMap<String, ObjectNode> newModes) {
-    return new Registry(subjects, contexts, newConfigs, newModes, spellings, referrers);
+    return new Registry(subjects, contexts, newConfigs, newModes, spellings, referrers, missing);
   }
 
   /**
@@ -286,11 +313,12 @@ public record Registry(
                 .subjects
                 .getOrDefault(version.subject(), TreePMap.empty())
                 .plus(version.version(), once)),
-        before.contexts.plus(context, before.ids(context).plus(once)),
+        before.contexts.plus(context, before.ids(context).plus(once, missing)),
         configs,
         modes,
         spellings,
-        before.referrers(once, PSet::plus));
+        before.referrers(once, PSet::plus),
+        missing);
   }
 
   private Registry without(String subject, int version) {
@@ -308,7 +336,8 @@ public record Registry(
         configs,
         modes,
         spellings,
-        referrers(previous, PSet::minus));
+        referrers(previous, PSet::minus),
+        missing);
   }
 
   /**

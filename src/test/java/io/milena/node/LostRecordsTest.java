@@ -188,7 +188,7 @@ class LostRecordsTest {
     assertThat(register("c", "string").statusCode()).isEqualTo(503);
     awaitDiagnosis("_schemas-0");
     accept("_schemas-0");
-    assertThat(register("c", "string").statusCode()).isEqualTo(200);
+    assertThat(register("c", "string").body()).as("no ID is reused").contains("\"id\":3");
   }
 
   @Test

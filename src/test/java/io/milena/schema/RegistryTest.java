@@ -77,6 +77,18 @@ class RegistryTest {
   }
 
   @Test
+  void theIdsThatMissingRecordsMayHaveAssignedAreNotReused() {
+    assertThat(register("a", "'int'", "").id()).isEqualTo(1);
+    assertThat(register(":.other:a", "'int'", "").id()).isEqualTo(1);
+
+    registry = registry.skip(2);
+
+    assertThat(register("b", "'long'", "").id()).isEqualTo(4);
+    assertThat(register("c", "'float'", "").id()).isEqualTo(5);
+    assertThat(register(":.other:b", "'long'", "").id()).isEqualTo(4);
+  }
+
+  @Test
   void aChangedDecimalScaleIsIncompatible() {
     String price =
         fields(

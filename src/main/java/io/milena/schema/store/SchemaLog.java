@@ -280,14 +280,14 @@ final class SchemaLog implements MetadataService.MetadataListener {
     PartitionData data = response.responses().getFirst().partitions().getFirst();
     if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
       // Records were deleted or the log was truncated, so reload what remains.
-      state = new State(from.topicId(), Math.max(0, data.logStartOffset()), Registry.EMPTY);
+      long start = Math.max(0, data.logStartOffset());
+      state = new State(from.topicId(), start, Registry.EMPTY.skip(start));
       return;
     }
     Errors.forCode(data.errorCode()).maybeThrow();
     MemoryRecords records = RegionReader.inMemory(data.records());
     Registry registry = state.registry();
-    // Compaction may have removed all records up to the end.
-    long next = records.sizeInBytes() == 0 ? Math.max(position, data.lastStableOffset()) : position;
+    long next = position;
     List<AbortedTransaction> aborted =
         new ArrayList<>(Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
     for (RecordBatch batch : records.batches()) {
@@ -296,11 +296,20 @@ final class SchemaLog implements MetadataService.MetadataListener {
       if (counts(batch, aborted)) {
         try (BatchReader reader = BatchReader.open(batch)) {
           while (reader.advanceTo(position)) {
-            registry = applied(registry, reader.read());
+            Record record = reader.read();
+            registry = applied(registry.skip(record.offset() - next), record);
+            next = record.offset() + 1;
           }
         }
+        registry = registry.skip(batch.nextOffset() - next);
+      } else {
+        registry = registry.skip(batch.baseOffset() - next);
       }
       next = Math.max(next, batch.nextOffset());
+    }
+    if (records.sizeInBytes() == 0) { // Compaction may have removed all records up to the end.
+      registry = registry.skip(data.lastStableOffset() - next);
+      next = Math.max(next, data.lastStableOffset());
     }
     if (data.records() != null && data.records().sizeInBytes() > 0) {
       heap.set(registry.textLength() + registry.settingsLength() * SchemaStore.SETTINGS_WEIGHT);
