@@ -351,6 +351,7 @@ class StreamsTest {
     HttpResponse<String> rejected = http.get(stream + "4000000");
     assertThat(rejected.statusCode()).isEqualTo(400);
     assertThat(rejected.body()).contains("timestamp:4000000").contains("1970-01-01T01:06:40Z");
+    assertThat(http.get(stream + "20270108").body()).contains("the date with dashes");
     assertThat(http.get(stream + "yesterday").statusCode()).isEqualTo(400);
     assertThat(http.get("/stream?topics=nowhere").statusCode()).isEqualTo(404);
     assertThat(http.get("/stream").statusCode()).isEqualTo(400);

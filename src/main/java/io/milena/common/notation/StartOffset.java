@@ -111,8 +111,8 @@ public sealed interface StartOffset {
               .formatted(
                   offset,
                   Collections.max(reached),
-                  offset < TIMESTAMP_MIN_MS
-                      ? "it as in 2026-01-31 or 2026-01-31T12:00:00Z"
+                  Long.toString(offset).matches("20\\d\\d[01]\\d[0-3]\\d")
+                      ? "the date with dashes, as in 2026-01-31"
                       : TIMESTAMP + ms + " or " + Instant.ofEpochMilli(ms)));
     }
   }
