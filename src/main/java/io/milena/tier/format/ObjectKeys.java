@@ -2,20 +2,16 @@ package io.milena.tier.format;
 
 import io.milena.metadata.image.tier.ObjectId;
 import java.util.HexFormat;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between the IDs of objects and their keys. */
 final class ObjectKeys {
   private static final HexFormat HEX = HexFormat.of();
 
-  /** A crash can leave a temporary file in a directory that serves as the store. */
-  private static final Pattern NAME =
-      Pattern.compile(".*/([0-9a-f]{16})/((?:\\d{1,19}-){7})([0-9a-f]{16})(\\..*\\.tmp)?");
+  private static final int HEX_DIGITS = 16;
+  private static final int NUMBERS = 7;
 
   private ObjectKeys() {}
 
@@ -55,24 +51,52 @@ final class ObjectKeys {
                 "-", HEX.toHexDigits(id.series()) + "/", "-" + HEX.toHexDigits(id.digest())));
   }
 
-  /** Returns null for a key that Milena has not written. */
+  /**
+   * Returns null for a key that Milena has not written. Each listing of the bucket calls this for
+   * every object, where a regular expression would take most of the time.
+   */
   static @Nullable ObjectId parse(long namespace, String key) {
-    Matcher name = NAME.matcher(key);
-    if (!name.matches()) {
+    int name = key.lastIndexOf('/') + 1;
+    int series = name - 1 - HEX_DIGITS;
+    // A crash can leave a temporary file in a directory that serves as the store.
+    int dot = key.indexOf('.', name);
+    int end = dot >= 0 && dot < key.length() - 4 && key.endsWith(".tmp") ? dot : key.length();
+    if (series < 1 || key.charAt(series - 1) != '/' || !hasOwnCharacters(key, series, end)) {
       return null;
     }
-    long[] numbers =
-        Stream.of(name.group(2).split("-")).mapToLong(Long::parseUnsignedLong).toArray();
-    return new ObjectId(
-        namespace,
-        (int) numbers[3],
-        HexFormat.fromHexDigitsToLong(name.group(1)),
-        (int) numbers[2],
-        numbers[0],
-        numbers[1],
-        numbers[4],
-        numbers[5],
-        numbers[6],
-        HexFormat.fromHexDigitsToLong(name.group(3)));
+    try {
+      long[] numbers = new long[NUMBERS];
+      int at = name;
+      for (int i = 0; i < NUMBERS; i++) {
+        int dash = key.indexOf('-', at, end);
+        numbers[i] = Long.parseLong(key, at, Math.max(at, dash), 10);
+        at = dash + 1;
+      }
+      return end - at != HEX_DIGITS
+          ? null
+          : new ObjectId(
+              namespace,
+              (int) numbers[3],
+              HexFormat.fromHexDigitsToLong(key, series, name - 1),
+              (int) numbers[2],
+              numbers[0],
+              numbers[1],
+              numbers[4],
+              numbers[5],
+              numbers[6],
+              HexFormat.fromHexDigitsToLong(key, at, end));
+    } catch (NumberFormatException _) {
+      return null;
+    }
+  }
+
+  private static boolean hasOwnCharacters(String key, int from, int to) {
+    for (int i = from; i < to; i++) {
+      char each = key.charAt(i);
+      if ((each < '/' || each > '9') && (each < 'a' || each > 'f') && each != '-') {
+        return false;
+      }
+    }
+    return true;
   }
 }
