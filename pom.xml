@@ -1280,7 +1280,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pci: runs only the tests that are tagged "ci". They check the format, or need other programs. -->
+      <!-- mvn verify -Pci: runs only the tests that are tagged "ci". They check the code, or need other programs or an idle machine. -->
       <id>ci</id>
       <properties>
         <groups>ci</groups>

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 /** Checks the compiled classes against the dependency and purity rules of docs/architecture.md. */
 @Order(1)
 @TestInstance(Lifecycle.PER_CLASS)
-@Tag("slow")
+@Tag("ci")
 class ArchitectureTest {
 
   /** The top-level packages. Each may use only those that precede it. */

@@ -128,6 +128,7 @@ class OneNodeFaultsIT {
   }
 
   @Test
+  @Tag("ci")
   void killedWhileItsDiskIsFull() throws Exception {
     FaultCluster cluster = CLUSTER.cluster();
     SmallDisk disk = CLUSTER.assumeSmallDisk(NODE);

@@ -49,6 +49,7 @@ class ThreeNodeFaultsIT {
   }
 
   @Test
+  @Tag("ci")
   void leaderThatIsMetadataLeaderKilled() throws Exception {
     int both = CLUSTER.cluster().metadataLeader();
     killed("kill -9 of a node that is both", both, both);
