@@ -7,6 +7,7 @@ import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.node.settings.StartupException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -37,7 +38,10 @@ final class AccessControlMarker {
     this.config = config;
     this.file = config.dataDirectory().resolve(FILE);
     try {
-      recorded = Files.exists(file) ? Optional.of(Files.readString(file)) : Optional.empty();
+      recorded =
+          Files.exists(file)
+              ? Optional.of(Files.readString(file, StandardCharsets.ISO_8859_1))
+              : Optional.empty();
     } catch (IOException failure) {
       throw new StartupException(
           "cannot read %s: check its disk, or delete the file (%s)".formatted(file, failure),
@@ -52,10 +56,15 @@ final class AccessControlMarker {
    * @throws StartupException if that start had an authorizer, and this one omits the setting
    */
   void check() {
+    String state = recorded.orElse(OPEN);
+    if (!state.equals(OPEN) && !state.equals(ENFORCED) && !config.kafka().containsKey(AUTHORIZER)) {
+      throw StartupException.wrongConfiguration(
+          "%s is corrupt, so it is unknown whether this node has enforced permissions: add the --secure, --config FILE or -o options of its last start or, if it was open, start once with -o %s="
+              .formatted(file, AUTHORIZER));
+    }
     Path trusted =
         SecuredDefaults.directory(config.dataDirectory()).resolve(SecuredDefaults.TRUSTED);
-    requireSettingIf(
-        isOfEarlierRelease ? Files.exists(trusted) : !recorded.orElse(OPEN).equals(OPEN));
+    requireSettingIf(isOfEarlierRelease ? Files.exists(trusted) : state.equals(ENFORCED));
   }
 
   /** Like {@link #check()}, but with the metadata, before the node serves any client. */

@@ -29,6 +29,10 @@ class AccessControlMarkerTest {
     removeMarkerAsInEarlierReleases(data);
     assertRefusesToOpen(data);
 
+    Files.write(data.resolve("access-control"), new byte[] {-1});
+    assertThatThrownBy(() -> TestNode.start(data, Map.of()).close())
+        .hasMessageContaining("access-control is corrupt");
+
     TestNode.start(data, Map.of("authorizer.class.name", "")).close();
     TestNode.start(data, Map.of()).close();
   }
