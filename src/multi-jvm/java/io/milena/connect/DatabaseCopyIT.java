@@ -306,6 +306,89 @@ class DatabaseCopyIT {
     copy.remove();
   }
 
+  @Test
+  void theCopyFollowsARenamedValueOfAnEnumAndAttachedOrRemovedPartitions() throws Exception {
+    Copy copy = new Copy("parts", Database.POSTGRES);
+    copy.sql(
+        """
+        CREATE TYPE $_state AS ENUM ('new', 'paid');
+        CREATE TABLE $ (id int PRIMARY KEY, state $_state) PARTITION BY LIST (id);
+        CREATE TABLE $_1 PARTITION OF $ FOR VALUES IN (1); INSERT INTO $ VALUES (1, 'new');
+        CREATE TABLE $_3 (LIKE $ INCLUDING ALL); INSERT INTO $_3 VALUES (3, 'paid')
+        """);
+    copy.apply(copy.source() + "\npublish.via.partition.root = true", copy.sink());
+    copy.awaitEqual("*");
+    copy.sql(
+        "ALTER TYPE $_state ADD VALUE 'sent'; CREATE TABLE $_2 PARTITION OF $ FOR VALUES IN (2)");
+    copy.sql("INSERT INTO $ VALUES (2, 'sent')");
+    copy.awaitEqual("*");
+    copy.sql("ALTER TYPE $_state RENAME VALUE 'new' TO 'open'");
+    copy.awaitEqual("*");
+    assertThat(records(copy.topic())).as("only the renaming has caused a copy").hasSize(4);
+    copy.sql("ALTER TABLE $ ATTACH PARTITION $_3 FOR VALUES IN (3)");
+    copy.awaitEqual("*");
+    copy.sql("DROP TABLE $_1");
+    copy.awaitEqual("*");
+    copy.remove();
+  }
+
+  @Test
+  void aDeletedTopicIsReportedUntilTheCopyIsRepaired() throws Exception {
+    Copy copy = new Copy("deleted", Database.POSTGRES);
+    String sink = copy.name + "-sink";
+    copy.sql("CREATE TABLE $ (id int PRIMARY KEY); INSERT INTO $ VALUES (1), (2)");
+    copy.apply();
+    copy.awaitEqual("*");
+    chain.await(() -> knownTopics(copy.name) && knownTopics(sink), "the topic's ID is stored");
+    chain.milena(0, "topics delete --yes " + copy.topic());
+    awaitCause(sink, "no topic to read");
+    assertThat(chain.status(sink).path("state").asText()).isEqualTo("WAITING");
+    awaitCheck("A topic was deleted (" + copy.topic(), "deleted with its rows");
+
+    chain.killWorker(worker);
+    chain.milena(0, "topics create --config cleanup.policy=compact " + copy.topic());
+    copy.sql("DELETE FROM $ WHERE id = 1; INSERT INTO $ VALUES (3)");
+    startWorker();
+    awaitCheck("deleted and created again", "connect verify %s --repair".formatted(copy.name));
+    chain.milena(0, "connect verify --repair " + copy.name);
+    copy.awaitEqual("*");
+    for (String name : List.of(copy.name, sink)) {
+      chain.await(() -> chain.status(name).at("/health/warnings").isEmpty(), "no warning");
+    }
+    copy.remove();
+  }
+
+  private static boolean knownTopics(String pipeline) throws IOException {
+    String key = "[\"%s\",{\"milena\":\"topics\"}]".formatted(pipeline);
+    return records("connect-offsets").stream().anyMatch(record -> key.equals(record.key()));
+  }
+
+  @Test
+  void anAbandonedTransactionIsNamedAndCountsAsDelay() throws Exception {
+    Copy copy = new Copy("open", Database.POSTGRES);
+    chain.milena(0, "topics create " + copy.topic());
+    Files.writeString(copy.files().resolve("open.properties"), copy.sink());
+    chain.grant(copy.files());
+    Map<String, Object> settings = chain.client();
+    settings.putAll(Map.of("transactional.id", "abandoned", "transaction.timeout.ms", 900_000));
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(copy.topic(), "a", "{\"n\":1}")).get();
+      chain.milena(0, "connect apply " + copy.files());
+      String position = "offset 0 of %s-0".formatted(copy.topic());
+      awaitCause("open", "has left a transaction open at " + position);
+      assertThat(chain.status("open").at("/health/delay_seconds").asInt()).isGreaterThan(4);
+      assertThat(chain.milena(ExitCode.FAILURE, "connect verify open"))
+          .contains(copy.topic() + "-0 cannot be read beyond offset 0", "left a transaction open");
+      producer.commitTransaction();
+    }
+    assertThat(verify(0, "open")).containsExactly("EQUAL 1 0 0 0");
+    chain.await(() -> chain.status("open").path("state").asText().equals("RUNNING"), "it runs");
+    copy.remove();
+  }
+
   private static long occurrences(String pipeline, String text) throws IOException {
     return Files.readAllLines(chain.first().log(pipeline)).stream()
         .filter(line -> line.contains(text))
@@ -791,14 +874,17 @@ CREATE TABLE $ (id bigint, day date, n numeric(12,2), d double DEFAULT 1e-7, ok 
     Map<String, Object> settings = chain.client();
     settings.put("isolation.level", "read_committed");
     settings.put("auto.offset.reset", "earliest");
-    TopicPartition partition = new TopicPartition(topic, 0);
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-      consumer.assign(List.of(partition));
-      long end = consumer.endOffsets(List.of(partition)).get(partition);
-      while (consumer.position(partition) < end) {
-        consumer.poll(Duration.ofMillis(100)).forEach(records::add);
+      consumer.assign(
+          consumer.partitionsFor(topic).stream()
+              .map(each -> new TopicPartition(topic, each.partition()))
+              .toList());
+      for (var end : consumer.endOffsets(consumer.assignment()).entrySet()) {
+        while (consumer.position(end.getKey()) < end.getValue()) {
+          consumer.poll(Duration.ofMillis(100)).forEach(records::add);
+        }
       }
     }
     return records;

@@ -12,6 +12,7 @@ public enum RuntimeField {
   WORKER(AbstractHerder.class, "worker"),
   CONFIG_STORE(AbstractHerder.class, "configBackingStore"),
   STATUS_STORE(AbstractHerder.class, "statusBackingStore"),
+  OFFSET_STORE(Worker.class, "globalOffsetBackingStore"),
   TASKS(Worker.class, "tasks"),
   SOURCE_TASK(AbstractWorkerSourceTask.class, "task"),
   PRODUCER(AbstractWorkerSourceTask.class, "producer"),

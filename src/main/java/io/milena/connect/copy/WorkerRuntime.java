@@ -8,6 +8,7 @@ import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -65,13 +66,7 @@ public record WorkerRuntime(Herder herder, WorkerConfig settings, Map<String, Ob
    */
   public KafkaConsumer<byte[], byte[]> consumer(
       Map<String, String> pipeline, Map<String, String> more) {
-    Map<String, Object> all = new HashMap<>(client);
-    pipeline.forEach((setting, value) -> {
-      Matcher own = OWN_CONNECTION.matcher(setting);
-      if (own.matches()) {
-        all.put(own.group(1), value);
-      }
-    });
+    Map<String, Object> all = connection(pipeline);
     all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
     all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
@@ -82,6 +77,25 @@ public record WorkerRuntime(Herder herder, WorkerConfig settings, Map<String, Ob
     try (LoaderSwap _ = herder.plugins().withClassLoader(getClass().getClassLoader())) {
       return new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
+  }
+
+  /** Creates an admin client for the cluster of a pipeline, with the pipeline's credentials. */
+  public Admin admin(Map<String, String> pipeline) {
+    try (LoaderSwap _ = herder.plugins().withClassLoader(getClass().getClassLoader())) {
+      return Admin.create(connection(pipeline));
+    }
+  }
+
+  /** Returns the client settings of a pipeline, which may name its own cluster or credentials. */
+  public Map<String, Object> connection(Map<String, String> pipeline) {
+    Map<String, Object> all = new HashMap<>(client);
+    pipeline.forEach((setting, value) -> {
+      Matcher own = OWN_CONNECTION.matcher(setting);
+      if (own.matches()) {
+        all.put(own.group(1), value);
+      }
+    });
+    return all;
   }
 
   /** Returns the end offsets of the chosen topics, including the records of open transactions. */

@@ -77,10 +77,16 @@ final class Operations {
               List.of(),
               new Verification(worker, connectors, repairs).of(existing(name)));
         }
-        case RESTART -> rest.call("POST", existing(name), "/restart?includeTasks=true", null);
+        case RESTART -> {
+          rest.call("POST", existing(name), "/restart?includeTasks=true", null);
+          knownTopics(name).forgetUnmatched(worker.runtime(), worker.runtime().resolved(name));
+        }
         case PAUSE -> herder.pauseConnector(existing(name));
         case RESUME -> herder.resumeConnector(existing(name));
-        case RESET -> connectors.reset(existing(name));
+        case RESET -> {
+          connectors.reset(existing(name));
+          knownTopics(name).clear();
+        }
         case REMOVE -> {
           return WorkerResponse.success(List.of(remove(existing(name))));
         }
@@ -114,6 +120,10 @@ final class Operations {
                   "another file defines a pipeline with the same name: rename one of them"));
     }
     return verdicts;
+  }
+
+  private KnownTopics knownTopics(String name) {
+    return new KnownTopics(worker.runtime(), name);
   }
 
   private StoredPipeline stored(String name) {
@@ -313,6 +323,7 @@ final class Operations {
   }
 
   private Verdict delete(String name, String message) throws InterruptedException {
+    knownTopics(name).clear();
     Verdict verdict = new Removal(worker, connectors, rest, name).run();
     log(
         name,

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.runtime.ConnectorStatus;
@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Measures what the state of a pipeline does not show: its delay, the log that its slot retains,
- * and whether its topics keep their rows. The probes wait for other systems, so they run beside the
- * reports, and continue while a pipeline is paused or has failed.
+ * and whether its topics still have their rows. The probes wait for other systems, so they run
+ * beside the reports, and continue while a pipeline is paused or has failed.
  */
 final class PipelineProbes {
 
@@ -45,12 +45,21 @@ final class PipelineProbes {
 
   private final DryRunContext worker;
   private final Map<String, SourceGauge> gauges;
-  private final Map<String, Long> sinkDelaysMs = new ConcurrentHashMap<>();
+  private final Map<String, SinkState> sinks = new ConcurrentHashMap<>();
+  private final Map<String, DeletedTopics> deletedTopics = new ConcurrentHashMap<>();
   private final Map<String, Long> retainedBytes = new ConcurrentHashMap<>();
   private final Map<String, List<String>> expiringTopics = new ConcurrentHashMap<>();
 
-  /** A consumer for each sink's settings. Only the thread that probes topics uses them. */
-  private final Map<Map<String, String>, KafkaConsumer<byte[], byte[]>> consumers = new HashMap<>();
+  /** The backlog for each sink's settings. Only the thread that probes topics uses them. */
+  private final Map<Map<String, String>, Backlog> backlogs = new HashMap<>();
+
+  /**
+   * @param topics the sink's topics that have had records
+   * @param transactions the positions of the open transactions that the sink has reached
+   * @param obstacle one of those that the previous probe has found too
+   */
+  private record SinkState(
+      long delayMs, Set<String> topics, List<String> transactions, Optional<String> obstacle) {}
 
   private interface Probe<T> {
     Optional<T> of(Map<String, String> settings)
@@ -70,14 +79,19 @@ final class PipelineProbes {
   /** Returns what this worker knows about a pipeline. */
   PipelineHealth of(ConnectorInfo connector) {
     String name = connector.name();
-    TaskStatus task = worker.herder().statusBackingStore().get(new ConnectorTaskId(name, 0));
-    if (task != null && !task.workerId().equals(worker.id())) {
+    ConnectorTaskId id = new ConnectorTaskId(name, 0);
+    TaskStatus task = worker.herder().statusBackingStore().get(id);
+    // While a task is starting here, its status still names the previous worker.
+    if (task != null
+        && !task.workerId().equals(worker.id())
+        && !worker.runtime().worker().taskIds().contains(id)) {
       gauges.remove(name);
     }
     long delayMs =
         gauge(name)
             .map(gauge -> gauge.delayMs(System.currentTimeMillis()))
-            .orElse(sinkDelaysMs.getOrDefault(name, UNKNOWN));
+            .or(() -> Optional.ofNullable(sinks.get(name)).map(SinkState::delayMs))
+            .orElse(UNKNOWN);
     Stream<String> expiring =
         expiringTopics.getOrDefault(name, List.of()).stream()
             .limit(3)
@@ -90,25 +104,49 @@ final class PipelineProbes {
         Stream.of(
                 ExactCopy.warning(connector.config()).stream(),
                 gauge(name).stream().flatMap(gauge -> gauge.warnings().stream()),
+                deletedTopics
+                    .getOrDefault(name, DeletedTopics.NONE)
+                    .warnings(connector.config())
+                    .stream(),
                 expiring)
             .flatMap(each -> each)
             .toList());
   }
 
+  /** Returns why a sink that runs on this worker cannot read any further, if it cannot. */
+  Optional<String> stall(String pipeline) {
+    SinkState sink = sinks.get(pipeline);
+    if (sink == null) {
+      return Optional.empty();
+    }
+    return sink.topics.isEmpty()
+            && !deletedTopics.getOrDefault(pipeline, DeletedTopics.NONE).missing().isEmpty()
+        ? Optional.of("it has no topic to read")
+        : sink.obstacle.map(
+            "a query or producer has left a transaction open at %s: start it if it has stopped"
+                ::formatted);
+  }
+
   void probeTopics() throws InterruptedException {
     gauges.keySet().retainAll(worker.herder().connectors());
-    Set<Map<String, String>> unused = new HashSet<>(consumers.keySet());
+    Set<Map<String, String>> unused = new HashSet<>(backlogs.keySet());
     probe(
-        sinkDelaysMs,
+        sinks,
         settings -> {
           if (!runsConnector(settings)
               || worker.herder().connectorInfo(settings.get("name")).type() != ConnectorType.SINK) {
             return Optional.empty();
           }
           unused.remove(settings);
-          return Optional.of(sinkDelayMs(settings));
+          return Optional.of(sinkState(settings));
         });
-    unused.forEach(settings -> Utils.closeQuietly(consumers.remove(settings), "a consumer"));
+    unused.forEach(settings -> Utils.closeQuietly(backlogs.remove(settings), "a backlog"));
+    if (sinks.isEmpty() && gauges.isEmpty()) {
+      deletedTopics.clear();
+    } else {
+      Map<String, String> existing = KnownTopics.existing(worker.admin());
+      probe(deletedTopics, settings -> deletedTopics(settings, existing));
+    }
     probe(expiringTopics, this::expiringTopics);
   }
 
@@ -137,14 +175,44 @@ final class PipelineProbes {
     return status != null && status.workerId().equals(worker.id());
   }
 
-  private long sinkDelayMs(Map<String, String> settings) {
-    return Backlog.first(
-            consumers.computeIfAbsent(settings, _ -> Backlog.consumer(worker.runtime(), settings)),
-            settings)
-        .stream()
-        .filter(record -> record.timestamp() >= 0)
-        .map(record -> System.currentTimeMillis() - record.timestamp())
-        .reduce(0L, Math::max);
+  private SinkState sinkState(Map<String, String> settings) {
+    Backlog.View backlog =
+        backlogs.computeIfAbsent(settings, _ -> new Backlog(worker.runtime(), settings)).read();
+    List<String> transactions =
+        backlog.hidden().stream()
+            .map(each ->
+                "offset %d of %s-%d".formatted(each.offset(), each.topic(), each.partition()))
+            .toList();
+    SinkState earlier = sinks.get(settings.get("name"));
+    return new SinkState(
+        Stream.concat(backlog.first().stream(), backlog.hidden().stream())
+            .filter(record -> record.timestamp() >= 0)
+            .map(record -> System.currentTimeMillis() - record.timestamp())
+            .reduce(0L, Math::max),
+        backlog.topics(),
+        transactions,
+        transactions.stream()
+            .filter(each -> earlier != null && earlier.transactions.contains(each))
+            .findFirst());
+  }
+
+  private Optional<DeletedTopics> deletedTopics(
+      Map<String, String> settings, Map<String, String> ofOwnCluster) throws InterruptedException {
+    String name = settings.getOrDefault("name", "");
+    Optional<Set<String>> used =
+        Optional.ofNullable(sinks.get(name))
+            .map(SinkState::topics)
+            .or(() -> gauge(name).map(gauge -> Set.copyOf(gauge.tableTopics())));
+    if (used.isEmpty()) {
+      return Optional.empty();
+    }
+    KnownTopics known = new KnownTopics(worker.runtime(), name);
+    if (worker.runtime().connection(settings).equals(worker.client())) {
+      return Optional.of(known.update(settings, used.get(), ofOwnCluster));
+    }
+    try (Admin admin = worker.runtime().admin(settings)) {
+      return Optional.of(known.update(settings, used.get(), KnownTopics.existing(admin)));
+    }
   }
 
   private Optional<List<String>> expiringTopics(Map<String, String> settings)

@@ -109,6 +109,11 @@ final class Supervisor {
       Optional.ofNullable(store.get(task))
           .ifPresent(status -> parts.add(part(new Origin(name, task.task()), status)));
     }
+    probes
+        .stall(name)
+        .filter(_ -> parts.stream().allMatch(part -> part.state() == PipelineStatus.State.RUNNING))
+        .ifPresent(cause ->
+            parts.add(new Part("topics", worker.id(), PipelineStatus.State.WAITING, 0, 0, cause)));
     List<String> topics =
         herder.connectorActiveTopics(name).topics().stream()
             .filter(topic -> !topic.startsWith(ExactCopy.HEARTBEATS))

@@ -72,6 +72,9 @@ final class Verification {
                 .formatted(name));
       }
       List<Comparison> results = new ArrayList<>(ofSource(name));
+      if (results.stream().noneMatch(each -> each.outcome() == Comparison.Outcome.DIFFERENT)) {
+        new KnownTopics(runtime, name).clear();
+      }
       results.forEach(
           result -> compared.merge(result.copy(), result.isEqual(), Boolean::logicalAnd));
       for (String other : new TreeSet<>(worker.herder().connectors())) {
@@ -148,6 +151,18 @@ final class Verification {
   }
 
   private List<Comparison> ofSink(String name)
+      throws SQLException, InterruptedException, ExecutionException {
+    List<Comparison> results = compareSink(name);
+    if (results.stream().allMatch(Comparison::isEqual)) {
+      new KnownTopics(runtime, name)
+          .forget(topic ->
+              results.stream()
+                  .anyMatch(each -> List.of(each.source().split(", ")).contains(topic)));
+    }
+    return results;
+  }
+
+  private List<Comparison> compareSink(String name)
       throws SQLException, InterruptedException, ExecutionException {
     Map<String, String> settings = runtime.resolved(name);
     try (LoaderSwap _ = worker.herder().plugins().withClassLoader(runtime.loader(settings));

@@ -31,7 +31,9 @@ record CapturedCatalog(Map<String, Entry> tables, long position) {
 
   /**
    * ALTER COLUMN TYPE with USING can leave the type as it was, but always writes a new version of
-   * the column's row in the catalog. A partitioned table has rows only if it is published as one.
+   * the column's row in the catalog. A partitioned table has rows only if it is published as one. A
+   * partition can bring rows along unless the transaction that has attached it has also created it,
+   * and with it the catalog's row for its system column.
    */
   private static final String VERSIONS =
       """
@@ -39,7 +41,8 @@ record CapturedCatalog(Map<String, Entry> tables, long position) {
           SELECT (to_jsonb(p) ->> 'pubviaroot')::bool AS via_root FROM pg_publication p
           WHERE pubname = ?),
         published AS (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = ?)
-      SELECT nspname, relname, c.oid || '/' || dropped AS identity, definition,
+      SELECT nspname, relname, concat_ws('/', c.oid, dropped, attached) AS identity, definition,
+        concat_ws(',', partitions, labels) AS members,
         relfilenode::int8 + CASE WHEN relkind = 'p' THEN (SELECT coalesce(sum(part.relfilenode::int8), 0)
           FROM pg_inherits JOIN pg_class part ON part.oid = inhrelid WHERE inhparent = c.oid)
           ELSE 0 END AS storage,
@@ -49,7 +52,22 @@ record CapturedCatalog(Map<String, Entry> tables, long position) {
       FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace,
         LATERAL (SELECT count(*) FILTER (WHERE attisdropped) AS dropped,
           coalesce(sum(xmin::text::int8), 0) AS definition
-          FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0) AS columns
+          FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0) AS columns,
+        LATERAL (WITH RECURSIVE tree(id, version) AS (
+            SELECT inhrelid, xmin::text FROM pg_inherits WHERE inhparent = c.oid AND relkind = 'p'
+            UNION ALL
+            SELECT inhrelid, i.xmin::text FROM pg_inherits i JOIN tree ON inhparent = id)
+          SELECT string_agg(id::text, ',' ORDER BY id) AS partitions,
+            sum(id::int8) FILTER (WHERE version <> a.xmin::text) AS attached
+          FROM tree JOIN pg_attribute a ON attrelid = id AND attnum = -1) AS parts,
+        LATERAL (WITH RECURSIVE types(id) AS (
+            SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0
+            UNION
+            SELECT unnest(ARRAY[typelem, typbasetype] || ARRAY(
+              SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0))
+            FROM pg_type t JOIN types ON t.oid = id)
+          SELECT string_agg(e.oid || ':' || hashtext(enumlabel), ',' ORDER BY e.oid) AS labels
+          FROM pg_enum e JOIN types ON enumtypid = id) AS enums
       WHERE c.oid = ANY (?::oid[])
         AND CASE WHEN coalesce((SELECT via_root FROM publication), ?) THEN NOT relispartition
           ELSE relkind = 'r' END
@@ -100,7 +118,8 @@ record CapturedCatalog(Map<String, Entry> tables, long position) {
                   new UnloggedChanges.Version(
                       row.getString("identity"),
                       row.getString("storage"),
-                      row.getString("definition")),
+                      row.getString("definition"),
+                      row.getString("members")),
                   publication.isEmpty() || row.getBoolean("published"),
                   row.getBoolean("identified")));
         }

@@ -42,24 +42,32 @@ public final class UnloggedChanges {
   /**
    * What PostgreSQL's catalog shows of a table. Each part is opaque, and has no spaces.
    *
-   * @param identity changes if the table is replaced or loses a column
+   * @param identity changes if the table is replaced, loses a column, or gains a partition that may
+   *     have rows
    * @param storage changes if the table is rewritten, also by VACUUM FULL or TRUNCATE
    * @param definition changes with any property of a column
+   * @param members the partitions and the values of enums, separated by commas; rows change if one
+   *     is removed or renamed, but not if one is added
    */
-  record Version(String identity, String storage, String definition) {
+  record Version(String identity, String storage, String definition, String members) {
 
     private static Version parse(String text) {
       String[] parts = text.split(" ", -1);
-      return new Version(parts[0], parts[1], parts[2]);
+      return new Version(parts[0], parts[1], parts[2], parts[3]);
     }
 
     private String text() {
-      return String.join(" ", identity, storage, definition);
+      return String.join(" ", identity, storage, definition, members);
     }
 
     private boolean mayHaveOtherRowsThan(Version earlier) {
       return !identity.equals(earlier.identity)
+          || !(earlier.members.isEmpty() || members(members).containsAll(members(earlier.members)))
           || (!storage.equals(earlier.storage) && !definition.equals(earlier.definition));
+    }
+
+    private static Set<String> members(String text) {
+      return Set.copyOf(List.of(text.split(",")));
     }
   }
 

@@ -29,6 +29,7 @@ final class PipelineReader implements AutoCloseable {
   private final Converter values;
   private final List<TransformationStage<SinkRecord>> transforms;
   private final TopicScan scan;
+  private final OpenTransactions transactions;
 
   PipelineReader(WorkerRuntime worker, Map<String, String> settings) {
     transforms =
@@ -40,10 +41,18 @@ final class PipelineReader implements AutoCloseable {
     keys = worker.reader(settings, true);
     values = worker.reader(settings, false);
     scan = new TopicScan(worker.consumer(settings, Map.of()));
+    transactions = new OpenTransactions(worker.admin(settings));
+  }
+
+  /** Lets a comparison fail at an abandoned transaction before it has read any table. */
+  void awaitTransactions(Map<TopicPartition, Long> ends) throws InterruptedException {
+    transactions.await(ends);
   }
 
   /** Passes on the records that earlier calls have not, at least up to the given offsets. */
-  void readTo(Map<TopicPartition, Long> ends, Consumer<ConsumerRecord<byte[], byte[]>> action) {
+  void readTo(Map<TopicPartition, Long> ends, Consumer<ConsumerRecord<byte[], byte[]>> action)
+      throws InterruptedException {
+    transactions.await(ends);
     scan.extendTo(ends);
     for (var records = scan.next(); records != null; records = scan.next()) {
       records.forEach(action);
@@ -98,6 +107,7 @@ final class PipelineReader implements AutoCloseable {
   public void close() {
     transforms.forEach(TransformationStage::close);
     List.of(keys, values).forEach(converter -> Utils.closeQuietly(converter, "a converter"));
+    transactions.close();
     scan.close();
   }
 }

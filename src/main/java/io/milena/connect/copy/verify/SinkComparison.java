@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.DataException;
@@ -56,8 +55,9 @@ public final class SinkComparison implements AutoCloseable {
                   + " strategies and with primary.key.mode = record_key or record_value"));
     }
     Map<TopicPartition, Long> start = worker.ends(settings, Backlog.isReadBy(settings));
-    awaitSink(start);
     try (PipelineReader reader = new PipelineReader(worker, settings)) {
+      reader.awaitTransactions(start);
+      awaitSink(start);
       reader.readTo(start, record -> add(reader, record, start));
       if (tables.isEmpty()) {
         start
@@ -88,13 +88,13 @@ public final class SinkComparison implements AutoCloseable {
   }
 
   private void awaitSink(Map<TopicPartition, Long> ends) throws InterruptedException {
-    try (KafkaConsumer<byte[], byte[]> consumer = Backlog.consumer(worker, settings)) {
+    try (Backlog backlog = new Backlog(worker, settings)) {
       List<Long> before = List.of();
       for (long progressNanos = System.nanoTime();
           System.nanoTime() - progressNanos < PROGRESS_WAIT.toNanos();
           Thread.sleep(PAUSE)) {
         List<Long> waiting =
-            Backlog.first(consumer, settings).stream()
+            backlog.read().first().stream()
                 .filter(record -> !PipelineReader.isFrom(ends, record))
                 .map(ConsumerRecord::offset)
                 .sorted()

@@ -57,6 +57,7 @@ public final class SourceComparison {
     try (PipelineReader reader = new PipelineReader(worker, settings);
         RowSet source = new RowSet();
         RowSet copy = new RowSet()) {
+      reader.awaitTransactions(start);
       readTables(reader, source);
       for (long before = Long.MAX_VALUE; ; Thread.sleep(SETTLING)) {
         reader.readTo(topics.ends(Set.of()), record -> add(reader, record, start, copy));

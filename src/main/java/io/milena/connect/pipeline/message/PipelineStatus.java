@@ -45,7 +45,7 @@ public record PipelineStatus(
     RUNNING,
     PAUSED,
     STOPPED,
-    /** Waiting to be assigned to a worker. */
+    /** Waiting to be assigned to a worker, or for a topic that it cannot read. */
     WAITING,
     /** Failed, and will be retried automatically. */
     RETRYING,
@@ -58,7 +58,7 @@ public record PipelineStatus(
   /**
    * The status of a connector or task on one worker.
    *
-   * @param name "connector", "task N", or "file" for a rejected file
+   * @param name "connector", "task N", "file" for a rejected file, or "topics" for a stalled sink
    * @param records the number of records since it started
    * @param rate the recent rate in records per second
    * @param cause a one-sentence description of its last error; may be empty

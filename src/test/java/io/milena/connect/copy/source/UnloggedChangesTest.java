@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class UnloggedChangesTest {
 
-  private static final Version FIRST = new Version("1", "1", "1");
+  private static final Version FIRST = new Version("1", "1", "1", "");
 
   private UnloggedChanges tables = new UnloggedChanges(null);
 
@@ -40,7 +40,15 @@ class UnloggedChangesTest {
   void onlyAReplacementOrARewriteWithChangedColumnsRequiresACopy(
       String identity, String storage, String definition, boolean isStale) {
     look(Map.of("s.t", FIRST));
-    look(Map.of("s.t", new Version(identity, storage, definition)));
+    look(Map.of("s.t", new Version(identity, storage, definition, "")));
+    assertThat(tables.stale()).isEqualTo(isStale ? Set.of("s.t") : Set.of());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', a, false", "a, 'a,b', false", "'a,b', 'a,c,d', true", "a, '', true"})
+  void onlyALostPartitionOrValueOfAnEnumRequiresACopy(String before, String now, boolean isStale) {
+    look(Map.of("s.t", new Version("1", "1", "1", before)));
+    look(Map.of("s.t", new Version("1", "1", "1", now)));
     assertThat(tables.stale()).isEqualTo(isStale ? Set.of("s.t") : Set.of());
   }
 
