@@ -150,7 +150,7 @@ class InstallationIT {
   /** The file limit of this machine may be lower than that of the unit file. */
   private void check(PageCommands page) throws Exception {
     String report = first.run(page.next("check --load") + " --duration 5s || true");
-    assertThat(report).containsPattern("(?m)^(passed|FAILED: 1 problem found)$");
+    assertThat(report).containsPattern("(?m)^(passed|FAILED: [1-3] problems? found)$");
     assertThat(report.lines().filter(line -> line.matches("(warning|critical): .*")))
         .allMatch(line -> line.endsWith("has a low limit of open files"));
   }

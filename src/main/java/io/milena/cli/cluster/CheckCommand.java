@@ -95,9 +95,7 @@ public final class CheckCommand implements Callable<Integer> {
     }
     List<String> failures = new ArrayList<>();
     long serious =
-        problems(findings).stream()
-            .filter(each -> each.getFirst().severity() != Finding.Severity.NOTE)
-            .count();
+        findings.stream().filter(each -> each.severity() != Finding.Severity.NOTE).count();
     if (serious > 0) {
       failures.add(Finding.count(serious, "problem") + " found");
     }
