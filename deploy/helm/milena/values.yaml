@@ -27,6 +27,7 @@ config: {}
 heap: ""
 
 # There is no CPU limit, because a throttled node appears stalled. The page cache counts toward the memory limit but is reclaimable.
+# Without a limit, a node sizes its thread pools for at most twice the requested CPUs, or 8 if that is more.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 4Gi}

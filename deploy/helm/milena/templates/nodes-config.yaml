@@ -94,5 +94,10 @@ data:
     advertised+=,EXTERNAL://{{ $host }}:{{ int $external.port }}
     {{- end }}
     {{- end }}
+    {{- if not ((.Values.resources).limits).cpu }}
+    # The JVM ignores a CPU request, and would size its thread pools for the whole machine.
+    processors=$((CPU_REQUEST > 4 ? 2 * CPU_REQUEST : 8))
+    (($(nproc) <= processors)) || export MILENA_OPTS="-XX:ActiveProcessorCount=$processors ${MILENA_OPTS:-}"
+    {{- end }}
     exec milena start --config /etc/milena/config/milena.conf -o "node.id=$((ordinal + 1))" \
       -o "advertised.listeners=$advertised" ${RACK:+-o "broker.rack=$RACK"}

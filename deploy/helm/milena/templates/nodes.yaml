@@ -79,6 +79,8 @@ spec:
             - name: MILENA_CLUSTER_SECRET
               valueFrom: {secretKeyRef: {name: {{ include "milena.secret" . }}, key: cluster-secret}}
             {{- end }}
+            - name: CPU_REQUEST
+              valueFrom: {resourceFieldRef: {resource: requests.cpu}}
             {{- with .Values.heap }}
             - {name: MILENA_HEAP, value: {{ quote . }}}
             {{- end }}
