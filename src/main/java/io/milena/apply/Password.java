@@ -2,6 +2,7 @@ package io.milena.apply;
 
 import io.milena.cli.CliException;
 import io.milena.cli.Failures;
+import io.milena.cli.users.Users;
 import io.milena.common.files.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +37,7 @@ record Password(String variable, @Nullable Path file) {
   String read() {
     if (file != null) {
       try {
-        return TextFile.read(file).lines().findFirst().orElse("");
+        return Users.passwordIn(TextFile.read(file).lines().findFirst().orElse(""));
       } catch (IOException failure) {
         throw Failures.failed("read the password", failure);
       }

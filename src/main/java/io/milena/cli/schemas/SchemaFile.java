@@ -41,6 +41,10 @@ public final class SchemaFile {
     }
     try {
       String text = TextFile.read(file);
+      // The registry would take an empty schema for a request to reuse the latest one.
+      if (text.isBlank()) {
+        throw CliException.usage(name + " is empty");
+      }
       if (!type.equals("PROTOBUF")) {
         requireSchema(name, type, text);
       }

@@ -60,6 +60,6 @@ final class PasswordInput {
 
   private static String firstLine(Reader text) throws IOException {
     String line = new BufferedReader(text).readLine();
-    return line == null ? "" : line;
+    return line == null ? "" : Users.passwordIn(line);
   }
 }

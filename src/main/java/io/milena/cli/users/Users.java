@@ -81,4 +81,18 @@ public final class Users {
     }
     return found;
   }
+
+  /**
+   * Returns the password in a line of a file.
+   *
+   * @throws CliException if it has a space at either end, which an editor would not show
+   */
+  public static String passwordIn(String line) {
+    if (!line.equals(line.strip())) {
+      throw CliException.usage(
+          "the password begins or ends with a space: remove it, or type the password at the prompt"
+              + " of 'bin/milena users password'");
+    }
+    return line;
+  }
 }

@@ -14,7 +14,7 @@ public final class PropertiesFile {
   private PropertiesFile() {}
 
   /**
-   * Returns the properties as a map that the caller may change.
+   * Returns the properties as a map that the caller may change. Values are trimmed, as in Kafka.
    *
    * @throws IOException also if the file is not {@linkplain TextFile text}
    * @throws IllegalArgumentException if it has a malformed Unicode escape
@@ -22,6 +22,7 @@ public final class PropertiesFile {
   public static Map<String, String> read(Path file) throws IOException {
     Properties properties = new Properties();
     properties.load(new StringReader(TextFile.read(file)));
+    properties.replaceAll((_, value) -> value.toString().strip());
     return Utils.propsToStringMap(properties);
   }
 

@@ -43,6 +43,9 @@ public final class Pipeline {
   /** A backslash that is neither an escape of the format nor needed before its punctuation. */
   private static final Pattern DROPPED_BACKSLASH = Pattern.compile("\\\\[^tnrfu\\s=:#!\"']");
 
+  /** Text that was copied from a web page can have no-break spaces around a setting's name. */
+  private static final Pattern ASSIGNMENT = Pattern.compile("^\\h*([\\w.-]+)\\h*=\\h*");
+
   private final PipelineFile file;
   private final Map<String, String> settings = new LinkedHashMap<>();
   private final Map<String, Integer> lines = new HashMap<>();
@@ -192,7 +195,7 @@ public final class Pipeline {
     List<String> text = file.text().lines().map(String::strip).toList();
     int next = 0;
     while (next < text.size()) {
-      String entry = text.get(next++);
+      String entry = ASSIGNMENT.matcher(text.get(next++)).replaceFirst("$1=");
       int line = next;
       if (entry.startsWith("#") || entry.startsWith("!")) {
         continue;

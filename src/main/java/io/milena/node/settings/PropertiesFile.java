@@ -27,7 +27,7 @@ final class PropertiesFile {
 
   /** Returns whether the name of a file indicates a properties file. All other files are HOCON. */
   static boolean isPropertiesFile(Path file) {
-    return file.toString().endsWith(".properties");
+    return file.toString().matches("(?is).*\\.properties");
   }
 
   /**

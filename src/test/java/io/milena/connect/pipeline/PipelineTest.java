@@ -33,6 +33,12 @@ class PipelineTest {
   }
 
   @Test
+  void noBreakSpacesAroundANameAreIgnored() {
+    assertThat(of("a.properties", "\u00a0topics\u00a0=\u00a0a=\u00a0b").settings())
+        .isEqualTo(Map.of("topics", "a=\u00a0b"));
+  }
+
+  @Test
   void transformsKeepNullUnlessTheFileSaysOtherwise() {
     Pipeline pipeline =
         of(
