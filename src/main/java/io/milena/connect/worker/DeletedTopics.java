@@ -32,7 +32,7 @@ record DeletedTopics(List<String> missing, List<String> replaced) {
         changed.stream().filter(existing::containsKey).toList());
   }
 
-  /** Says why the copy of the pipeline with these settings may differ, and gives the remedy. */
+  /** Reports why the copy of the pipeline with these settings may differ, and gives the remedy. */
   List<String> warnings(Map<String, String> settings) {
     String name = settings.getOrDefault("name", "");
     String repair = "'bin/milena connect verify %s --repair'".formatted(name);

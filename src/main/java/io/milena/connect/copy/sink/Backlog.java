@@ -29,7 +29,7 @@ public final class Backlog implements AutoCloseable {
   private final KafkaConsumer<byte[], byte[]> uncommitted;
 
   /**
-   * What a sink has left to do.
+   * The records that a sink has yet to process.
    *
    * @param first the first record of each partition after the sink's committed offset. Offsets
    *     alone do not show whether there is one, because transaction markers have offsets too.
