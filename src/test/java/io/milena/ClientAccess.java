@@ -3,8 +3,8 @@ package io.milena;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.milena.cli.ImplicitClientSettings;
+import io.milena.common.files.PemFile;
 import io.milena.security.JoinToken;
-import io.milena.security.Pem;
 import java.io.IOException;
 import java.io.Writer;
 import java.net.URI;
@@ -146,7 +146,7 @@ public record ClientAccess(Map<String, String> settings) {
     return new JoinToken(
             created.tokenInfo().tokenId(),
             JoinToken.secretOf(created.hmac()),
-            JoinToken.fingerprint(Pem.certificates(Files.readString(trusted())).getFirst()))
+            JoinToken.fingerprint(PemFile.certificates(Files.readString(trusted())).getFirst()))
         .text();
   }
 

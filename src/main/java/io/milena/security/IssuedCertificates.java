@@ -5,11 +5,14 @@ import io.milena.security.CertificateAuthority.Identity;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.X509TrustManager;
+import javax.security.auth.x500.X500Principal;
 
 /** Validates a node's certificate from an external CA, before the node presents it. */
 public final class IssuedCertificates {
@@ -19,7 +22,7 @@ public final class IssuedCertificates {
   public static Optional<String> problem(
       Identity identity, List<X509Certificate> authorities, String nodeName) {
     X509Certificate[] chain = identity.chain().toArray(X509Certificate[]::new);
-    if (!belongsToKey(identity)) {
+    if (!isOf(identity.key(), chain[0])) {
       return Optional.of("does not begin with the certificate of the private key");
     }
     if (chain[0].getBasicConstraints() >= 0) {
@@ -47,14 +50,34 @@ public final class IssuedCertificates {
     }
   }
 
-  private static boolean belongsToKey(Identity identity) {
+  /**
+   * Returns the certificate of a key, followed by its issuers in the order that TLS requires. The
+   * result is empty if none of the certificates is that of the key.
+   */
+  public static List<X509Certificate> chainOf(PrivateKey key, List<X509Certificate> certificates) {
+    List<X509Certificate> chain = new ArrayList<>();
+    Optional<X509Certificate> next =
+        certificates.stream().filter(each -> isOf(key, each)).findFirst();
+    while (next.isPresent()) {
+      X500Principal issuer = next.get().getIssuerX500Principal();
+      chain.add(next.get());
+      next =
+          certificates.stream()
+              .filter(
+                  each -> each.getSubjectX500Principal().equals(issuer) && !chain.contains(each))
+              .findFirst();
+    }
+    return chain;
+  }
+
+  private static boolean isOf(PrivateKey key, X509Certificate certificate) {
     try {
       Signature signature =
           Signature.getInstance(
-              identity.key().getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
-      signature.initSign(identity.key());
+              key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
+      signature.initSign(key);
       byte[] signed = signature.sign();
-      signature.initVerify(identity.chain().getFirst().getPublicKey());
+      signature.initVerify(certificate.getPublicKey());
       return signature.verify(signed);
     } catch (GeneralSecurityException mismatch) {
       return false;

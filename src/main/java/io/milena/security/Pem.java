@@ -1,27 +1,22 @@
 package io.milena.security;
 
-import java.io.ByteArrayInputStream;
+import io.milena.common.files.PemFile;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/** Encodes and decodes keys and certificates in PEM format (RFC 7468). */
+/** Encodes keys and certificates in PEM format, and decodes the keys that {@link PemFile} finds. */
 public final class Pem {
 
   private static final int LINE_CHARACTERS = 64;
-
-  private static final Pattern BLOCK =
-      Pattern.compile("-----BEGIN ([A-Z ]+)-----([^-]*)-----END \\1-----");
 
   private Pem() {}
 
@@ -43,30 +38,29 @@ public final class Pem {
   }
 
   /**
-   * Returns the certificates in a text, in order. Other content is ignored.
-   *
-   * @throws GeneralSecurityException if a certificate is malformed
-   */
-  public static List<X509Certificate> certificates(String text) throws GeneralSecurityException {
-    CertificateFactory factory = CertificateFactory.getInstance("X.509");
-    List<X509Certificate> found = new ArrayList<>();
-    for (byte[] each : blocks("CERTIFICATE", text)) {
-      found.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(each)));
-    }
-    return found;
-  }
-
-  /**
    * Parses the private key of a {@link CertificateAuthority}.
    *
    * @throws GeneralSecurityException if the key is missing or malformed
    */
   public static PrivateKey key(String text) throws GeneralSecurityException {
-    List<byte[]> found = blocks("PRIVATE KEY", text);
+    List<byte[]> found = PemFile.blocks("PRIVATE KEY", text);
     if (found.isEmpty()) {
       throw new GeneralSecurityException("it contains no PRIVATE KEY block");
     }
     return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(found.getFirst()));
+  }
+
+  /**
+   * Reads a key as {@link #anyKey(String)} does.
+   *
+   * @throws IOException also if the content is invalid, with the file's name and the remedy
+   */
+  public static PrivateKey anyKey(Path file) throws IOException {
+    try {
+      return anyKey(PemFile.read(file, "pkey"));
+    } catch (GeneralSecurityException invalid) {
+      throw new IOException(file + " is invalid: " + invalid.getMessage(), invalid);
+    }
   }
 
   /**
@@ -75,13 +69,17 @@ public final class Pem {
    * @throws GeneralSecurityException if the key is missing or malformed, or has another type
    */
   public static PrivateKey anyKey(String text) throws GeneralSecurityException {
+    if (text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED")) {
+      throw new GeneralSecurityException(
+          "its key is encrypted. Decrypt it with 'openssl pkey -in FILE'");
+    }
     for (String type : List.of("RSA", "EC")) {
-      for (byte[] key : blocks(type + " PRIVATE KEY", text)) {
+      for (byte[] key : PemFile.blocks(type + " PRIVATE KEY", text)) {
         return KeyFactory.getInstance(type)
             .generatePrivate(new PKCS8EncodedKeySpec(CertificateSigner.toPkcs8(type, key)));
       }
     }
-    for (byte[] key : blocks("PRIVATE KEY", text)) {
+    for (byte[] key : PemFile.blocks("PRIVATE KEY", text)) {
       try {
         return KeyFactory.getInstance("RSA").generatePrivate(new PKCS8EncodedKeySpec(key));
       } catch (InvalidKeySpecException _) {
@@ -101,22 +99,5 @@ public final class Pem {
             description,
             Base64.getMimeEncoder(LINE_CHARACTERS, new byte[] {'\n'}).encodeToString(bytes),
             description);
-  }
-
-  private static List<byte[]> blocks(String description, String text)
-      throws GeneralSecurityException {
-    List<byte[]> found = new ArrayList<>();
-    Matcher matcher = BLOCK.matcher(text);
-    while (matcher.find()) {
-      if (matcher.group(1).equals(description)) {
-        try {
-          found.add(Base64.getMimeDecoder().decode(matcher.group(2)));
-        } catch (IllegalArgumentException malformed) {
-          throw new GeneralSecurityException(
-              "a " + description + " block is not valid Base64", malformed);
-        }
-      }
-    }
-    return found;
   }
 }

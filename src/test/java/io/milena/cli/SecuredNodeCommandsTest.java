@@ -228,11 +228,15 @@ class SecuredNodeCommandsTest {
     Path authority =
         Files.writeString(directory.resolve("company.pem"), Pem.of(own.chain().subList(1, 2)));
     Path key = Files.writeString(directory.resolve("own.key"), Pem.of(own.key()));
-    Path certificate = Files.writeString(directory.resolve("own.pem"), Pem.of(own.chain()));
+    Path certificate =
+        Files.writeString(directory.resolve("own.pem"), Pem.of(own.chain().reversed()));
     String use = "certs use --key %s --certificate %s".formatted(key, certificate) + ofCopy;
-    assertThat(run(ExitCode.USAGE, use)).contains("--ca");
+    assertThat(run(ExitCode.USAGE, use)).contains("--ca").doesNotContain("ssl.");
     Path wrong = Files.writeString(directory.resolve("other.pem"), Pem.of(other.chain()));
-    assertThat(run(ExitCode.USAGE, use.replace(certificate.toString(), wrong.toString())))
+    String useWrong = use.replace(certificate.toString(), wrong.toString());
+    assertThat(run(ExitCode.USAGE, useWrong)).contains("was issued for the key in");
+    Path otherKey = Files.writeString(directory.resolve("other.key"), Pem.of(other.key()));
+    assertThat(run(ExitCode.USAGE, useWrong.replace(key.toString(), otherKey.toString())))
         .contains("is not valid for 127.0.0.1");
     run(ExitCode.OK, "certs use --ca " + authority + ofCopy);
     Files.setLastModifiedTime(

@@ -8,6 +8,7 @@ import io.milena.ClientAccess;
 import io.milena.Seeded;
 import io.milena.Seeds;
 import io.milena.broker.nodes.ClusterInfoApi;
+import io.milena.common.files.PemFile;
 import io.milena.network.TlsFuzzer;
 import io.milena.network.WireClient;
 import io.milena.network.handler.PrivateApiKeys;
@@ -245,7 +246,7 @@ class SecuredNodesTest {
     Duration day = Duration.ofDays(1);
     CertificateAuthority.Identity forged =
         CertificateAuthority.create(
-                Pem.certificates(Files.readString(authority))
+                PemFile.certificates(Files.readString(authority))
                     .getFirst()
                     .getSubjectX500Principal()
                     .getName()

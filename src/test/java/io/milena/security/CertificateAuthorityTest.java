@@ -3,6 +3,7 @@ package io.milena.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.milena.common.files.PemFile;
 import io.milena.security.CertificateAuthority.Identity;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -85,7 +86,7 @@ final class CertificateAuthorityTest {
     Identity issued = authority.issue("A node", Set.of("localhost"), NOW, YEAR);
     String text = Pem.of(issued.key()) + Pem.of(issued.chain());
 
-    assertThat(Pem.certificates(text)).isEqualTo(issued.chain());
+    assertThat(PemFile.certificates(text)).isEqualTo(issued.chain());
     assertThat(Pem.key(text)).isEqualTo(issued.key());
   }
 
@@ -95,7 +96,7 @@ final class CertificateAuthorityTest {
     try (InputStream stored = getClass().getResourceAsStream("existing-ca.pem")) {
       text = new String(stored.readAllBytes(), StandardCharsets.US_ASCII);
     }
-    List<X509Certificate> chain = Pem.certificates(text);
+    List<X509Certificate> chain = PemFile.certificates(text);
     CertificateAuthority existing = new CertificateAuthority(chain.getLast(), Pem.key(text));
 
     Identity issued =

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PushbackInputStream;
 import java.io.Reader;
+import java.io.Serial;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +17,15 @@ import org.apache.commons.io.input.ReaderInputStream;
 
 /** Decodes text that people have saved. It is UTF-8, unless a byte order mark names UTF-16. */
 public final class TextFile {
+
+  /** Reports bytes that are not text. */
+  public static final class NotTextException extends IOException {
+    @Serial private static final long serialVersionUID = 1L;
+
+    NotTextException(String name) {
+      super(name + " is not UTF-8 text: save it as UTF-8");
+    }
+  }
 
   private TextFile() {}
 
@@ -43,16 +53,15 @@ public final class TextFile {
   }
 
   private static String readAll(Reader reader, String name) throws IOException {
-    String problem = name + " is not UTF-8 text: save it as UTF-8";
     try {
       String text = reader.readAllAsString();
       // UTF-16 without its mark can be valid UTF-8, in which no name would be recognized.
       if (text.indexOf('\0') >= 0) {
-        throw new IOException(problem);
+        throw new NotTextException(name);
       }
       return text;
-    } catch (CharacterCodingException invalid) {
-      throw new IOException(problem, invalid);
+    } catch (CharacterCodingException _) {
+      throw new NotTextException(name);
     }
   }
 

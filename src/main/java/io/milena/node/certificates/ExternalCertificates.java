@@ -3,6 +3,7 @@ package io.milena.node.certificates;
 import static io.milena.node.settings.ClusterSettings.CERTIFICATE_DIRECTORY;
 import static io.milena.node.settings.ClusterSettings.CERTIFICATE_NAME;
 
+import io.milena.common.files.PemFile;
 import io.milena.node.settings.ClusterSettings;
 import io.milena.node.settings.NodeConfig;
 import io.milena.node.settings.StartupException;
@@ -10,9 +11,7 @@ import io.milena.security.CertificateAuthority.Identity;
 import io.milena.security.IssuedCertificates;
 import io.milena.security.Pem;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -131,16 +130,10 @@ public final class ExternalCertificates {
   private record Issued(Identity identity, List<X509Certificate> authorities) {}
 
   private Issued read() throws IOException {
-    List<X509Certificate> authorities = NodeCertificates.certificatesIn(source.resolve("ca.crt"));
+    List<X509Certificate> authorities = PemFile.certificates(source.resolve("ca.crt"));
     Path chain = source.resolve("tls.crt");
-    Path key = source.resolve("tls.key");
-    Identity identity;
-    try {
-      identity =
-          new Identity(Pem.anyKey(Files.readString(key)), NodeCertificates.certificatesIn(chain));
-    } catch (GeneralSecurityException invalid) {
-      throw new IOException(key + " is invalid: " + invalid.getMessage(), invalid);
-    }
+    Identity identity =
+        new Identity(Pem.anyKey(source.resolve("tls.key")), PemFile.certificates(chain));
     Optional<String> problem = IssuedCertificates.problem(identity, authorities, nodeName);
     if (problem.isPresent()) {
       throw new IOException(chain + " " + problem.get());

@@ -6,6 +6,8 @@ import static io.milena.node.settings.SecuredDefaults.NODE;
 import io.milena.broker.nodes.JoinResponse;
 import io.milena.cluster.ClusterInfo;
 import io.milena.common.files.AtomicFileWriter;
+import io.milena.common.files.PemFile;
+import io.milena.common.files.TextFile;
 import io.milena.metadata.config.NodeRevocations;
 import io.milena.node.settings.SecuredDefaults;
 import io.milena.security.CertificateAuthority;
@@ -209,14 +211,14 @@ public final class NodeCertificates {
   /** Loads the CA in a directory that has the files {@code ca.pem} and {@code ca.key}. */
   static CertificateAuthority authorityIn(Path directory) throws IOException {
     return authority(
-        Files.readString(directory.resolve(AUTHORITY))
-            + Files.readString(directory.resolve(AUTHORITY_KEY)),
+        TextFile.read(directory.resolve(AUTHORITY))
+            + TextFile.read(directory.resolve(AUTHORITY_KEY)),
         directory);
   }
 
   private static CertificateAuthority authority(String text, Path directory) throws IOException {
     try {
-      return new CertificateAuthority(Pem.certificates(text).getFirst(), Pem.key(text));
+      return new CertificateAuthority(PemFile.certificates(text).getFirst(), Pem.key(text));
     } catch (GeneralSecurityException | NoSuchElementException e) {
       throw new IOException("the CA in " + directory + " is corrupt", e);
     }
@@ -529,19 +531,7 @@ public final class NodeCertificates {
 
   /** Returns the certificates in one of the files. */
   public List<X509Certificate> certificates(String name) throws IOException {
-    return certificatesIn(file(name));
-  }
-
-  static List<X509Certificate> certificatesIn(Path file) throws IOException {
-    try {
-      List<X509Certificate> found = Pem.certificates(Files.readString(file));
-      if (found.isEmpty()) {
-        throw new IOException(file + " contains no certificate");
-      }
-      return found;
-    } catch (GeneralSecurityException e) {
-      throw new IOException(file + " is corrupt: " + e.getMessage(), e);
-    }
+    return PemFile.certificates(file(name));
   }
 
   /** Returns whether two thirds of a certificate's validity period have passed. */

@@ -2,16 +2,14 @@ package io.milena.node.settings;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import io.milena.security.Pem;
+import io.milena.common.files.PemFile;
 import io.milena.security.PluginAuthorizer;
 import io.milena.security.oidc.OidcSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 
 /** Reads the settings of the identity provider ({@code milena.oidc}), without contacting it. */
 public final class SingleSignOnSettings {
@@ -85,8 +83,8 @@ public final class SingleSignOnSettings {
 
   private static boolean hasCertificates(String file) {
     try {
-      return !Pem.certificates(Files.readString(Path.of(file))).isEmpty();
-    } catch (IOException | GeneralSecurityException | InvalidPathException _) {
+      return !PemFile.certificates(Path.of(file)).isEmpty();
+    } catch (IOException | InvalidPathException _) {
       return false;
     }
   }

@@ -6,14 +6,17 @@ import io.milena.cli.CliException;
 import io.milena.cli.ExitCode;
 import io.milena.cli.Failures;
 import io.milena.cli.Output;
-import io.milena.common.files.TextFile;
+import io.milena.common.files.PemFile;
 import io.milena.network.transport.TlsContext;
 import io.milena.node.certificates.NodeCertificates;
 import io.milena.node.settings.SecuredDefaults;
+import io.milena.security.CertificateAuthority.Identity;
+import io.milena.security.IssuedCertificates;
 import io.milena.security.Pem;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
@@ -50,13 +53,16 @@ final class UseCommand implements Callable<Integer> {
       description = "Additional CA certificates to trust (PEM).")
   private @Nullable Path authority;
 
-  @Option(names = "--key", paramLabel = "FILE", description = "The private key (PEM, PKCS #8).")
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description = "The private key (PEM, RSA or ECDSA, not encrypted).")
   private @Nullable Path key;
 
   @Option(
       names = "--certificate",
       paramLabel = "FILE",
-      description = "The certificate, followed by any intermediate certificates (PEM).")
+      description = "The certificate and any intermediate certificates (PEM).")
   private @Nullable Path certificate;
 
   @Mixin private SecuredNodes nodes = new SecuredNodes();
@@ -71,20 +77,29 @@ final class UseCommand implements Callable<Integer> {
     if (key != null && all.size() > 1) {
       throw CliException.usage("each node has its own certificate: select one node with --data");
     }
+    List<X509Certificate> authorities;
+    Identity identity;
+    try {
+      authorities = authority == null ? List.of() : PemFile.certificates(authority);
+      identity = key == null || certificate == null ? null : read(key, certificate);
+    } catch (FileSystemException unreadable) {
+      throw Failures.failed("use the certificate", unreadable);
+    } catch (IOException invalid) {
+      throw new CliException(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
+    }
     try {
       for (NodeCertificates each : all) {
-        if (certificate != null) {
-          checkNames(each, certificate);
+        if (identity != null) {
+          checkNames(each, identity.chain().getFirst());
         }
         if (authority != null) {
-          each.trust(authorities(authority));
+          each.trust(authorities);
           output.note("trusted: %s, in %s".formatted(authority, each.file(TRUSTED)));
         }
-        if (key != null && certificate != null) {
-          String ownKey = TextFile.read(key);
-          String chain = TextFile.read(certificate);
+        if (identity != null) {
+          String ownKey = Pem.of(identity.key());
+          String chain = Pem.of(identity.chain());
           check(each, ownKey, chain);
-
           each.installListenerCertificate(ownKey, chain);
           output.note(
               "installed "
@@ -98,29 +113,26 @@ final class UseCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private static List<X509Certificate> authorities(Path file) throws IOException {
-    try {
-      List<X509Certificate> found = Pem.certificates(TextFile.read(file));
-      if (found.isEmpty()) {
-        throw CliException.usage(file + " contains no PEM certificate");
-      }
-      return found;
-    } catch (GeneralSecurityException e) {
-      throw new CliException(
-          ExitCode.USAGE, file + " is not a valid certificate: " + e.getMessage(), e);
+  private static Identity read(Path keyFile, Path chainFile) throws IOException {
+    PrivateKey key = Pem.anyKey(keyFile);
+    List<X509Certificate> chain = IssuedCertificates.chainOf(key, PemFile.certificates(chainFile));
+    if (chain.isEmpty()) {
+      throw CliException.usage(
+          "no certificate in %s was issued for the key in %s".formatted(chainFile, keyFile));
     }
+    return new Identity(key, chain);
   }
 
   /**
    * Checks that the certificate covers the node's advertised hosts, since clients would otherwise
    * reject it.
    */
-  private static void checkNames(NodeCertificates node, Path file) throws IOException {
-    List<String> missing = node.uncoveredHosts(authorities(file).getFirst());
+  private void checkNames(NodeCertificates node, X509Certificate own) throws IOException {
+    List<String> missing = node.uncoveredHosts(own);
     if (!missing.isEmpty()) {
       throw CliException.usage(
           "%s is not valid for %s, which the node advertises to clients: add that to the certificate's subject alternative names, or change advertised.listeners to match the certificate"
-              .formatted(file, String.join(", ", missing)));
+              .formatted(certificate, String.join(", ", missing)));
     }
   }
 
@@ -145,8 +157,13 @@ final class UseCommand implements Callable<Integer> {
                   Pem.of(node.certificates(TRUSTED))),
               true);
     } catch (ConfigException e) {
+      // The remedy in the message names settings that this command does not have.
       throw new CliException(
-          ExitCode.USAGE, "%s. Use --ca to trust another CA".formatted(e.getMessage()), e);
+          ExitCode.USAGE,
+          String.valueOf(e.getMessage()).replaceFirst("(?s)\\): .*", ")")
+              + ". The certificate must be valid now, and its file must contain any intermediate"
+              + " certificates. Use --ca to trust its CA",
+          e);
     }
   }
 }
