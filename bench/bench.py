@@ -8,6 +8,7 @@ import http.client
 import itertools
 import json
 import os
+import random
 import re
 import resource
 import shutil
@@ -24,6 +25,7 @@ import durability
 import expiry
 import faults
 import groups
+import interfaces
 import lifecycle
 import link
 import machine
@@ -54,13 +56,13 @@ def numbers(text):
 def names(scale, quick):
     known = workloads(scale) + http_workloads(scale) + secured_workloads(scale) + busy.workloads(scale)
     return ['start', 'secured-start', *(workload.name for workload in known if workload.quick or not quick), 'idle', 'recovery', 'partitions', aged.NAME, expiry.NAME,
-            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
+            scaling.NAME, *(workload.name for workload in durability.WORKLOADS), *groups.NAMES, *(row.name for row in interfaces.ROWS), *link.NAMES, *operations.NAMES, *(row.name for row in outages.ROWS), *sql.NAMES, *tier.NAMES, *zones.NAMES]
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog='bin/milena bench', description=__doc__)
     parser.add_argument('--quick', action='store_true', help='run fewer and shorter workloads, which takes a few minutes instead of most of an hour')
-    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "durability", "expiry", "http", "groups", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
+    parser.add_argument('--only', default='', metavar='REGEX', help='run only the workloads that match, including "start" and "recovery"; "aged", "busy", "durability", "expiry", "http", "groups", "interfaces", "link", "operations", "outages", "scaling", "sql", "tier" and "partitions" enable those workloads')
     parser.add_argument('--nodes', type=int, choices=(1, 3), default=1, help='nodes per system (default 1)')
     parser.add_argument('--partitions', type=numbers, default='1000,5000', metavar='N,...', help='sizes of the topics that the "partitions" workload creates (default 1000,5000)')
     parser.add_argument('--sizes', type=numbers, default='3,6,12', metavar='N,...', help='numbers of nodes in the "scaling" workload (default 3,6,12)')
@@ -73,6 +75,7 @@ def arguments():
     parser.add_argument('--passes', type=int, help='number of passes over the workloads; by default, producing and consuming repeat until their CPU cost has stopped falling, outages run once for each victim, durability and scaling once, and the others 3 times')
     parser.add_argument('--sides', help='systems to measure (default milena,kafka,rabbitmq,floor; only %s and durability use RabbitMQ, only the busy workloads use the floor, and durability adds replicated and kafka-flush)' % groups.SINGLE_JOBS)
     parser.add_argument('--rabbitmq', metavar='FILE', help="RabbitMQ's rabbitmq-server script (default: Debian's, or the one on the PATH)")
+    parser.add_argument('--seed', type=int, default=random.randrange(10 ** 6), help='seed of the records in the interfaces workloads (default: a new one)')
     parser.add_argument('--starts', type=int, help='number of startups to measure per system; default 3, with --quick 1')
     parser.add_argument('--recovery-gib', type=float, help='size of the log to recover after kill -9; default 5, with --quick %s' % QUICK_RECOVERY_GIB)
     parser.add_argument('--port', type=int, default=19700, help='first of twelve free ports (default 19700)')
@@ -82,6 +85,11 @@ def arguments():
     parser.add_argument('--list', action='store_true', help='list the workloads and exit')
     parser.add_argument('--summarise', nargs='+', metavar='FILE', help='print the Markdown table of earlier results and exit')
     options = parser.parse_args()
+    options.interfaces = [row for row in interfaces.ROWS if interfaces.NAME in options.only and re.search(options.only, row.name)]
+    if interfaces.NAME in options.only:
+        if not options.interfaces or options.sides or options.nodes > 1 or options.secure or options.previous or options.monitored or options.rtt:
+            parser.error('--only must select some of the interfaces workloads in --list, without --sides, --nodes, --secure, --previous, --monitored and --rtt')
+        options.sides = 'milena'
     options.durability = []
     if durability.NAME in options.only:
         select_durability(parser, options)
@@ -211,7 +219,7 @@ class Bench:
         if options.rabbitmq:
             self.all_sides.append(RabbitMq(options.rabbitmq, os.path.join(self.directory, 'data', 'rabbitmq'), self.tools, options.port + 4, False, 1))
         for side in self.sides:
-            if (options.http or options.durability) and isinstance(side, Milena):
+            if (options.http or options.durability or options.interfaces) and isinstance(side, Milena):
                 side.serve_http(options.port + 1)
             if options.unflushed and isinstance(side, Milena):
                 side.common_settings = ['log.durability=replicated']
@@ -235,6 +243,9 @@ class Bench:
             if self.options.only == 'link':
                 self._link()
                 return 0
+            if self.options.interfaces:
+                self._interfaces(self.sides[0])
+                return 1 if self.failures else 0
             if self.options.durability:
                 self._durability()
                 return 1 if self.failures else 0
@@ -375,6 +386,25 @@ class Bench:
     def _write_durability(self, number: int, side: str, workload: str, figures: durability.Figures) -> None:
         self._write({'kind': durability.NAME, 'pass': number, 'side': side, 'workload': workload, **figures})
         progress(f'bench: pass {number}  {side:11} {workload:36} ' + ', '.join(f'{name} {value}' for name, value in figures.items()))
+
+    def _interfaces(self, node: Milena) -> None:
+        progress(f'bench: the seed is {self.options.seed}')
+        with self._locked():
+            node.wipe()
+            node.start('first')
+            jobs = interfaces.Jobs(node, self.options.seed)
+            for row in self.options.interfaces:
+                try:
+                    figures = jobs.measure(row, self.options.scale)
+                except machine.Unavailable as reason:
+                    figures = {'skipped': str(reason)}
+                except (ToolFailed, wire.WireError, OSError, http.client.HTTPException) as failure:
+                    self._record_failure(node, row.name, 1, failure)
+                    continue
+                self._write({'kind': interfaces.NAME, 'side': node.name, 'workload': row.name, 'seed': self.options.seed, **figures})
+                progress(f'bench: {row.name:42} ' + ', '.join(f'{name} {value}' for name, value in figures.items()))
+            node.kill()  # the data is not needed, and has thousands of partitions
+            node.wipe()
 
     def _link(self):
         with self._locked():

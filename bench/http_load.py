@@ -22,7 +22,7 @@ class Client:
         """Sends a request and returns the response, with its body still unread."""
         self._connection.request(method, path, body, headers or {})
         response = self._connection.getresponse()
-        if response.status != 200:
+        if response.status not in (200, 204):
             raise ToolFailed('%s %s: %d %s' % (method, path, response.status, response.read(500)))
         return response
 

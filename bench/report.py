@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import durability_report
 import expiry
 import groups
+import interfaces
 import link
 import operations
 import outages
@@ -138,7 +139,7 @@ class Results:
     def __init__(self, paths):
         self.figures, self.failures, self.header = {}, [], {}
         self.partitions = {}  # figure -> side -> values
-        self.lines = []  # the lines of the durability, expiry, groups, link, operations, outages, scaling, SQL, tier and zones workloads
+        self.lines = []  # the lines of the durability, expiry, groups, interfaces, link, operations, outages, scaling, SQL, tier and zones workloads
         self._peaks = {}
         self._passes = {}  # side -> pass -> the lines of the workloads that produce and consume
         for path in paths:
@@ -171,7 +172,7 @@ class Results:
                 for phase, start in ('cold', 'first'), ('warm', 'restart'):
                     for how in 'secured', 'open':
                         self._put(phase, 'secured-start', line['side'], how, line['%s_%s_s' % (how, start)])
-            case 'durability' | 'expiry' | 'groups' | 'link' | 'operations' | 'outages' | 'scaling' | 'sql' | 'tier' | 'zones':
+            case 'durability' | 'expiry' | 'groups' | 'interfaces' | 'link' | 'operations' | 'outages' | 'scaling' | 'sql' | 'tier' | 'zones':
                 self.lines.append(line)
             case 'partitions':
                 for figure, value in line['figures'].items():
@@ -435,6 +436,7 @@ def summarise(paths):
               .format(results.header.get('previous') or results.sides[1].capitalize()))
         print('|---|---|---|---|---|---|---|---|---|---|---|')
     rows += _busy_cpu_rows(results) + _busy_latency_rows(results) + scaling.rows(results.lines) + durability_report.rows(results.lines)
+    rows += interfaces.rows(results.lines)
     print('\n'.join(rows + _zones_rows(results) + link.rows(results.lines) + _http_rows(results) + _secured_start_rows(results)
                     + outages.rows(results.lines, results.sides) + _partitions_rows(results) + _comparison_rows(results) + _operations_rows(results) + _tier_rows(results)))
     for side in sorted(results.improving()):

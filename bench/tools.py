@@ -131,6 +131,10 @@ class Tools:
         return [self.java, TOOL_HEAP, *KAFKA_JVM_FLAGS, *compiler, '-Dlog4j2.configurationFile=' + self._log_config,
                 '-cp', classpath, main, *map(str, arguments)]
 
+    def kafka_tool(self, main: str, *arguments: object) -> list[str]:
+        """Returns the command line of a class in org.apache.kafka.tools."""
+        return self._command(self.jars('tools'), 'org.apache.kafka.tools.' + main, arguments)
+
     def start_load(self, main, *arguments):
         """Starts a Java program of this directory and returns its process, whose standard input and output are text pipes."""
         command = self._command(self._classes + os.pathsep + self.jars(LOAD_PROFILES.get(main, 'broker')), main, arguments)
