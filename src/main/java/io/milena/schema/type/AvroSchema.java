@@ -14,9 +14,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.avro.AvroRuntimeException;
+import org.apache.avro.AvroTypeException;
 import org.apache.avro.NameValidator;
+import org.apache.avro.ParseContext;
 import org.apache.avro.Schema;
+import org.apache.avro.util.SchemaResolver;
 import org.apache.avro.util.internal.Accessor;
 
 /** A parsed Avro schema. */
@@ -26,6 +31,10 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
 
   /** Avro takes quadratic time for aliases with equal hash codes. */
   private static final int ALIASES_MAX = 100;
+
+  private static final Pattern OBJECT_TYPE =
+      Pattern.compile(
+          "null|boolean|int|long|float|double|bytes|string|enum|fixed|record|error|array|map");
 
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
@@ -38,7 +47,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     // The referenced schemas may have been imported with names that the specification forbids.
     AtomicBoolean checksNames = new AtomicBoolean();
     Schema.Parser parser =
-        new Schema.Parser(
+        newParser(
             new NameValidator() {
               @Override
               public Result validate(String name) {
@@ -67,8 +76,50 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     } catch (AvroRuntimeException wrong) {
       throw wrong.getCause() instanceof JsonProcessingException syntax
           ? InvalidSchemaException.notJson(syntax)
-          : new InvalidSchemaException(String.valueOf(wrong.getMessage()));
+          : new InvalidSchemaException(withTypeName(String.valueOf(wrong.getMessage()), text));
     }
+  }
+
+  /** Avro does not say which object has an invalid "type". */
+  private static String withTypeName(String message, String text) {
+    try {
+      return message.startsWith("A schema \"type\" MUST be")
+          ? objectTypes(TREES.readTree(text))
+              .filter(name -> !OBJECT_TYPE.matcher(name).matches())
+              .findFirst()
+              .map(name -> "Unknown type '%s'. %s".formatted(Excerpts.of(name), message))
+              .orElse(message)
+          : message;
+    } catch (JsonProcessingException _) {
+      return message;
+    }
+  }
+
+  private static Stream<String> objectTypes(JsonNode schema) {
+    if (!schema.isObject()) {
+      return schema.valueStream().flatMap(AvroSchema::objectTypes);
+    }
+    Stream<JsonNode> parts =
+        Stream.concat(
+            Stream.of(schema.path("items"), schema.path("values")),
+            schema.path("fields").valueStream().map(field -> field.path("type")));
+    return Stream.concat(
+        Stream.ofNullable(schema.path("type").textValue()), parts.flatMap(AvroSchema::objectTypes));
+  }
+
+  /** Avro reports an undefined top-level type by the name of its internal placeholder. */
+  private static Schema.Parser newParser(NameValidator names) {
+    return new Schema.Parser(
+        new ParseContext(names) {
+          @Override
+          public Schema resolve(Schema schema) {
+            if (SchemaResolver.isUnresolvedSchema(schema)) {
+              throw new AvroTypeException(
+                  "Undefined schema: " + SchemaResolver.getUnresolvedSchemaName(schema));
+            }
+            return super.resolve(schema);
+          }
+        });
   }
 
   /** Rejects a schema whose named types would take the parser seconds to resolve. */
