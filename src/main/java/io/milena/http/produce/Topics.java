@@ -54,11 +54,14 @@ public final class Topics {
    */
   public void checkWritable(Exchange exchange, String name, int code) {
     exchange.client().require(AclOperation.WRITE, ResourceType.TOPIC, name);
-    if (!node.identity().flag(node.metadata().image(), "auto.create.topics.enable")) {
+    MetadataImage image = node.metadata().image();
+    if (image.topic(name) != null) {
+      return;
+    }
+    if (!node.identity().flag(image, "auto.create.topics.enable")) {
       var _ = present(name, code);
     }
-    MetadataImage image = node.metadata().image();
-    if (image.topic(name) == null && LinkedNames.reserved(image).test(name)) {
+    if (LinkedNames.reserved(image).test(name)) {
       throw new HttpFailure(404, code, LinkedNames.whyReserved(name));
     }
   }
