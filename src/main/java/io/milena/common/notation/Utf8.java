@@ -18,6 +18,14 @@ public final class Utf8 {
    * Decodes bytes without moving the buffer's position. Returns null if they are not valid UTF-8.
    */
   public static @Nullable String decode(ByteBuffer bytes) {
+    if (bytes.hasArray()) {
+      // This is several times faster than a decoder, and marks all invalid input with U+FFFD.
+      int start = bytes.arrayOffset() + bytes.position();
+      String text = new String(bytes.array(), start, bytes.remaining(), StandardCharsets.UTF_8);
+      if (text.indexOf('\ufffd') < 0) {
+        return text;
+      }
+    }
     try {
       return StandardCharsets.UTF_8
           .newDecoder()

@@ -55,6 +55,12 @@ public final class ConnectJson {
   }
 
   private static boolean mayBeEnvelope(ByteBuffer data) {
+    // This runs for every record that is displayed, and most differ in the first name's first
+    // letter.
+    int at = data.position();
+    if (data.remaining() > 2 && data.get(at + 1) == '"' && "sp".indexOf(data.get(at + 2)) < 0) {
+      return false;
+    }
     return START.matcher(Utils.utf8(data, Math.min(data.remaining(), START_BYTES))).lookingAt();
   }
 

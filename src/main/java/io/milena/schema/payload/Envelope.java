@@ -72,7 +72,7 @@ public record Envelope(int id, @Nullable UUID guid, ByteBuffer rest, @Nullable B
    * @throws InvalidPayloadException if the JSON does not match the schema
    */
   public static byte[] write(int id, Codec codec, ByteBuffer json) {
-    return write(id, codec, JsonCodec.text(json.duplicate()));
+    return write(id, codec, JsonCodec.text(json));
   }
 
   /** Encodes a JSON string as a key or value that is prefixed with its schema ID. */

@@ -2,11 +2,11 @@ package io.milena.schema.payload;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.milena.common.Clock;
+import io.milena.common.notation.Utf8;
 import io.milena.schema.data.DataType;
 import io.milena.schema.mapping.ReadableJson;
 import io.milena.schema.type.JsonValidator;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.Set;
@@ -29,11 +29,11 @@ record JsonCodec(
   static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
   static String text(ByteBuffer utf8) {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(utf8).toString();
-    } catch (CharacterCodingException _) {
+    String text = Utf8.decode(utf8);
+    if (text == null) {
       throw new InvalidPayloadException("a string is not valid UTF-8");
     }
+    return text;
   }
 
   @Override

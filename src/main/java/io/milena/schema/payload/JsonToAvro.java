@@ -125,7 +125,11 @@ final class JsonToAvro {
       case BOOLEAN -> out.writeBoolean(value.asBoolean());
       case INT, LONG -> out.writeLong(value.asLong());
       case FLOAT -> out.writeFloat(floating(Float.valueOf(value.asText()), value, path));
-      case DOUBLE -> out.writeDouble(floating(Double.valueOf(value.asText()), value, path));
+      case DOUBLE -> {
+        double nearest =
+            value.isNumber() ? value.doubleValue() : Double.parseDouble(value.asText());
+        out.writeDouble(floating(nearest, value, path));
+      }
       case STRING -> out.writeString(value.asText());
       case BYTES -> out.writeBytes(value.asText().getBytes(StandardCharsets.ISO_8859_1));
       case FIXED -> out.writeFixed(value.asText().getBytes(StandardCharsets.ISO_8859_1));
@@ -182,14 +186,14 @@ final class JsonToAvro {
       }
     }
     for (Schema.Field each : schema.getFields()) {
-      JsonNode given =
-          value.has(each.name()) ? value.get(each.name()) : Accessor.defaultValue(each);
+      JsonNode own = value.get(each.name());
+      JsonNode given = own != null ? own : Accessor.defaultValue(each);
       if (given == null) {
         throw new InvalidPayloadException(
             "%s.%s is missing, and has no default".formatted(path, each.name()));
       }
       String field = path + "." + each.name();
-      if (!value.has(each.name())) {
+      if (own == null) {
         // A schema's defaults are always in Avro's encoding.
         out.writeFixed(
             new JsonToAvro(budget, codec.standard(), true).whole(each.schema(), given, field));

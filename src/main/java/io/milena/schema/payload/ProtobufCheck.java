@@ -111,7 +111,11 @@ final class ProtobufCheck {
     long cost = text.length();
     for (int i = 0; i < text.length(); i++) {
       char each = text.charAt(i);
-      cost += each < ' ' || "\"\\<>&='".indexOf(each) >= 0 ? ESCAPE : 0;
+      cost +=
+          switch (each) {
+            case '"', '\\', '<', '>', '&', '=', '\'' -> ESCAPE;
+            default -> each < ' ' ? ESCAPE : 0;
+          };
     }
     return cost;
   }
