@@ -1,9 +1,6 @@
 package io.milena.cli;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -36,8 +33,6 @@ public final class Output {
 
   /** The prefix of errors and warnings, which identifies their source in a shell pipeline. */
   private static final String PREFIX = "milena: ";
-
-  private static final ObjectMapper MAPPER = JsonMapper.builder().build();
 
   @Option(
       names = {"-O", "--output"},
@@ -126,13 +121,7 @@ public final class Output {
   }
 
   public void json(JsonNode node) {
-    try {
-      data(
-          MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node)
-              + System.lineSeparator());
-    } catch (JsonProcessingException e) {
-      throw new AssertionError("a tree of JSON nodes is always writable", e);
-    }
+    data(node.toPrettyString() + System.lineSeparator());
   }
 
   /** Prints the table in text mode, or the node in JSON mode. */

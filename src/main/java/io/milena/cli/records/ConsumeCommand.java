@@ -277,14 +277,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         connection.shareConsumer(ShareLoop.settings(id, count))) {
       begin(consumer::wakeup, format, out, isDone);
       ShareLoop loop =
-          new ShareLoop(
-              consumer,
-              connection,
-              format,
-              out,
-              count,
-              isFollowing || idleTimeout != null,
-              idleTimeout);
+          new ShareLoop(consumer, connection, format, out, count, follows(), idleTimeout);
       if (loop.read(topic, id) == 0 && !output.isJson()) {
         output.note(
             "no ready jobs in '%s' for group '%s'. A new group without queue settings starts at the end of the topic: 'bin/milena groups reset-offsets' moves it"
@@ -306,14 +299,7 @@ public final class ConsumeCommand implements Callable<Integer> {
       begin(consumer::wakeup, format, out, isDone);
       ConsumeLoop loop =
           new ConsumeLoop(
-              consumer,
-              connection,
-              format,
-              out,
-              output::warning,
-              count,
-              isFollowing || isTail || idleTimeout != null,
-              idleTimeout);
+              consumer, connection, format, out, output::warning, count, follows(), idleTimeout);
       long printed =
           group == null ? loop.read(topic, partitions, start) : loop.readInGroup(topic, start);
       if (printed == 0 && !output.isJson()) {
@@ -337,6 +323,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
   }
 
+  private boolean follows() {
+    return isFollowing || isTail || idleTimeout != null;
+  }
+
   private Map<String, String> settings() {
     Map<String, String> settings = new LinkedHashMap<>();
     settings.put(
@@ -344,6 +334,11 @@ public final class ConsumeCommand implements Callable<Integer> {
         Objects.requireNonNullElse(isolation, Isolation.READ_COMMITTED).toString());
     // With any other policy, the consumer would silently pass deleted offsets.
     settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+    settings.put(ConsumerConfig.RECEIVE_BUFFER_CONFIG, "-1"); // The kernel adapts the size.
+    if (!follows()) {
+      // Closing the consumer waits for its last fetch, which finds no records.
+      settings.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "10");
+    }
     if (group != null) {
       settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     }

@@ -260,15 +260,17 @@ final class ConsumeLoop {
 
   private void write(ConsumerRecords<byte[], byte[]> records) throws IOException {
     try {
-      for (ConsumerRecord<byte[], byte[]> record : records) {
-        if (count == countMax) {
-          break;
+      for (TopicPartition partition : records.partitions()) {
+        List<ConsumerRecord<byte[], byte[]>> all = records.records(partition);
+        int wanted = (int) Math.min(all.size(), countMax - count);
+        for (int i = 0; i < wanted; i++) {
+          format.write(all.get(i), out);
         }
-        format.write(record, out);
-        count++;
-        TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-        printed.put(
-            partition, new OffsetAndMetadata(record.offset() + 1, record.leaderEpoch(), ""));
+        if (wanted > 0) {
+          ConsumerRecord<byte[], byte[]> last = all.get(wanted - 1);
+          printed.put(partition, new OffsetAndMetadata(last.offset() + 1, last.leaderEpoch(), ""));
+          count += wanted;
+        }
       }
       format.flush(out);
     } catch (IOException e) {

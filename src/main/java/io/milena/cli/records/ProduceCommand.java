@@ -184,12 +184,12 @@ public final class ProduceCommand implements Callable<Integer> {
     checkArguments();
     TransferProgress progress = new TransferProgress("produced", totalBytes(), showsProgress());
     try (progress;
-        KafkaProducer<byte[], byte[]> producer = connection.producer(producing.settings())) {
+        TopicProducer producer = new TopicProducer(connection, producing.settings())) {
       // If the command is interrupted, send the records that it has already read.
       Thread flush = new Thread(producer::flush, "flush");
       Runtime.getRuntime().addShutdownHook(flush);
       boolean isNew = !isQuiet && WritablePartitions.isMissing(connection, topic);
-      WritablePartitions.require(producer, connection, topic, partition, output::warning);
+      WritablePartitions.require(producer.client(), connection, topic, partition, output::warning);
       if (isNew) {
         output.note("created the topic '%s', which did not exist".formatted(topic));
       }
@@ -329,7 +329,7 @@ public final class ProduceCommand implements Callable<Integer> {
   }
 
   private void send(
-      KafkaProducer<byte[], byte[]> producer,
+      TopicProducer producer,
       SchemaOptions.Encoder encoder,
       RecordInput entries,
       int fileIndex,
@@ -351,7 +351,7 @@ public final class ProduceCommand implements Callable<Integer> {
         if (read == null) {
           continue;
         }
-        checkPartition(producer, read.partition());
+        checkPartition(producer.client(), read.partition());
         record = encoder.apply(read);
       } catch (CliException
           | InputException

@@ -82,7 +82,7 @@ public final class Decoding implements UnaryOperator<ConsumerRecord<byte[], byte
         record.serializedValueSize(),
         keys.decode(record.key(), headers),
         values.decode(record.value(), headers),
-        values.format == DataFormat.AUTO
+        values.format == DataFormat.AUTO && headers.length > 0
             ? new RecordHeaders(Arrays.stream(headers).map(Decoding::withNumberAsText).toList())
             : record.headers(),
         record.leaderEpoch());

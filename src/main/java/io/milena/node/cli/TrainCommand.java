@@ -29,6 +29,8 @@ final class TrainCommand implements Callable<Integer> {
           List.of("produce", TOPIC, "/dev/null", "--quiet"),
           List.of("perf", "produce", TOPIC, "--records", "100", "--output", "json"),
           List.of("consume", TOPIC, "--count", "1", "--group", TOPIC, "--format", ""),
+          List.of("consume", TOPIC, "--count", "1", "--format", ""),
+          List.of("schemas", "list"),
           List.of("groups", "list"),
           List.of("groups", "describe", TOPIC),
           // Nothing listens on this port, so the command does not start a SQL server.

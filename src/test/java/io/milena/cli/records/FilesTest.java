@@ -25,6 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Tests the files that go into a topic and come out of it, through the commands and HTTP. */
@@ -80,6 +83,19 @@ class FilesTest {
     produce("", new byte[] {(byte) 0xe4, 0, '\n'});
     produce("--input file", whole);
     assertThat(records()).map(ConsumerRecord::value).containsExactly(new byte[] {-28, 0}, whole);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--acks all", "--acks 1", "-X buffer.memory=20000"})
+  void longInputStaysInOrderAndWithinTheBatchLimitOfItsTopic(String options) throws IOException {
+    topic = "limited-" + NAMES.incrementAndGet();
+    assertThat(run("topics", "create", topic, "--config", "max.message.bytes=100000")).isZero();
+    List<String> lines =
+        IntStream.range(0, 2 * TopicProducer.LONG_INPUT_BYTES / 1000)
+            .mapToObj("%01000d"::formatted)
+            .toList();
+    produce(options, String.join("\n", lines));
+    assertThat(consume().lines()).containsExactlyElementsOf(lines);
   }
 
   @Test

@@ -1,0 +1,103 @@
+package io.milena.cli.records;
+
+import io.milena.cli.CliException;
+import io.milena.cli.Connection;
+import io.milena.cli.Failures;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+
+/**
+ * Sends records to one topic in order, and changes to larger batches once the input proves to be
+ * long. Their size depends on the topic's settings, which a short command need not wait for.
+ */
+final class TopicProducer implements AutoCloseable {
+
+  /** The size of the values from which an input is long. */
+  static final int LONG_INPUT_BYTES = 1024 * 1024;
+
+  /** The size of a request, which has one batch of each partition. Only five are in flight. */
+  private static final int REQUEST_BYTES = 512 * 1024;
+
+  private static final int DEFAULT_BATCH_BYTES = 16 * 1024;
+
+  private final Connection connection;
+  private final Map<String, String> settings;
+  private volatile KafkaProducer<byte[], byte[]> client;
+  private long bytesUntilLong = LONG_INPUT_BYTES;
+
+  TopicProducer(Connection connection, Map<String, String> settings) {
+    this.connection = connection;
+    this.settings = settings;
+    this.client = connection.producer(settings);
+  }
+
+  /** Returns the current client, which {@link #send} may replace. */
+  KafkaProducer<byte[], byte[]> client() {
+    return client;
+  }
+
+  void send(ProducerRecord<byte[], byte[]> record, Callback callback) {
+    var _ = client.send(record, callback);
+    if (bytesUntilLong > 0) {
+      bytesUntilLong -= record.value() == null ? 1 : record.value().length + 1;
+      if (bytesUntilLong <= 0) {
+        enlargeBatches(record.topic());
+      }
+    }
+  }
+
+  private void enlargeBatches(String topic) {
+    // A batch might not fit into the memory that the user has chosen.
+    if (connection.userProperties().containsKey(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
+      return;
+    }
+    try {
+      // A rejected batch could be overtaken, and the producer only estimates a compressed size.
+      int batchBytes =
+          Math.min(REQUEST_BYTES / client.partitionsFor(topic).size(), batchBytesMax(topic) / 2);
+      if (batchBytes > DEFAULT_BATCH_BYTES) {
+        Map<String, String> larger = new HashMap<>(settings);
+        larger.put(ProducerConfig.BATCH_SIZE_CONFIG, Integer.toString(batchBytes));
+        larger.put(ProducerConfig.SEND_BUFFER_CONFIG, "-1"); // The kernel adapts the size.
+        KafkaProducer<byte[], byte[]> previous = client;
+        previous.flush();
+        client = connection.producer(larger);
+        previous.close();
+      }
+    } catch (CliException _) {
+      // The user may not be allowed to see the topic's settings, and small batches work too.
+    }
+  }
+
+  /** Returns the topic's limit, or 0 if the cluster does not report it. */
+  private int batchBytesMax(String topic) {
+    ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    try (Admin admin = connection.adminWithoutRetries()) {
+      ConfigEntry limit =
+          Failures.await(
+                  admin.describeConfigs(List.of(resource)).values().get(resource),
+                  "describe the topic")
+              .get(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
+      return limit == null || limit.value() == null ? 0 : Integer.parseInt(limit.value());
+    }
+  }
+
+  /** Waits for the results of all records. Any thread may call this. */
+  void flush() {
+    client.flush();
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}
