@@ -80,7 +80,7 @@ public record AvroSchema(Schema schema, String text) implements ParsedSchema {
     }
   }
 
-  /** Avro does not say which object has an invalid "type". */
+  /** Avro does not report which object has an invalid "type". */
   private static String withTypeName(String message, String text) {
     try {
       return message.startsWith("A schema \"type\" MUST be")
