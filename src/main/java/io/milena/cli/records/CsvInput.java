@@ -68,7 +68,7 @@ final class CsvInput implements RecordInput {
   public boolean advance() throws IOException {
     if (rows == null) {
       delimiter = skipToHeadings();
-      rows = new Csv.Rows(text, delimiter + (isSpaced() ? " " : ""));
+      rows = new Csv.Rows(text, delimiter, isSpaced());
       if (options.headings.isEmpty() && !nextRow(rows)) {
         return false;
       }
@@ -106,7 +106,7 @@ final class CsvInput implements RecordInput {
     return ',';
   }
 
-  /** Returns whether the headings are typed as in {@code id, name}. Then so are the rows. */
+  /** Returns whether the headings are typed as in {@code id, name}. The rows may then be too. */
   private boolean isSpaced() throws IOException {
     String line = Objects.requireNonNullElse(peekLine(), "");
     return options.headings.isEmpty()

@@ -28,20 +28,26 @@ public final class Csv {
 
   /** The rows of a text, without its empty lines. Rows may differ in their number of cells. */
   public static final class Rows {
-    private final Cells cells = new Cells();
+    private final Cells cells;
     private final Iterator<List<@Nullable String>> rows;
 
-    /** Reads one row at a time. The caller closes the reader. */
-    public Rows(Reader text, String delimiter) {
-      rows = reader(delimiter).build(cells, text).iterator();
+    /**
+     * Reads one row at a time. The caller closes the reader.
+     *
+     * @param isSpaced whether a space after a delimiter belongs to it
+     */
+    public Rows(Reader text, char delimiter, boolean isSpaced) {
+      cells = new Cells(isSpaced);
+      rows = reader(delimiter).trimWhitespacesAroundQuotes(isSpaced).build(cells, text).iterator();
     }
 
     /** Reads the rows of a string. */
     public Rows(String text, char delimiter) {
-      rows = reader(String.valueOf(delimiter)).build(cells, text).iterator();
+      cells = new Cells(false);
+      rows = reader(delimiter).build(cells, text).iterator();
     }
 
-    private static CsvReader.CsvReaderBuilder reader(String delimiter) {
+    private static CsvReader.CsvReaderBuilder reader(char delimiter) {
       return CsvReader.builder()
           .fieldSeparator(delimiter)
           .allowUnclosedQuote(false)
@@ -78,9 +84,14 @@ public final class Csv {
   }
 
   private static final class Cells extends AbstractBaseCsvCallbackHandler<List<@Nullable String>> {
+    private final boolean isSpaced;
     private List<@Nullable String> row = new ArrayList<>();
     private long line = 1;
     private long characters;
+
+    Cells(boolean isSpaced) {
+      this.isSpaced = isSpaced;
+    }
 
     @Override
     protected void handleBegin(long startingLine) {
@@ -95,7 +106,9 @@ public final class Csv {
       if (index == CELLS_MAX || characters > ROW_CHARACTERS_MAX) {
         throw new CsvParseException("too large");
       }
-      row.add(length == 0 && !isQuoted ? null : new String(buffer, offset, length));
+      int space = isSpaced && !isQuoted && index > 0 && length > 0 && buffer[offset] == ' ' ? 1 : 0;
+      row.add(
+          length == space && !isQuoted ? null : new String(buffer, offset + space, length - space));
     }
 
     @Override

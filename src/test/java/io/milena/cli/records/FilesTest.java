@@ -120,6 +120,18 @@ class FilesTest {
   }
 
   @Test
+  void rowsNeedNotHaveTheSpacesOfTheHeadings() throws IOException {
+    produce(
+        "--input csv --key-column id",
+        "id, name, total\n1, \"Doe, A\", \n2,\"Doe, J\", 7.25\n3,Roe,1\n".getBytes(UTF_8));
+    assertThat(texts())
+        .containsExactly(
+            "1={\"id\":\"1\",\"name\":\"Doe, A\",\"total\":null}",
+            "2={\"id\":\"2\",\"name\":\"Doe, J\",\"total\":\"7.25\"}",
+            "3={\"id\":\"3\",\"name\":\"Roe\",\"total\":\"1\"}");
+  }
+
+  @Test
   void schemaTypesTheCellsAndTheExportOfFieldsIsReadAgain() throws IOException {
     String schema = " --schema " + file(".avsc", ("\ufeff" + ORDER).getBytes(UTF_8));
     produce(
