@@ -59,7 +59,7 @@ final class AccessControlMarker {
     String state = recorded.orElse(OPEN);
     if (!state.equals(OPEN) && !state.equals(ENFORCED) && !config.kafka().containsKey(AUTHORIZER)) {
       throw StartupException.wrongConfiguration(
-          "%s is corrupt, so it is unknown whether this node has enforced permissions: add the --secure, --config FILE or -o options of its last start or, if it was open, start once with -o %s="
+          "%s is corrupt, so it is unknown whether this node has enforced permissions: specify the --secure, --config FILE or -o options of its last start or, if it was open, start once with -o %s="
               .formatted(file, AUTHORIZER));
     }
     Path trusted =
